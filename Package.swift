@@ -128,13 +128,15 @@ let package = Package(
     library("UDX", ["ByteCoding"]),
     library("DHTRPC", ["ByteCoding", "HypercoreCrypto"]),
     library("HyperDHT", ["ByteCoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
+    library("Hyperswarm", ["ByteCoding"]),
     library("Protomux", ["ByteCoding"]),
     library("ProtomuxRPC", ["ByteCoding", "Protomux"]),
     library("Replication", ["ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
     library(
       "Transport",
       [
-        "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC", "Replication",
+        "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
+        "Replication",
         .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
       ]),
@@ -303,7 +305,7 @@ let package = Package(
       name: "SimulationKit",
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
-        "Replication", "Registry", "RegistryNode",
+        "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm",
       ], path: "Tests/SimulationKit", swiftSettings: settings),
     .executableTarget(
       name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulate", swiftSettings: settings),
@@ -405,6 +407,7 @@ let package = Package(
       ]),
     tests("StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
     tests("HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
+    tests("Hyperswarm", ["JSON", "ByteCoding", "HypercoreCrypto", "HyperDHT", "SimulationKit"]),
     tests("ProtomuxRPC", ["JSON", "CompactEncoding", "HypercoreCrypto", "Protomux"]),
     tests("DHTRPC", ["JSON", "CompactEncoding"]),
     tests(

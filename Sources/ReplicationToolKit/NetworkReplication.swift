@@ -41,7 +41,7 @@ package struct NetworkReplication {
     self.keyPair = keyPair
     self.listen = listen
     let found = isLive ? [] : try Self.peers(of: announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
-    self.connect = connect + found
+    self.connect = connect + found.filter { allowed.isEmpty || allowed.contains($0.key) }
     self.announced = announced
     self.allowed = allowed
     self.isLive = isLive
@@ -75,12 +75,13 @@ package struct NetworkReplication {
     let watcher = StoreWatcher(directory: storeDirectory)
     let done = try Wakeup()
     job.onEnd = { done.signal() }
-    let listener = try startListening(settings)
+    let keeper = isLive ? makeKeeper(settings) : nil
+    let listener = try startListening(settings, keeper)
     for address in listener?.addresses ?? [] { announce(address) }
     if listen.contains(.dht), let dht = loop.dht { listener?.listen(through: dht, admits: admits, onChange: tell) }
     ready()
     if isLive { Messages.goOnUnread() }
-    let keeper = isLive ? keepConnections(settings) : nil
+    keeper?.start(makeSession)
     if let keeper { join(keeper) }
     var failure: ToolError?
     do { if !isLive { try connectOnce(settings) } } catch { failure = error }
@@ -106,8 +107,10 @@ package struct NetworkReplication {
   /// Connects to the peers that announce the logs, and announces the logs here.
   private func join(_ keeper: PeerKeeper) {
     guard !announced.isEmpty, let dht = loop.dht else { return }
-    loop.execute { [keyPair, announced] in
-      for log in announced { dht.join(discoveryKey(of: log), as: keyPair, onPeer: { keeper.found($0) }) }
+    loop.execute { [keyPair, announced, admits] in
+      for log in announced {
+        dht.join(discoveryKey(of: log), as: keyPair, onPeer: { if admits($0) { keeper.found($0) } })
+      }
     }
   }
 
@@ -120,22 +123,26 @@ package struct NetworkReplication {
   }
 
   private var makeSession: PeerKeeper.MakeSession {
-    { [job, allowed] peer, connection in
-      guard allowed.isEmpty || allowed.contains(peer.publicKey) || connection.role == .initiator else { return nil }
+    { [job] peer, connection in
       let replication = ReplicationPart(job.replicator, on: connection, with: peer)
       return ConnectionRouter([replication, JobPart(job, on: connection)])
     }
   }
 
-  private func startListening(_ settings: TransportSettings) throws -> Listener? {
+  private func startListening(_ settings: TransportSettings, _ keeper: PeerKeeper?) throws -> Listener? {
     guard !listen.isEmpty else { return nil }
     let (loop, keyPair, addresses, makeSession) = (loop, keyPair, listen.filter { $0 != .dht }, makeSession)
-    let result: Result<Listener, TransportError> = waiting {
+    let result: Result<Listener, TransportError> = waiting { [admits] in
       do throws(TransportError) {
         return .success(
           try await Listener.start(
-            on: loop, addresses: addresses, keyPair: keyPair, settings: settings, logger: .messages,
-            makeSession: makeSession))
+            on: loop, addresses: addresses, keyPair: keyPair, settings: settings, logger: .messages
+          ) { peer, connection in
+            guard admits(peer.publicKey) else { return nil }
+            // A named peer may run several commands on one store, which all prove the same key.
+            if let keeper, !keeper.isNamed(peer.publicKey), !keeper.admits(connection, with: peer) { return nil }
+            return makeSession(peer, connection)
+          })
       } catch {
         return .failure(error)
       }
@@ -143,12 +150,10 @@ package struct NetworkReplication {
     do { return try result.get() } catch { throw ToolError(error) }
   }
 
-  private func keepConnections(_ settings: TransportSettings) -> PeerKeeper {
-    let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: connect.map(\.peer), settings: settings) { status in
+  private func makeKeeper(_ settings: TransportSettings) -> PeerKeeper {
+    PeerKeeper(on: loop, keyPair: keyPair, peers: connect.map(\.peer), settings: settings) { status in
       Messages.note("\(status.peer): \(status)")
     }
-    keeper.start(makeSession)
-    return keeper
   }
 
   /// Connects to all peers. Fails only if none can be reached.

@@ -34,6 +34,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   private var stream: SecureStream
   private(set) var session: (any ConnectionSession)?
 
+  private(set) var hasReceivedMessage = false
   private var isReading = false
   private var flushIsScheduled = false
   private var takenIsScheduled = false
@@ -111,6 +112,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
     do {
       while let message = try stream.next() {
         if stream.isOpen { openSession() }
+        hasReceivedMessage = true
         guard closeReason == nil, !message.isEmpty else { continue }
         try mux.receive(message)
         while let event = mux.nextEvent() { try session?.handle(event, on: self) }
@@ -308,9 +310,12 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   /// When the peer has been silent for too long.
   private var idleDeadline: UInt64 { max(lastRead, lastOwed) + settings.idleTimeoutMilliseconds }
 
+  /// A connection that is ending writes nothing more, so a keep-alive would stay due.
+  private var keepAliveTime: UInt64 { isEnding ? .max : lastWrite + settings.keepAliveMilliseconds }
+
   private var nextAlarmTime: UInt64 {
     guard peer != nil else { return startTime + settings.handshakeTimeoutMilliseconds }
-    let own = min(idleDeadline, lastWrite + settings.keepAliveMilliseconds, closeTime)
+    let own = min(idleDeadline, keepAliveTime, closeTime)
     return min(own, session?.nextDeadline ?? .max)
   }
 
@@ -345,7 +350,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
       return fail(.idleTimeout(milliseconds: settings.idleTimeoutMilliseconds))
     }
     if let deadline = session?.nextDeadline, now >= deadline { session?.expire(at: now, on: self) }
-    if closeReason == nil, now >= lastWrite + settings.keepAliveMilliseconds {
+    if closeReason == nil, now >= keepAliveTime {
       do { try stream.send([]) } catch { return fail(.secureStream(error)) }
     }
     flush()

@@ -20,13 +20,17 @@ extension TransportLoop {
     guard dht == nil, let server = servers.first(where: { $0.address == .dht }) else { return }
     let nodes = try options.nodes()
     guard !nodes.isEmpty else { throw .noDHT(server) }
-    try join(nodes)
+    try join(nodes, relayFolder: Settings.cacheFolder.map { $0 + "/relays" })
   }
 
   /// Opens this program's node of a DHT. It says good-bye to the peers when the process ends: from a socket they would
   /// learn that by themselves.
-  public func join(_ nodes: [SocketAddress<IPv4Address>], isServing: Bool = false) throws(ToolError) {
-    do { dht = try DHTEndpoint(on: self, nodes: nodes, isServing: isServing) } catch { throw ToolError(error) }
+  public func join(
+    _ nodes: [SocketAddress<IPv4Address>], isServing: Bool = false, relayFolder: String? = nil
+  ) throws(ToolError) {
+    do { dht = try DHTEndpoint(on: self, nodes: nodes, isServing: isServing, relayFolder: relayFolder) } catch {
+      throw ToolError(error)
+    }
     let isFirst = Self.joined.withLock { loop in
       defer { loop = self }
       return loop == nil

@@ -16,6 +16,17 @@ struct LocalNetworkTests {
     }
   }
 
+  @Test func addressesOfServers() throws {
+    let cases = try Vectors.load("05-policies").at("addresses").list("cases")
+    for item in cases {
+      let nodes = try item.at("nodes").array?.map { Stranger.address($0.string ?? "") }
+      let address = ServerAddress(publicKey: try item.fixed32("key"), nodes: nodes)
+      #expect(try address.encoded() == item.hex("bytes") && ServerAddress(decoding: item.hex("bytes")) == address)
+      #expect(try ServerAddress(decoding: address.publicKey.bytes) == ServerAddress(publicKey: address.publicKey))
+    }
+    #expect(!cases.isEmpty)
+  }
+
   @Test func nearestAddressMatches() throws {
     func hosts(_ item: JSON, _ key: String) throws -> [IPv4Address] {
       try item.list(key).map { try #require($0.string.flatMap { IPv4Address($0) }) }

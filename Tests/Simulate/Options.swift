@@ -26,6 +26,7 @@ struct Options {
       case "--hours": settings.minutes = 60 * (try number(option, value) as Double)
       case "--minutes": settings.minutes = try number(option, value)
       case "--nodes": settings.nodeCount = try number(option, value)
+      case "--dht": settings.dhtNodeCount = Int(try number(option, value) as UInt16)
       case "--faults":
         guard let faults = Faults(list: value) else {
           throw Wrong(text: "--faults takes \(Faults.names.map(\.name).joined(separator: ",")), all or none")

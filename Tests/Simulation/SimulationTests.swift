@@ -30,9 +30,14 @@ import Glibc
     run(WorldSettings(seed: 100 + UInt64(nodeCount), nodeCount: nodeCount, minutes: 0.3))
   }
 
+  @Test(arguments: [1, 10, 100])
+  func clustersAssembleThemselvesOverFaultyDatagrams(dhtNodeCount: Int) {
+    run(WorldSettings(seed: 300 + UInt64(dhtNodeCount), minutes: 1, dhtNodeCount: dhtNodeCount))
+  }
+
   /// Equal settings give the same events.
-  @Test func runsAreReproducible() throws {
-    let settings = WorldSettings(seed: 7, minutes: 0.3)
+  @Test(arguments: [0, 10]) func runsAreReproducible(dhtNodeCount: Int) throws {
+    let settings = WorldSettings(seed: 7, minutes: 0.3, dhtNodeCount: dhtNodeCount)
     #expect(try World(settings).run() == World(settings).run())
   }
 

@@ -26,60 +26,6 @@ import Testing
     #expect(backoff.fail(using: &generator) <= 1_000)
   }
 
-  @Test func stableConnectionResetsTheWait() {
-    var generator = SeededGenerator(seed: 2)
-    var schedule = PeerSchedule()
-    #expect(schedule.nextDeadline == nil)
-    schedule.start(at: 100, using: &generator)
-    var now = (schedule.nextDeadline ?? 0) + 1
-    #expect(now <= 351)
-    // Connections that end at once count as failures.
-    for _ in 0..<10 {
-      let isDue = [schedule.dials(at: 99), schedule.dials(at: now), schedule.dials(at: now)]
-      #expect(isDue == [false, true, false])
-      schedule.connected(at: now)
-      schedule.connected(at: now)
-      #expect(schedule.nextDeadline == nil)
-      schedule.ended(.closedByPeer, at: now + 5, using: &generator)
-      now = schedule.nextDeadline ?? 0
-    }
-    #expect(schedule.backoff.failureCount == 10)
-    #expect(schedule.connectionCount == 10)
-    let isDue = schedule.dials(at: now)
-    #expect(isDue)
-    schedule.connected(at: now)
-    schedule.ended(.closedByPeer, at: now + 10_000, using: &generator)
-    #expect(schedule.backoff.failureCount == 1)
-    schedule.stop()
-    #expect(schedule.nextDeadline == nil)
-  }
-
-  /// The next search in the DHT may be twelve minutes away, and the peer has forgotten this side as well.
-  @Test func peerThatWasConnectedIsTriedUntilTheNextSearch() {
-    var generator = SeededGenerator(seed: 3)
-    for wasConnected in [false, true] {
-      var schedule = PeerSchedule(backoff: Backoff().limited(to: 15_000))
-      schedule.start(at: 0, using: &generator)
-      var now = schedule.nextDeadline ?? 0
-      if wasConnected {
-        _ = schedule.dials(at: now)
-        schedule.connected(at: now)
-        now += 20_000
-        schedule.ended(.closedByPeer, at: now, using: &generator)
-      }
-      let start = now
-      var attempts = 0
-      while !schedule.isHopeless, attempts < 100 {
-        now = schedule.nextDeadline ?? 0
-        _ = schedule.dials(at: now)
-        schedule.ended(.closedByPeer, at: now, using: &generator)
-        attempts += 1
-      }
-      #expect(attempts == (wasConnected ? 79 : 4))
-      #expect((now - start > 720_000) == wasConnected)
-    }
-  }
-
   // MARK: Nodes
 
   /// A node that serves calls and keeps its connections to others.

@@ -143,6 +143,9 @@ extension HyperNode {
     let addresses = relays.map(\.relayAddress)
     for relay in old.relays where !addresses.contains(relay.relayAddress) { leave(relay.relayAddress, server: target) }
     if !old.isAnnounced { events.append(.announced(old.keyPair.publicKey)) }
+    servers[target]?.wasLost = false
+    // Nodes that lost the key have lost its topics as well, and those have no checks of their own.
+    if old.wasLost { lookTopicsUp() }
   }
 
   private func roundFailed(_ target: Fixed32, _ error: DHTError) {
@@ -178,6 +181,7 @@ extension HyperNode {
       return
     }
     guard server.round == .resting else { return }
+    servers[target]?.wasLost = true
     servers[target]?.nextRound = min(server.nextRound, max(now, (server.lastRound ?? 0) + Server.shortestInterval))
     advanceServers()
   }

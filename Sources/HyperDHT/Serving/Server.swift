@@ -13,6 +13,8 @@ struct Server {
   var isClosing = false
   /// Whether clients can find it.
   var isAnnounced = false
+  /// Whether a check has failed since the last round with success.
+  var wasLost = false
 
   /// The nodes that store its announcement, with its address as they see it.
   var relays: [HolepunchOffer.Relay] = []

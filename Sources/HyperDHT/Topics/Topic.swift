@@ -30,8 +30,9 @@ struct Topic {
 
   var nextDeadline: UInt64 { isClosing ? .max : nextRound }
 
-  /// The first waits between rounds. Of two peers that begin together, each may look before the other is announced.
-  private static let firstWaits: [UInt64] = [1_000, 5_000, 30_000]
+  /// The first waits between rounds. Of two peers that begin together, each may look before the other is announced. And a
+  /// peer that begins while the network is split has no other way to hear of those on the other side.
+  private static let firstWaits: [UInt64] = [1_000, 5_000, 30_000, 60_000, 120_000, 240_000]
   /// The later ones, to which up to two minutes are added. Nodes forget an announcement after 13 minutes or more.
   private static let laterWait: UInt64 = 600_000
   /// After this time no node has an announcement any more.

@@ -74,6 +74,8 @@ public struct LiveStatus: Sendable {
   public var nodes: [Node]?
   /// Number of connections that replicate logs.
   public var replicatingCount = 0
+  /// How many clients that came through the DHT were turned away because there were too many at a time.
+  public var turnedAwayCount = 0
   /// Why the node cannot write to its store, or why it cannot continue.
   public var storeProblem: StoreProblem?
 }

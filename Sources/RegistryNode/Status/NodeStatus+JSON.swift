@@ -16,6 +16,7 @@ extension NodeStatus {
     }
     if let live {
       object["replicating"] = .integer(Int64(live.replicatingCount))
+      object["turnedAway"] = .integer(Int64(live.turnedAwayCount))
       object["peers"] = .array(live.peers.map(\.json))
       object["logs"] = .array(live.logs.filter { $0.isOfRegistry || !isPublic }.map { $0.json(name) })
       if let problem = live.storeProblem {
@@ -41,6 +42,7 @@ extension LiveStatus {
     peers = list("peers") { Peer($0) } ?? []
     nodes = list("nodes") { Node($0) }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
+    turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
   }

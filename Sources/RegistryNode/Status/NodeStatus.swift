@@ -12,7 +12,7 @@ public struct NodeStatus: Sendable {
   /// The logs of the registry's writers and views.
   public let logs: [Log]
   /// What only the running node knows; nil when no node answers.
-  public let live: LiveStatus?
+  public package(set) var live: LiveStatus?
   /// What the node waits for, most urgent first; empty when everything is indexed and signed.
   public package(set) var waits: [NodeWait] = []
 

@@ -68,6 +68,13 @@ public struct Settings: Sendable {
     return System.environment("HOME").map { $0 + "/.config/hypertools/config" }
   }
 
+  /// The folder for files that may be deleted at any time, which need not exist; nil when there is no home folder.
+  public static var cacheFolder: String? {
+    (System.baseFolder("XDG_CACHE_HOME") ?? System.environment("HOME").map { $0 + "/.cache" }).map {
+      $0 + "/hypertools"
+    }
+  }
+
   /// The timeout in milliseconds: the given one, else the setting, else the default.
   ///
   /// - Throws: a usage error when the setting is not a duration.

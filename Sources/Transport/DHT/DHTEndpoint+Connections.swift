@@ -19,8 +19,6 @@ extension DHTEndpoint {
     }
   }
 
-  func refuse(_ peer: PeerConnection) { peer.stream.destroy() }
-
   /// Makes a connection over the stream of a peer. It has to be started before the next event of the stream.
   func connection(
     with peer: PeerConnection, _ settings: TransportSettings, _ budget: ConnectionBudget,

@@ -30,6 +30,8 @@ public final class DHTEndpoint: @unchecked Sendable {
 
   // Everything below belongs to the event loop.
   private let node: HyperNode
+  private let relayCache: RelayCache?
+  private var refusedCount = 0
   private var isMember = false
   private var isClosing = false
   private var attempts: [ConnectTask: (Result<PeerConnection, ConnectError>) -> Void] = [:]
@@ -56,9 +58,17 @@ public final class DHTEndpoint: @unchecked Sendable {
   /// - Parameters:
   ///   - nodes: the nodes that are asked first, which know the others.
   ///   - isServing: whether others are to connect to this side.
-  public init(
+  public convenience init(
     on loop: TransportLoop, nodes: [DatagramSocket.Address], isServing: Bool = false
   ) throws(TransportError) {
+    try self.init(on: loop, nodes: nodes, isServing: isServing, relayFolder: nil)
+  }
+
+  /// - Parameter relayFolder: where to remember, for later processes, through which nodes servers were reached.
+  package init(
+    on loop: TransportLoop, nodes: [DatagramSocket.Address], isServing: Bool, relayFolder: String?
+  ) throws(TransportError) {
+    relayCache = relayFolder.map { RelayCache(folder: $0, bootstrapNodes: nodes) }
     let isLocal = nodes.allSatisfy { $0.host.isLoopback }
     socket = try DatagramSocket(on: loop, address: .init(host: IPv4Address(bits: isLocal ? 0x7f00_0001 : 0), port: 0))
     var settings = HyperSettings(dht: DHTSettings(serverPort: socket.address.port))
@@ -144,7 +154,8 @@ public final class DHTEndpoint: @unchecked Sendable {
     completion: @escaping (Result<PeerConnection, TransportError>) -> Void
   ) {
     guard !isClosing else { return completion(.failure(.closed)) }
-    let task = node.connect(to: key, keyPair: keyPair, now: DatagramSocket.now)
+    let task = node.connect(
+      to: key, through: relayCache?.relays(of: key) ?? [], keyPair: keyPair, now: DatagramSocket.now)
     let time = TimeAmount.milliseconds(Int64(clamping: min(timeoutMilliseconds, 1 << 40)))
     let alarm = eventLoop.assumeIsolated().scheduleTask(in: time) { [self] in
       node.giveUp(task)
@@ -152,6 +163,8 @@ public final class DHTEndpoint: @unchecked Sendable {
     }
     attempts[task] = { [self] result in
       alarm.cancel()
+      if case .success(let peer) = result { relayCache?.remember(peer.relays, of: key) }
+      if case .failure(.notFound) = result { relayCache?.remember([], of: key) }
       completion(
         result.mapError { error in
           if let failure = DHTFailure(error) { return TransportError(failure) }
@@ -198,6 +211,14 @@ public final class DHTEndpoint: @unchecked Sendable {
     }
     socket.setNeedsAdvance()
     return true
+  }
+
+  /// How many clients were turned away because there were too many handshakes or connections. On the event loop.
+  public var turnedAwayCount: Int { node.turnedAwayCount + refusedCount }
+
+  func refuse(_ peer: PeerConnection) {
+    refusedCount += 1
+    peer.stream.destroy()
   }
 
   /// Accepts no more connections, and takes the announcement back. `done` is called when the nodes have heard of it, or

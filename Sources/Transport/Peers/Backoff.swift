@@ -14,19 +14,20 @@ public struct Backoff: Hashable, Sendable {
     self.limitMilliseconds = limitMilliseconds
   }
 
-  /// The same back-off, with waits of at most `milliseconds`.
-  func limited(to milliseconds: UInt64) -> Backoff {
-    Backoff(firstMilliseconds: firstMilliseconds, limitMilliseconds: min(limitMilliseconds, milliseconds))
+  /// The wait after this many failures. Even the first attempt waits a little, so that nodes that start together do not
+  /// all connect to each other at the same moment.
+  func wait(afterFailures count: Int) -> ClosedRange<UInt64> {
+    guard count > 0 else { return 0...firstMilliseconds / 4 }
+    let full = min(limitMilliseconds, firstMilliseconds << UInt64(min(count - 1, 32)))
+    return full / 2...full
   }
 
   /// Counts a failure.
   ///
   /// - Returns: the wait in milliseconds, a random time between half of the full wait and the full wait.
   public mutating func fail(using generator: inout some RandomNumberGenerator) -> UInt64 {
-    let doublings = min(failureCount, 32)
     failureCount += 1
-    let full = min(limitMilliseconds, firstMilliseconds << UInt64(doublings))
-    return UInt64.random(in: full / 2...full, using: &generator)
+    return UInt64.random(in: wait(afterFailures: failureCount), using: &generator)
   }
 
   /// Forgets the failures, after a success.

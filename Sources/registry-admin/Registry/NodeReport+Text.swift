@@ -20,6 +20,9 @@ extension NodeReport {
       table.add("system", "\(system.length) blocks, \(system.indexedLength) indexed, \(system.signedLength) signed")
     }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
+    if let count = status.live?.turnedAwayCount, count > 0 {
+      table.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
+    }
     for peer in status.live?.peers ?? [] { table.add("peer", nodes.beside("\(peer.name): \(peer.state)")) }
     for problem in NodeWait.members(members, base, nodes, options) {
       table.add("problem", nodes.beside(problem.text))

@@ -96,6 +96,7 @@ struct NodeReport {
         .array(
           live.peers.map { ["peer": .string($0.name), "connected": .bool($0.isConnected), "state": .string($0.state)] })
       } ?? .null
+    object["turnedAway"] = status.live.map { .integer(Int64($0.turnedAwayCount)) } ?? .null
     object["synced"] = .bool(isSynced)
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })

@@ -130,7 +130,7 @@ final class NodeHost: @unchecked Sendable {
   /// write.
   private func isBelieved(_ peer: Peer, on connection: Connection) -> Bool {
     service.rights.allow(peer.publicKey, isLocal: connection.comesFromThisMachine, .write)
-      || peers?.currentStatus.contains { $0.peer.publicKey == peer.publicKey } == true
+      || peers?.isNamed(peer.publicKey) == true
   }
 
   /// Finds the other nodes of the registry in a DHT, and lets them and readers of the view find this one.
@@ -157,6 +157,7 @@ final class NodeHost: @unchecked Sendable {
     }
     let shortage = DiskSpace.shortage(directory).map { [NodeWait("disk-full", $0)] }
     var status = try driver.status(at: loop?.now ?? 0, peers: peers, others: shortage ?? [])
+    status.live?.turnedAwayCount = loop?.dht?.turnedAwayCount ?? 0
     // A registry of one node is complete without others.
     if !status.waits.isEmpty, !peers.contains(where: \.isConnected), let wait = topics?.wait {
       status.waits.append(wait)

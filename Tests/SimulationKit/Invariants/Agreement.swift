@@ -56,6 +56,13 @@ struct Agreement {
     }
   }
 
+  /// Throws if a node keeps two connections with one peer. A pair may have a second one for some seconds.
+  func checkConnections() throws {
+    try world.wait(seconds: 10, "each pair of nodes has one connection at most") {
+      bases().allSatisfy { Set($0.process.connections.map(\.remote.index)).count == $0.process.connections.count }
+    }
+  }
+
   /// Throws if a database lacks an acknowledged entry that it must contain.
   func checkEntries(_ load: Load) throws {
     for (node, process) in bases() {

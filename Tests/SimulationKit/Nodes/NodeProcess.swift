@@ -18,7 +18,9 @@ final class NodeProcess {
   let driver: NodeDriver
   let replicator: StoreReplicator
   private(set) var connections: [SimulatedConnection] = []
-  private var dialer: Dialer
+  private(set) lazy var wiring: any Wiring =
+    owner.world.datagrams.map { TopicWiring(self, $0, generator) } ?? AddressWiring(self, generator)
+  private let generator: SeededGenerator
   private var answers: [() -> Void] = []
 
   init(_ owner: SimulatedNode) throws {
@@ -33,13 +35,13 @@ final class NodeProcess {
     settings.name = NodeName(nearest: owner.name)
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
-    dialer = Dialer(SeededGenerator(seed: owner.generator.next()))
+    generator = SeededGenerator(seed: owner.generator.next())
     driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
   }
 
   func start() throws {
     driver.start(at: now)
-    for peer in owner.world.nodes where peer.index < owner.index { dialer.add(peer.index, at: now) }
+    wiring.start()
   }
 
   // MARK: Calls
@@ -60,24 +62,23 @@ final class NodeProcess {
   // MARK: The loop
 
   var now: UInt64 { owner.milliseconds }
-  var nextDeadline: UInt64? { [driver.nextDeadline, dialer.nextDeadline].compactMap { $0 }.min() }
+  var nextDeadline: UInt64? { [driver.nextDeadline, wiring.nextDeadline].compactMap { $0 }.min() }
 
   /// All deadlines, for the report of a failure.
   var deadlines: String {
     let problem = driver.problem.map { "\($0)" } ?? "none"
     return "now \(now), driver \(String(describing: driver.nextDeadline)), replication "
-      + "\(String(describing: replicator.nextDeadline)), peers \(String(describing: dialer.nextDeadline)), problem \(problem)"
+      + "\(String(describing: replicator.nextDeadline)), peers \(String(describing: wiring.nextDeadline)), problem \(problem)"
   }
 
   func expire() throws {
     if let time = driver.nextDeadline, time <= now { driver.expire(at: now) }
-    for index in dialer.due(at: now) {
-      owner.world.network.dial(from: owner, to: owner.world.nodes[index])
-    }
+    wiring.expire()
   }
 
   /// Ends a step: stores and orders the received blocks, and sends the results.
   func finishStep() throws {
+    try wiring.deliver()
     replicator.readCompleted()
     driver.received(at: now)
     let answers = answers
@@ -93,9 +94,7 @@ final class NodeProcess {
   // MARK: Connections
 
   func opened(_ connection: SimulatedConnection) throws {
-    guard connection.isOpen else { return }
     connections.append(connection)
-    dialer.connected(connection.remote.index, at: now)
     connection.stream = replicator.attach(
       connection, role: connection.role, handshakeHash: connection.handshakeHash,
       remotePublicKey: connection.remote.publicKey, now: now)
@@ -104,8 +103,6 @@ final class NodeProcess {
       remotePublicKey: connection.remote.publicKey)
     for frame in connection.takeEarlyFrames() { try received(frame, on: connection) }
   }
-
-  func dialFailed(_ server: SimulatedNode) { dialer.ended(server.index, at: now) }
 
   func received(_ frame: [UInt8], on connection: SimulatedConnection) throws {
     guard connection.isOpen else { return }
@@ -126,15 +123,12 @@ final class NodeProcess {
     }
   }
 
-  func closed(_ connection: SimulatedConnection) throws {
+  func closed(_ connection: SimulatedConnection) {
     connections.removeAll { $0 === connection }
     connection.stream?.closed()
     connection.stream = nil
     connection.cards?.closed(now: now)
     connection.cards = nil
-    if !connections.contains(where: { $0.remote === connection.remote }) {
-      dialer.ended(connection.remote.index, at: now)
-    }
   }
 
   // MARK: Inspection

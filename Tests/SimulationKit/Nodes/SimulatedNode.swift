@@ -31,7 +31,7 @@ final class SimulatedNode {
   var generator: SeededGenerator
 
   unowned let world: World
-  private var inbox: [(label: String, body: (NodeProcess) throws -> Void)] = []
+  private var inbox: [(label: String, isRoutine: Bool, body: (NodeProcess) throws -> Void)] = []
   private var isWakeScheduled = false
   /// The time at which the process has finished its last step.
   private var busyUntil: UInt64 = 0
@@ -99,7 +99,7 @@ final class SimulatedNode {
     let now = world.scheduler.now
     incarnation += 1
     self.process = nil
-    for connection in process.connections { world.network.ended(connection, isSilent: isPowerCut) }
+    withExtendedLifetime(process) { process.wiring.stop(isPowerCut: isPowerCut) }
     if isPowerCut {
       let lost = disk.cutPower(at: now) { Int.random(in: 0...$0, using: &generator) }
       world.note("\(name) loses power and \(lost) commits")
@@ -113,9 +113,9 @@ final class SimulatedNode {
   // MARK: Steps
 
   /// Queues work for the next step of the process.
-  func post(_ label: String, _ body: @escaping (NodeProcess) throws -> Void) {
+  func post(_ label: String, isRoutine: Bool = false, _ body: @escaping (NodeProcess) throws -> Void) {
     guard process != nil else { return }
-    inbox.append((label, body))
+    inbox.append((label, isRoutine, body))
     wake(at: world.scheduler.now)
   }
 
@@ -138,17 +138,14 @@ final class SimulatedNode {
     let work = inbox
     inbox.removeAll()
     for item in work {
-      world.note("\(name) \(item.label)", isRoutine: item.label == "timer")
+      world.note("\(name) \(item.label)", isRoutine: item.isRoutine)
       try item.body(process)
     }
     try process.finishStep()
     busyUntil = disk.time
-    for connection in process.connections {
-      let frames = connection.takeFrames()
-      guard !frames.isEmpty else { continue }
-      try world.checker.sending(frames, self)
-      world.network.send(frames, from: connection, at: disk.time)
-    }
+    let output = process.connections.map { (connection: $0, frames: $0.takeFrames()) }.filter { !$0.frames.isEmpty }
+    for (_, frames) in output { try world.checker.sending(frames, self) }
+    process.wiring.send(output)
     // The results of the step exist only from the time when it is finished, and a power failure may come first.
     let incarnation = incarnation
     world.scheduler.at(disk.time) { [unowned self] in
@@ -167,7 +164,7 @@ final class SimulatedNode {
       guard self.incarnation == incarnation, timer == time else { return }
       timer = .max
       try ring()
-      post("timer") { try $0.expire() }
+      post("timer", isRoutine: true) { try $0.expire() }
     }
   }
 
@@ -181,17 +178,21 @@ final class SimulatedNode {
 
   // MARK: From the network
 
+  private func tell(_ label: String, _ body: @escaping (AddressWiring) throws -> Void) {
+    post(label) { try ($0.wiring as? AddressWiring).map(body) }
+  }
+
   func accepted(_ connection: SimulatedConnection) {
-    post("accepts \(connection.remote.name)") { try $0.opened(connection) }
+    tell("accepts \(connection.remote.name)") { try $0.opened(connection) }
   }
 
   func connected(_ connection: SimulatedConnection) {
-    post("connects to \(connection.remote.name)") { try $0.opened(connection) }
+    tell("connects to \(connection.remote.name)") { try $0.opened(connection) }
   }
 
   func dialFailed(_ server: SimulatedNode, incarnation: Int) {
     guard self.incarnation == incarnation else { return }
-    post("cannot reach \(server.name)") { $0.dialFailed(server) }
+    tell("cannot reach \(server.name)") { $0.dialFailed(server) }
   }
 
   func arrived(_ frame: [UInt8], on connection: SimulatedConnection) {
@@ -200,6 +201,6 @@ final class SimulatedNode {
 
   func lost(_ connection: SimulatedConnection) {
     connection.isOpen = false
-    post("loses \(connection.remote.name)") { try $0.closed(connection) }
+    tell("loses \(connection.remote.name)") { $0.closed(connection) }
   }
 }

@@ -9,6 +9,8 @@ final class FaultPlan {
   private var generator: SeededGenerator
   private var endTime: UInt64 = 0
   private var tally: [String: Int] = [:]
+  /// Of 100 datagrams, this many are lost and as many doubled, for as long as there are faults.
+  private static let usualDamage = 2
 
   init(_ world: World, _ generator: SeededGenerator) {
     self.world = world
@@ -38,6 +40,7 @@ final class FaultPlan {
   func begin(until end: UInt64) {
     endTime = end
     guard !kinds.subtracting(.skew).isEmpty else { return }
+    world.datagrams?.damage = Self.usualDamage
     next()
   }
 
@@ -46,6 +49,8 @@ final class FaultPlan {
     endTime = world.scheduler.now
     world.network.divide([:])
     world.network.delay = 200...3_000
+    world.datagrams?.damage = 0
+    for node in world.datagrams?.dhtNodes ?? [] { node.start() }
     for node in world.living {
       node.disk.isFull = false
       setDisk(node, isSlow: false)
@@ -79,8 +84,11 @@ final class FaultPlan {
 
   private func happen(_ fault: Faults) throws -> Bool {
     switch fault {
-    case .crash: return stop(isPowerCut: false)
-    case .power: return stop(isPowerCut: true)
+    case .crash, .power:
+      stopDHTNode()
+      return stop(isPowerCut: fault == .power)
+    case .disconnect where world.datagrams != nil: return atSomeStream("closes a stream") { $1.close("cut") }
+    case .duplicate where world.datagrams != nil: return atSomeStream("dials once more") { $0.dial($1.key) }
     case .disconnect:
       guard let link = world.network.links.randomElement(using: &generator) else { return false }
       world.note("the connection of \(link.clientEnd.owner.name) and \(link.serverEnd.owner.name) ends")
@@ -92,7 +100,11 @@ final class FaultPlan {
     case .lag:
       world.note("the network is slow")
       world.network.delay = 10_000...1_500_000
-      later(5..<30) { [self] in world.network.delay = 200...3_000 }
+      world.datagrams?.damage = 10 * Self.usualDamage
+      later(5..<30) { [self] in
+        world.network.delay = 200...3_000
+        world.datagrams?.damage = Self.usualDamage
+      }
       return true
     case .slow, .full:
       guard let node = world.running.randomElement(using: &generator) else { return false }
@@ -125,12 +137,31 @@ final class FaultPlan {
   private func divide(_ isApart: (SimulatedNode) -> Bool) {
     var parts: [Int: Int] = [:]
     for node in world.nodes { parts[node.index] = isApart(node) ? 1 : 0 }
+    for node in world.datagrams?.dhtNodes ?? [] { parts[node.machine] = Int(random(0..<2)) }
     world.note("parts: \(world.nodes.map { "\($0.name):\(parts[$0.index] ?? 0)" }.joined(separator: " "))")
     world.network.divide(parts)
     later(5..<90) { [self] in
       world.note("the parts are joined")
       world.network.divide([:])
     }
+  }
+
+  // MARK: With a DHT
+
+  private func stopDHTNode() {
+    guard let node = world.datagrams?.dhtNodes.randomElement(using: &generator) else { return }
+    world.note("the DHT node \(node.machine) ends")
+    node.stop()
+    later(1..<60, node.start)
+  }
+
+  private func atSomeStream(_ label: String, _ body: @escaping (SwarmMember, SwarmStream) -> Void) -> Bool {
+    guard let node = world.running.randomElement(using: &generator),
+      let member = (node.process?.wiring as? TopicWiring)?.member,
+      let stream = member.streams.randomElement(using: &generator)
+    else { return false }
+    node.post(label) { _ in body(member, stream) }
+    return true
   }
 
   // MARK: Members

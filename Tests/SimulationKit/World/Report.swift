@@ -12,7 +12,7 @@ public struct Report: Sendable, Hashable, CustomStringConvertible {
   public var entryCount: Int
   /// The number of refused writes.
   public var refusedCount: Int
-  /// The number of delivered frames.
+  /// The number of delivered frames; with a DHT, of datagrams.
   public var frameCount: Int
   /// The number of bytes in these frames.
   public var byteCount: Int

@@ -16,6 +16,8 @@ public final class World {
   public let settings: WorldSettings
   let scheduler = Scheduler()
   let network: Network
+  /// Nil unless the nodes find each other in a DHT.
+  let datagrams: DatagramNetwork?
   private(set) var nodes: [SimulatedNode] = []
   private(set) lazy var checker = Checker(self)
   private var trace = Trace()
@@ -37,6 +39,8 @@ public final class World {
     self.settings = settings
     generator = SeededGenerator(seed: settings.seed)
     network = Network(scheduler, SeededGenerator(seed: generator.next()))
+    datagrams =
+      settings.dhtNodeCount == 0 ? nil : DatagramNetwork(scheduler, network, SeededGenerator(seed: generator.next()))
   }
 
   /// The text of the newest events, oldest first.
@@ -68,6 +72,7 @@ public final class World {
   ///
   /// - Throws: ``Violation``, or an unexpected error of a node.
   public func run() throws -> Report {
+    try datagrams?.startDHT(count: settings.dhtNodeCount)
     try found()
     let life = scheduler.now + UInt64(settings.minutes * 60_000_000)
     load.begin(until: life)
@@ -78,7 +83,7 @@ public final class World {
     return Report(
       traceHash: trace.hash, eventCount: trace.count, seconds: scheduler.now / 1_000_000,
       recoverySeconds: recovered, entryCount: load.acknowledged.count, refusedCount: load.refusedCount,
-      frameCount: network.frameCount, byteCount: network.byteCount,
+      frameCount: datagrams?.datagramCount ?? network.frameCount, byteCount: datagrams?.byteCount ?? network.byteCount,
       commitCount: nodes.reduce(0) { $0 + $1.disk.commitCount }, idleStepCount: steps, faultCounts: faults.counts,
       indexedLength: living.compactMap { $0.process?.node.base.indexedLength }.max() ?? 0)
   }
@@ -120,6 +125,7 @@ public final class World {
     }
     guard try Agreement(self).isReached() else { throw Violation("the nodes no longer agree, with nothing to do") }
     try Agreement(self).checkPresence()
+    if datagrams != nil { try Agreement(self).checkConnections() }
     return counts.max() ?? 0
   }
 

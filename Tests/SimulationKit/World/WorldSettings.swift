@@ -11,15 +11,19 @@ public struct WorldSettings: Sendable, Hashable {
   /// Whether all commits wait until they are durable. If false, nodes wait only before they send something that depends
   /// on a commit. If nil, each node's setting is random.
   public var syncsEachCommit: Bool?
+  /// The size of the DHT in which the nodes find each other. With 0 they connect by address.
+  public var dhtNodeCount: Int
 
   /// Creates settings.
   public init(
-    seed: UInt64, nodeCount: Int = 3, minutes: Double = 10, faults: Faults = .all, syncsEachCommit: Bool? = nil
+    seed: UInt64, nodeCount: Int = 3, minutes: Double = 10, faults: Faults = .all, syncsEachCommit: Bool? = nil,
+    dhtNodeCount: Int = 0
   ) {
     self.seed = seed
     self.nodeCount = nodeCount
     self.minutes = minutes
     self.faults = faults
+    self.dhtNodeCount = dhtNodeCount
     self.syncsEachCommit = syncsEachCommit
   }
 
@@ -27,6 +31,7 @@ public struct WorldSettings: Sendable, Hashable {
   public var arguments: String {
     var text = "--seed \(seed) --nodes \(nodeCount) --minutes \(minutes) --faults \(faults.list)"
     if let syncsEachCommit { text += syncsEachCommit ? " --sync full" : " --sync normal" }
+    if dhtNodeCount > 0 { text += " --dht \(dhtNodeCount)" }
     return text
   }
 }

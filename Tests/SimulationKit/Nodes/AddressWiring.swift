@@ -1,0 +1,43 @@
+import TestSupport
+
+/// Connects a process to all nodes that are older, as with `--peer`, over the connections of the ``Network``.
+final class AddressWiring: Wiring {
+  private unowned let process: NodeProcess
+  private var dialer: Dialer
+
+  init(_ process: NodeProcess, _ generator: SeededGenerator) {
+    self.process = process
+    dialer = Dialer(generator)
+  }
+
+  private var owner: SimulatedNode { process.owner }
+  private var network: Network { owner.world.network }
+
+  func start() { for index in 0..<owner.index { dialer.add(index, at: process.now) } }
+
+  var nextDeadline: UInt64? { dialer.nextDeadline }
+
+  func expire() { for index in dialer.due(at: process.now) { network.dial(from: owner, to: owner.world.nodes[index]) } }
+
+  /// The network posts each frame by itself.
+  func deliver() {}
+
+  func send(_ output: [(connection: SimulatedConnection, frames: [[UInt8]])]) {
+    for (connection, frames) in output { network.send(frames, from: connection, at: owner.disk.time) }
+  }
+
+  func stop(isPowerCut: Bool) { for end in process.connections { network.ended(end, isSilent: isPowerCut) } }
+
+  func opened(_ connection: SimulatedConnection) throws {
+    guard connection.isOpen else { return }
+    dialer.connected(connection.remote.index, at: process.now)
+    try process.opened(connection)
+  }
+
+  func dialFailed(_ server: SimulatedNode) { dialer.ended(server.index, at: process.now) }
+
+  func closed(_ connection: SimulatedConnection) {
+    process.closed(connection)
+    if !process.connections.contains(where: { $0.remote === connection.remote }) { dialFailed(connection.remote) }
+  }
+}
