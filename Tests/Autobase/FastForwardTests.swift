@@ -117,6 +117,35 @@ import Testing
     #expect(try cluster.bases[3].view("view").length == 160)
   }
 
+  /// The only member has but the last block of the core that the founder names, as after a fast-forward through it. Each new
+  /// node gets past that core, and can lead the next one.
+  @Test func newNodesPassACoreThatNoPeerCanComplete() throws {
+    var cluster = try StoreCluster(2)
+    try cluster.bases[0].appendAck()
+    try cluster.bases[0].append(cluster.addition(of: 1))
+    try cluster.settle([0, 1])
+    for i in 0..<40 { try cluster.bases[0].append(cluster.value("\(i)")) }
+    try cluster.settle([0, 1])
+    let old = cluster.bases[0].systemKey
+    try cluster.bases[1].append(cluster.removal(of: 0))
+    try cluster.settle([0, 1])
+    for i in 0..<40 { try cluster.bases[1].append(cluster.value("later \(i)")) }
+    for (key, kept) in [(old, 1), (cluster.bases[0].key, 8)] as [(Fixed32, UInt64)] {
+      let log = try cluster.stores[1].get(key: key)
+      try log.clear(0..<log.length - kept)
+    }
+    for next in 2...3 {
+      try cluster.add(seed: UInt8(next + 1))
+      cluster.bases[next].setFastForwardTarget(old)
+      for _ in 0..<6 {
+        try cluster.settle([next - 1, next])
+        cluster.now += 5_000
+      }
+      try expectEqual(cluster, [1, next])
+      #expect(try cluster.stores[next].get(key: old).userData(UserDataKey.referrer) == cluster.bases[0].key.bytes)
+    }
+  }
+
   /// A member was away while the others changed, and all that it knew are gone. Those that are left continued from a signed
   /// state, and lack the nodes that it waits for.
   @Test func absentMemberJumpsOverNodesThatNobodyHas() throws {

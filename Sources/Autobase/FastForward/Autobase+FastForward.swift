@@ -164,6 +164,7 @@ extension Autobase {
       for view in old where !kept.contains(view.key) && view.length > view.signedLength {
         try view.reset(to: view.signedLength)
       }
+      try target.detour.remember(in: self)
       tip.reset()
       try storeBoot(BootRecord(key: key, systemLength: target.length, fastForwarding: true))
       endFastForward()

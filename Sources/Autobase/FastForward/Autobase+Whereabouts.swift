@@ -103,13 +103,13 @@ extension Autobase {
     let (place, bee) = (length, other.bee(at: length))
     let found = try needs.read(key, "the system core") { try SystemView.info(at: place, bee) }
     guard let found, let info = found else { return false }
+    if theirs != own, theirs.starts(with: own) { return true }
     let standing = try standing(in: bee, other, key, &needs)
     guard needs.isEmpty else { return false }
     func isOlder() throws -> Bool { try own.starts(with: theirs) && isPast(other, at: place) }
     if theirs == own {
       return try hasQuorum(info, key) && !hasQuorum(indexedInfo, system.view.key) && !isOlder()
     }
-    if theirs.starts(with: own) { return true }
     switch standing {
     case .strangers: return isGreater
     case .removed: return try isGreater || left.isAlive(key, signed: other.length) && !isOlder()

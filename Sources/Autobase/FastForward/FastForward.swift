@@ -17,16 +17,16 @@ import Hypercore
 ///
 /// A frozen log, whose writer signed two histories, gets no more blocks, so the fast-forward does not wait for it.
 ///
-/// The fast-forward fails after ``timeoutMilliseconds`` without new data.
+/// After ``timeoutMilliseconds`` without new data, the fast-forward takes a ``Detour`` if there is one, or fails.
 struct FastForward {
   /// The target system core, once it is known.
   private(set) var key: Fixed32?
   /// The writer whose newest block names the target, in a base that knows only its key.
   let writer: Fixed32?
   /// Minimum number of blocks to gain.
-  let minimum: UInt64
+  private var minimum: UInt64
   /// Whether to move there even if that gains nothing.
-  let isForced: Bool
+  private var isForced: Bool
   /// The signed length that a peer has announced.
   let announcedLength: UInt64
   /// The target length, once the core's signed length is known.
@@ -35,6 +35,9 @@ struct FastForward {
   private(set) var deadline: UInt64
   /// Whether the writer's newest block has not come in time.
   private var isLate = false
+  private(set) var detour = Detour()
+  /// As much of the target as a detour needs; empty until its last block is stored.
+  private var signpost: (indexers: [Fixed32], replacements: [[UInt8]]) = ([], [])
 
   static let timeoutMilliseconds: UInt64 = 5000
   static let defaultMinimum: UInt64 = 16
@@ -81,14 +84,25 @@ struct FastForward {
     }
     if (needs.missing, length) != before { deadline = now + Self.timeoutMilliseconds }
     guard now >= deadline else { return .waits }
-    guard key == nil, !isLate else { return .failed }
-    isLate = true
+    if let passed = key {
+      guard passed != base.systemKey else { return .failed }
+      detour.pass(passed, indexers: signpost.indexers, replacements: signpost.replacements)
+      (key, length, signpost, isLate) = (nil, 0, ([], []), false)
+      (minimum, isForced) = (Self.defaultMinimum, false)
+    } else {
+      guard !isLate else { return .failed }
+      isLate = true
+    }
     deadline = now + Self.timeoutMilliseconds
-    return .waits
+    return step(base, now: now)
   }
 
   private mutating func gather(_ base: Autobase) throws -> Outcome {
-    if let writer, key == nil {
+    if key == nil, !detour.passed.isEmpty {
+      key = try detour.next(base, isLate: isLate, &needs)
+      if key == nil { return needs.isEmpty ? .failed : .waits }
+      needs = NeededBlocks()
+    } else if let writer, key == nil {
       let log = LoggedMessages(log: try base.storage.writer(writer), keys: base.keys)
       key = FirstCore.key(in: log, isLate: isLate, &needs)
       if key == nil, !needs.isEmpty { return .waits }
@@ -98,12 +112,16 @@ struct FastForward {
     let expected = isForced ? 1 : min(announcedLength, base.length + minimum)
     guard let system = try SignedSystem(key, length: max(expected, length), base, &needs) else { return .waits }
     if length == 0 { length = system.length }
-    guard isForced || length >= base.length + minimum else { return .notWorthwhile }
+    guard isForced || length >= base.length + minimum, system.replacements.starts(with: detour.replacements) else {
+      // An indexer that was behind names an earlier core. The detour goes on at the deadline.
+      return detour.passed.isEmpty ? .notWorthwhile : .waits
+    }
     let bee = system.bee(at: length)
     let target = length
     let found: SystemInfo?? = try needs.read(key, "the system core") { try SystemView.info(at: target, bee) }
     guard let found else { return .waits }
     guard let info = found, info.members > 0 else { return .failed }
+    signpost = (info.indexers.map(\.key), system.replacements)
     try gather(info, bee, key, base)
     return needs.isEmpty ? .ready : .waits
   }
