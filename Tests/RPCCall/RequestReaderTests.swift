@@ -49,6 +49,12 @@ import ToolKit
     #expect(try read(text).map { $0.drop { $0 != " " } } == [" a x", " b y"])
   }
 
+  /// As `JSON.stringify` and `jq -c` write a list.
+  @Test func arrayOfAllRequestsMayBeOneLine() throws {
+    let items = (0..<2_000).map { #"{"name":"e\#($0)","driveKey":"x"}"# }
+    #expect(try read(" [" + items.joined(separator: ", ") + "]") == (0..<2_000).map { "1 e\($0) x" })
+  }
+
   /// JSON in a cell keeps its text, except for capitals such as TRUE.
   @Test func cellsKeepTheirText() throws {
     let text =

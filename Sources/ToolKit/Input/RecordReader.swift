@@ -10,7 +10,7 @@ public struct RecordReader: ~Copyable {
   private let framing: RecordFraming
   private let limit: Int
   private let closes: Bool
-  private var buffer: [UInt8]
+  private(set) var buffer: [UInt8]
   private var start = 0
   private var end = 0
   private var atEnd = false
@@ -180,19 +180,12 @@ public struct RecordReader: ~Copyable {
   /// Reads more bytes after `end`; false at the end of the stream.
   private mutating func fill() throws(ToolError) -> Bool {
     if atEnd { return false }
-    if start == end {
+    if start > 0 {
+      buffer.withUnsafeMutableBytes { _ = memmove($0.baseAddress!, $0.baseAddress! + start, end - start) }
+      end -= start
       start = 0
-      end = 0
     }
-    if end == buffer.count {
-      if start > 0 {
-        buffer.withUnsafeMutableBytes { _ = memmove($0.baseAddress!, $0.baseAddress! + start, end - start) }
-        end -= start
-        start = 0
-      } else {
-        buffer.append(contentsOf: repeatElement(0, count: buffer.count))
-      }
-    }
+    if end == buffer.count { buffer.append(contentsOf: repeatElement(0, count: buffer.count)) }
     if decoder != nil { return try fillWithText() }
     let offset = end
     let count = try System.receive(descriptor, name) {

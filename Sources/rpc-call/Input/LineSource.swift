@@ -7,9 +7,11 @@ struct LineSource: ~Copyable {
     /// Counted from 1.
     var number: Int
     var bytes: [UInt8]
+    /// Where the unread part begins. One line may hold an array of all requests, so its rest is never copied.
+    var start = 0
 
-    /// The index of the first byte that is not white space; nil in a blank line.
-    var indentation: Int? { bytes.firstIndex { $0 != 0x20 && $0 != 0x09 && $0 != 0x0d } }
+    /// The index of the first unread byte that is not white space; nil in a blank line.
+    var indentation: Int? { bytes[start...].firstIndex { $0 != 0x20 && $0 != 0x09 && $0 != 0x0d } }
     var isBlank: Bool { indentation == nil }
     /// Whether the line begins with an array or an object.
     var beginsJSON: Bool {

@@ -33,11 +33,11 @@ struct ValueSplitter {
         rest = Self.end(of: line, from: start + 1)
         continue
       case UInt8(ascii: "{"), UInt8(ascii: "["):
-        if let value = try? JSON(parsingExactly: line.bytes) {
+        if line.start == 0, let value = try? JSON(parsingExactly: line.bytes) {
           return RequestReader.Item(line: line.number, content: .success(value))
         }
         return try collect(line, from: start, &source)
-      default: return item(line.number, line.bytes)
+      default: return item(line.number, Array(line.bytes[line.start...]))
       }
     }
     guard let number = openArray else { return nil }
@@ -53,7 +53,7 @@ struct ValueSplitter {
   }
 
   private static func end(of line: LineSource.Line, from start: Int) -> LineSource.Line {
-    LineSource.Line(number: line.number, bytes: Array(line.bytes[start...]))
+    LineSource.Line(number: line.number, bytes: line.bytes, start: start)
   }
 
   /// Reads a value that begins on this line and ends on it or on a later one.
@@ -76,7 +76,7 @@ struct ValueSplitter {
           return item(first.number, text)
         case .invalid:
           text += line.bytes[(line.number == first.number ? start : 0)...]
-          if line.number != first.number { try skip(from: line, indentation: first.indentation ?? 0, &source) }
+          if line.number != first.number { try skip(from: line, indentation: start - first.start, &source) }
           return item(first.number, text)
         }
       }
