@@ -39,6 +39,9 @@ struct Pacer {
 
   var isOpen: Bool { credit > 0 }
 
+  /// When the credit will allow the next packet.
+  func openTime(bytesPerMillisecond rate: Int?) -> UInt64 { filledAt + 1 + UInt64(max(0, -credit) / (rate ?? .max)) }
+
   /// Adds what may leave since the last call.
   mutating func fill(at now: UInt64, bytesPerMillisecond rate: Int?, packetByteCount: Int) {
     guard let rate else {

@@ -94,7 +94,7 @@ extension UDXStream {
     } else {
       if let acknowledgeAt { next = acknowledgeAt }
       if let askAt = remoteWindow.askAt { next = min(next, askAt) }
-      if timer.isPaced { next = min(next, now + 1) }
+      if timer.isPaced { next = min(next, pacer.openTime(bytesPerMillisecond: control.bytesPerMillisecond)) }
       if flight.missingCount > 0 { next = min(next, flightDeadline) }
     }
     deadline = next == .max ? nil : next

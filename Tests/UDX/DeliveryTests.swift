@@ -78,4 +78,21 @@ import Testing
     #expect(couple.a.endpoint.nextDeadline == nil && couple.b.endpoint.nextDeadline == nil)
     #expect(couple.a.wakeCount < 10 && couple.b.wakeCount < 10)
   }
+
+  @Test func messagesAreSentWhetherOrNotAnyAreRead() {
+    let couple = Couple()
+    couple.a.isReading = false
+    #expect(couple.toB.sendMessage([1, 2, 3]))
+    couple.network.run(milliseconds: 100)
+    #expect(couple.network.sent.map { Array($0.payload) } == [[1, 2, 3]])
+    #expect(couple.network.sent.first?.header.flags == .message)
+  }
+
+  @Test func aSlowStreamWakesForItsPacketsAndNotEachMillisecond() {
+    let couple = Couple()
+    couple.network.link = Link(delay: 100, capacity: (bytesPerMillisecond: 20, queue: 50_000))
+    couple.toB.write([UInt8](repeating: 1, count: 200 * UDXStream.payloadByteCount))
+    #expect(couple.network.run { couple.toB.unacknowledgedByteCount == 0 })
+    #expect(couple.a.wakeCount <= 400)
+  }
 }
