@@ -74,11 +74,19 @@ public struct RecordIterator {
   }
 
   /// Skips all remaining keys and returns their number.
-  public mutating func count() throws -> Int {
-    guard !overlays.isEmpty || front != nil else { return min(remaining, try stored.count()) }
+  public mutating func count() throws -> Int { try skip(.max) }
+
+  /// Skips keys without reading their records.
+  ///
+  /// - Returns: their number, which is less than `limit` at the end.
+  public mutating func skip(_ limit: Int) throws -> Int {
     var count = 0
-    while count < remaining, try nextHit() != nil { count += 1 }
-    remaining = 0
+    if overlays.isEmpty, front == nil {
+      count = try stored.skip(min(limit, remaining))
+    } else {
+      while count < min(limit, remaining), try nextHit() != nil { count += 1 }
+    }
+    remaining = count < limit ? 0 : remaining - count
     return count
   }
 

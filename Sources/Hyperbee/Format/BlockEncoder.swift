@@ -1,8 +1,6 @@
-/// Encodes put and delete blocks. Reuses its buffers for all blocks of a batch.
+/// Encodes put and delete blocks. Reuses its buffer for all blocks of a batch.
 struct BlockEncoder {
   private var index: [UInt8] = []
-  private var keys: [UInt8] = []
-  private var children: [UInt8] = []
 
   /// - Parameter levels: the tree nodes of the block, in order, with their current contents.
   mutating func encode(key: [UInt8], value: [UInt8]?, levels: [Child?]) -> [UInt8] {
@@ -23,17 +21,30 @@ struct BlockEncoder {
     return bytes
   }
 
+  /// A put writes about a hundred numbers, so they go into plain memory: an array checks its buffer for each byte.
   private mutating func append(_ node: DraftNode?) {
-    keys.removeAll(keepingCapacity: true)
-    children.removeAll(keepingCapacity: true)
-    if let node {
-      for i in 0..<node.keys.count { Protobuf.append(node.keys.sequence(i), to: &keys) }
-      for link in node.children {
-        let address = link.address
-        Protobuf.append(address.sequence, to: &children)
-        Protobuf.append(UInt64(address.offset), to: &children)
+    guard let node else { return Protobuf.append(field: 1, count: 0, to: &index) }
+    let (keys, children) = (node.keys, node.children)
+    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: 10 * (keys.count + 2 * children.count)) { numbers in
+      var end = 0
+      func put(_ value: UInt64) {
+        Protobuf.bytes(of: value) {
+          numbers[end] = $0
+          end += 1
+        }
       }
+      for i in 0..<keys.count { put(keys.sequence(i)) }
+      let middle = end
+      for link in children {
+        let address = link.address
+        put(address.sequence)
+        put(UInt64(address.offset))
+      }
+      append(keys: .init(rebasing: numbers[..<middle]), children: .init(rebasing: numbers[middle..<end]))
     }
+  }
+
+  private mutating func append(keys: UnsafeBufferPointer<UInt8>, children: UnsafeBufferPointer<UInt8>) {
     let size =
       (keys.isEmpty ? 0 : Protobuf.fieldSize(keys.count)) + (children.isEmpty ? 0 : Protobuf.fieldSize(children.count))
     Protobuf.append(field: 1, count: size, to: &index)

@@ -6,13 +6,17 @@ enum Protobuf {
   /// The size of a length-delimited field with `count` bytes of content, with its tag and length.
   static func fieldSize(_ count: Int) -> Int { 1 + size(UInt64(count)) + count }
 
-  static func append(_ value: UInt64, to bytes: inout [UInt8]) {
+  static func append(_ value: UInt64, to bytes: inout [UInt8]) { Self.bytes(of: value) { bytes.append($0) } }
+
+  /// Passes on the bytes of a varint.
+  @inline(__always)
+  static func bytes(of value: UInt64, _ put: (UInt8) -> Void) {
     var value = value
     while value >= 0x80 {
-      bytes.append(UInt8(truncatingIfNeeded: value) | 0x80)
+      put(UInt8(truncatingIfNeeded: value) | 0x80)
       value >>= 7
     }
-    bytes.append(UInt8(value))
+    put(UInt8(value))
   }
 
   /// Appends the tag and length of a length-delimited field.

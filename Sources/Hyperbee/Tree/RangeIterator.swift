@@ -33,11 +33,16 @@ public struct RangeIterator {
   }
 
   /// Counts all remaining entries and skips them, without reading their blocks.
-  public mutating func count() throws -> Int {
+  public mutating func count() throws -> Int { try skip(.max) }
+
+  /// Skips entries without reading their blocks.
+  ///
+  /// - Returns: their number, which is less than `limit` at the end.
+  public mutating func skip(_ limit: Int) throws -> Int {
     try cursor.tree.log.reading {
       var count = 0
-      while count < remaining, try cursor.next() != nil { count += 1 }
-      remaining = 0
+      while count < min(limit, remaining), try cursor.next() != nil { count += 1 }
+      remaining = count < limit ? 0 : remaining - count
       return count
     }
   }

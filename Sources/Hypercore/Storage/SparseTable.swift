@@ -47,9 +47,7 @@ struct SparseTable<Value> {
     let start = near.count
     for _ in start..<place { near.append(nil) }
     guard !far.isEmpty else { return }
-    for index in far.keys where index &- base < UInt64(place) {
-      near[Int(index &- base)] = far.removeValue(forKey: index)
-    }
+    for new in start..<place { near[new] = far.removeValue(forKey: base &+ UInt64(new)) }
     // If the dictionary holds a value for the next place, the value about to be stored replaces it.
     if far.removeValue(forKey: base &+ UInt64(place)) != nil { count -= 1 }
   }

@@ -17,8 +17,8 @@ public final class RegistryView {
 
   private init(_ database: HyperDB) { self.database = database }
 
-  /// 20 MB for tree nodes: all of about 50,000 entries, or the upper levels of some million.
-  private static let cachedNodes = 13_000
+  /// 15 MB for tree nodes: all of about 40,000 entries, or the upper levels of some million.
+  private static let cachedNodes = 10_000
 
   /// The name of the view in a base.
   public static let name = "db-view"
