@@ -12,7 +12,7 @@ extension NodeDriver {
     topic.onAnnounce = { [unowned self] _, hints in
       do {
         let known = try hints.filter { try isOfMember($0.key) }
-        for hint in known where heard[hint.key] == nil || hint.length ?? 0 > heard[hint.key]?.length ?? 0 {
+        for hint in known where heard[hint.key] == nil || hint.length > heard[hint.key]?.length ?? 0 {
           heard[hint.key] = Autobase.Hint(key: hint.key, length: hint.length)
         }
         if !known.isEmpty { didStore() }

@@ -58,6 +58,8 @@ public final class NodeDriver {
   let settings: Settings
   private let acknowledger: Acknowledger
   private var catchingUp = CatchingUp()
+  var counter = EntryCounter()
+  private var countTime: UInt64?
   private var retryTime: UInt64?
   /// The store's generation when ``follow(at:)`` last took it in. Commits of other processes increase it.
   private var followedGeneration: UInt64?
@@ -124,8 +126,6 @@ public final class NodeDriver {
     replicator.onPeer = { [unowned self] _, _, change in if change == .opened { didStore() } }
     for card in cards.introduce() { onEvent?(.introduced(card)) }
     joinTopic()
-    // An older version did not keep the count. Counting a large registry takes a moment, so do it before peers come.
-    try? node.noteEntryCount(isPatient: true)
     advance(at: now)
   }
 
@@ -198,7 +198,7 @@ public final class NodeDriver {
   public var nextDeadline: UInt64? {
     let base = node.base
     let vote = acknowledger.nextDeadline.map { max($0, catchingUp.nextLook) }
-    let own = [vote, base.fastForwardDeadline, base.recoveryDeadline].compactMap { $0 }.min()
+    let own = [vote, base.fastForwardDeadline, base.recoveryDeadline, countTime].compactMap { $0 }.min()
     // After a failure, the base does nothing before the retry.
     return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline].compactMap { $0 }.min()
   }
@@ -209,7 +209,9 @@ public final class NodeDriver {
     if let time = retryTime, time <= now { return advance(at: now) }
     guard retryTime == nil else { return }
     let base = node.base
-    if [base.fastForwardDeadline, base.recoveryDeadline].contains(where: { $0 ?? .max <= now }) { advance(at: now) }
+    if [base.fastForwardDeadline, base.recoveryDeadline, countTime].contains(where: { $0 ?? .max <= now }) {
+      advance(at: now)
+    }
     guard retryTime == nil, isVoteDue(now) else { return }
     attempt(at: now) {
       try awaitTurn()
@@ -303,7 +305,8 @@ public final class NodeDriver {
     do {
       try body()
       try acknowledger.update(now: now)
-      try node.noteEntryCount()
+      try counter.step(node)
+      countTime = counter.isCounting ? now + settings.turnMilliseconds : nil
       // A node with nothing to write would not notice otherwise that the store's files are gone.
       note(displacement)
       retryTime = nil

@@ -34,10 +34,6 @@ public final class RegistryNode {
   public let application: RegistryApplication
   /// The key pair by which callers know the node; nil when the store is read-only and its secrets are missing.
   public let serverKeyPair: KeyPair?
-  /// How many blocks the signed view grows before the entries are counted again. An entry is four blocks.
-  var countInterval: UInt64 = 8192
-  /// The length of the signed view at which that is due.
-  var nextCountLength: UInt64 = 0
 
   /// Opens the node of a store. Creates a new registry when the store holds none.
   ///

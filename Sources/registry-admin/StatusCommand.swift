@@ -1,5 +1,6 @@
 import ArgumentParser
 import Corestore
+import Glibc
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -36,8 +37,13 @@ struct StatusCommand: ParsableCommand {
       let live = LiveStatus.ask(
         directory: directory,
         timeoutMilliseconds: max(1, min(LiveStatus.patienceMilliseconds, Int32(clamping: limit))))
-      let report = try store.read { try NodeReport(RegistryNode(store), directory: directory, live: live, options) }
-      let isAwaited = waitSynced && !report.isSynced || waitIndexed && !report.status.isIndexed
+      let (report, isAwaited) = try store.read {
+        let node = try RegistryNode(store)
+        var report = try NodeReport(node, directory: directory, live: live, options)
+        let isAwaited = waitSynced && !report.isSynced || waitIndexed && !report.status.isIndexed
+        if !isAwaited { try report.countEntries(node) }
+        return (report, isAwaited)
+      }
       if isAwaited, patience.wait() {
         try store.checkFiles()
         continue
@@ -85,6 +91,8 @@ struct StatusCommand: ParsableCommand {
 struct Patience {
   private let watcher: StoreWatcher
   private let end: ContinuousClock.Instant
+  /// The least time between two looks. It grows, since a node that catches up commits hundreds of times a second.
+  private var pauseMilliseconds: Int64 = 0
 
   init(directory: String, milliseconds: Int64) {
     watcher = StoreWatcher(directory: directory)
@@ -102,7 +110,10 @@ struct Patience {
   mutating func wait() -> Bool {
     let rest = rest
     guard rest > 0 else { return false }
-    _ = watcher.wait(timeoutMilliseconds: Int(min(rest, 250)))
+    let pause = min(rest, pauseMilliseconds)
+    pauseMilliseconds = min(pause + 2, 200)
+    usleep(UInt32(pause) * 1_000)
+    _ = watcher.wait(timeoutMilliseconds: Int(min(rest, 250) - pause))
     return true
   }
 }

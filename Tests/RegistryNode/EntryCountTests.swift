@@ -18,7 +18,8 @@ import Testing
     var random = SeededGenerator(seed: seed)
     let service = RegistryService(try RegistryNode(Corestore.inMemory()), rights: RegistryRights(unnamedWriters: .all))
     let node = service.node
-    node.countInterval = 1
+    var counter = EntryCounter()
+    (counter.interval, counter.sliceCount) = (1, 12)
     let log = try node.store.get(key: node.base.view(RegistryView.name).key)
     #expect(try node.entryCount() == 0)
     var names: Set<String> = []
@@ -35,24 +36,31 @@ import Testing
       for reply in service.respond(to: calls) { _ = try reply.get() }
       #expect(try node.entryCount() == names.count, "seed \(seed), round \(round)")
       if random.next() % 4 == 0, log.length > 0 {
-        try node.noteEntryCount(isPatient: true)
+        repeat { try counter.step(node) } while counter.isCounting
         #expect(try EntryCount(storedWith: log)?.count == names.count, "seed \(seed), round \(round)")
       }
     }
   }
 
-  /// A registry of an older version has no count, and may be large.
-  @Test func nodeCountsALargeRegistryWhenItStarts() throws {
+  /// A view that was fetched, or written by an older version, has no count and may be large.
+  @Test func nodeCountsALargeRegistryInSlicesOnceItHasAllBlocks() throws {
     let service = RegistryService(try RegistryNode(Corestore.inMemory()), rights: RegistryRights(unnamedWriters: .all))
     let node = service.node
-    node.countInterval = 1
     let entries = (0..<5).map { Entry(name: "e\($0)", driveKey: drive, type: "t") }
     _ = service.respond(to: entries.map { .init(caller: drive, method: "put-entry", value: $0.encoded()) })
     let log = try node.store.get(key: node.base.view(RegistryView.name).key)
     #expect(try EntryCount(storedWith: log) == nil)
     let driver = NodeDriver(
       node, replicator: StoreReplicator(store: node.store), generator: SeededGenerator(seed: 1))
+    (driver.counter.interval, driver.counter.sliceCount) = (1, 2)
+    let proof = try log.proof(for: ProofRequest(block: .init(index: 2, nodes: 0)))
+    try log.clear(2..<3)
     driver.start(at: 0)
+    #expect(!driver.counter.isCounting)
+    try log.apply(proof)
+    driver.committed(at: 0)
+    #expect(try driver.counter.isCounting && EntryCount(storedWith: log) == nil)
+    while let time = driver.nextDeadline, time < 100 { driver.expire(at: time) }
     #expect(try EntryCount(storedWith: log)?.count == entries.count)
   }
 

@@ -76,6 +76,8 @@ public struct LiveStatus: Sendable {
   public var replicatingCount = 0
   /// How many clients that came through the DHT were turned away because there were too many at a time.
   public var turnedAwayCount = 0
+  /// Why its search in a DHT has led to no other node; nil without a DHT, and while a peer is connected.
+  public var search: NodeWait?
   /// Why the node cannot write to its store, or why it cannot continue.
   public var storeProblem: StoreProblem?
 }

@@ -8,8 +8,10 @@ extension NodeDriver {
   /// - Parameters:
   ///   - peers: the peers that the node was told to connect to.
   ///   - others: further reasons to wait, such as a full disk.
+  ///   - search: the outcome of the last search in a DHT, as a reason to wait while no peer is connected.
   public func status(
-    at now: UInt64, peers: [LiveStatus.Peer] = [], others: [NodeWait] = []
+    at now: UInt64, peers: [LiveStatus.Peer] = [], others: [NodeWait] = [], search: NodeWait? = nil,
+    turnedAwayCount: Int = 0
   ) throws -> NodeStatus {
     let roles = Dictionary(wanted.map { ($0.key, $0.role) }) { first, _ in first }
     var live = LiveStatus()
@@ -29,6 +31,8 @@ extension NodeDriver {
         waits: status.waits.map { "\($0)" })
     }
     live.peers = peers
+    live.search = peers.contains(where: \.isConnected) ? nil : search
+    live.turnedAwayCount = turnedAwayCount
     live.nodes = nodes(at: now)
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }

@@ -17,6 +17,7 @@ extension NodeStatus {
     if let live {
       object["replicating"] = .integer(Int64(live.replicatingCount))
       object["turnedAway"] = .integer(Int64(live.turnedAwayCount))
+      if let search = live.search { object["search"] = search.json(name) }
       object["peers"] = .array(live.peers.map(\.json))
       object["logs"] = .array(live.logs.filter { $0.isOfRegistry || !isPublic }.map { $0.json(name) })
       if let problem = live.storeProblem {
@@ -43,6 +44,9 @@ extension LiveStatus {
     nodes = list("nodes") { Node($0) }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
+    if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
+      search = NodeWait(reason, text)
+    }
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
   }

@@ -74,8 +74,8 @@ extension LiveStatus {
     let down = peers.filter { !$0.isConnected }.map { "\($0.name) (\($0.state))" }
     let strange = peers.filter(\.isConnected).map(\.name)
     guard !strange.isEmpty else {
-      return ": "
-        + (down.isEmpty ? "none is connected, and the node was started without --peer" : down.joined(separator: ", "))
+      guard down.isEmpty else { return ": " + down.joined(separator: ", ") }
+      return ": none is connected" + (search == nil ? ", and the node was started without --peer" : "")
     }
     let others = down.isEmpty ? "" : "; not connected: " + down.joined(separator: ", ")
     let (are, have) = strange.count == 1 ? ("is", "has") : ("are", "have")

@@ -12,9 +12,9 @@ public struct NodeStatus: Sendable {
   /// The logs of the registry's writers and views.
   public let logs: [Log]
   /// What only the running node knows; nil when no node answers.
-  public package(set) var live: LiveStatus?
+  public let live: LiveStatus?
   /// What the node waits for, most urgent first; empty when everything is indexed and signed.
-  public package(set) var waits: [NodeWait] = []
+  public private(set) var waits: [NodeWait] = []
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -30,6 +30,8 @@ public struct NodeStatus: Sendable {
     let store = live?.storeProblem.map { NodeWait("store", "the store: \($0)") }
     waits = [store].compactMap(\.self) + others
     waits += membershipWaits(try node.admission(name), name) + baseWaits(name) + replicationWaits(name)
+    // A registry of one node is complete without others.
+    if !waits.isEmpty, let search = live?.search { waits.append(search) }
   }
 
   public var view: AutobaseStatus.View? { base.views.first { $0.name == RegistryView.name } }

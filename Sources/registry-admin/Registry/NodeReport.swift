@@ -17,8 +17,8 @@ struct NodeReport {
   let view: AutobaseStatus.View
   /// All current and former members. While blocks of the system view are missing, only those whose logs are open.
   let members: [(key: Fixed32, member: Member)]
-  /// Nil while blocks of the view are missing, for example after a fast-forward.
-  let entries: Int?
+  /// Nil while blocks of the view are missing, for example after a fast-forward, and until ``countEntries(_:)``.
+  private(set) var entries: Int?
   let storeSize: UInt64
   let activity: WriterActivity
   /// The names of the nodes, and which of them are up.
@@ -42,9 +42,13 @@ struct NodeReport {
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
     members = try Self.members(node, status.base)
-    do { entries = try node.entryCount() } catch is LogError { entries = nil }
     activity = try WriterActivity(node, status.base, window: WriterActivity.standardWindowMilliseconds)
     nodes = try KnownNodes(node, answer.status)
+  }
+
+  /// A step of its own, since it reads the whole view while the node has stored no count.
+  mutating func countEntries(_ node: RegistryNode) throws {
+    do { entries = try node.entryCount() } catch is LogError { entries = nil }
   }
 
   private static func members(

@@ -156,13 +156,9 @@ final class NodeHost: @unchecked Sendable {
         name: "\(peer.peer)", isConnected: isConnected, state: "\(peer)", connectionCount: peer.connectionCount)
     }
     let shortage = DiskSpace.shortage(directory).map { [NodeWait("disk-full", $0)] }
-    var status = try driver.status(at: loop?.now ?? 0, peers: peers, others: shortage ?? [])
-    status.live?.turnedAwayCount = loop?.dht?.turnedAwayCount ?? 0
-    // A registry of one node is complete without others.
-    if !status.waits.isEmpty, !peers.contains(where: \.isConnected), let wait = topics?.wait {
-      status.waits.append(wait)
-    }
-    return status
+    return try driver.status(
+      at: loop?.now ?? 0, peers: peers, others: shortage ?? [], search: topics?.wait,
+      turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
   }
 
   /// Takes note of the results of answered calls, given by method.
