@@ -1,3 +1,4 @@
+public import ByteCoding
 internal import Glibc
 
 extension DatagramSocket {
@@ -17,7 +18,7 @@ extension DatagramSocket {
   /// - Parameter size: the size of each datagram but the last, which may be shorter.
   /// - Returns: false when the socket has no room for them. What the network refuses is lost, like any datagram that gets
   ///   lost on its way.
-  func send(_ datagrams: UnsafeRawBufferPointer, ofSize size: Int, to address: Address) -> Bool {
+  public func send(_ datagrams: UnsafeRawBufferPointer, ofSize size: Int, to address: Address) -> Bool {
     if datagrams.count > size {
       switch sendSegments(datagrams, size, address) {
       case .taken: return true

@@ -5,6 +5,8 @@ import Glibc
 enum Bench {
   static func main() {
     do {
+      let words = CommandLine.arguments
+      if words.count == 3, words[1] == SocketStream.senderOption { return try SocketStream.send(to: words[2]) }
       try run(Arguments(CommandLine.arguments.dropFirst()))
     } catch {
       let message = Array("bench: error: \(error)\n".utf8)

@@ -2,7 +2,7 @@
 final class DHTProgram {
   /// Where it listens.
   let address: String
-  private let program: RunningProgram
+  let program: RunningProgram
 
   init(_ workspace: Workspace) throws {
     let messages = workspace.fresh("dht")

@@ -44,6 +44,15 @@ struct Program {
       && information.si_signo == SIGCHLD
   }
 
+  /// The processor time of all its threads so far.
+  func processorMilliseconds() throws -> Double {
+    var (clock, time) = (clockid_t(), timespec())
+    guard clock_getcpuclockid(process, &clock) == 0, clock_gettime(clock, &time) == 0 else {
+      throw BenchError("no processor time of process \(process)")
+    }
+    return Double(time.tv_sec) * 1e3 + Double(time.tv_nsec) / 1e6
+  }
+
   /// Resident memory in MB, anonymous and mapped pages together, as ps shows it.
   func residentMegabytes() throws -> Double {
     for line in try readText("/proc/\(process)/status").split(separator: "\n") where line.hasPrefix("VmRSS:") {

@@ -13,11 +13,7 @@ extension Row {
       let source = [UInt8](repeating: 1, count: 1172)
       var target = source
       return Pair(
-        ours: {
-          var sample = repeated(for: workspace.budget, step: 1 << 20) { streams.transfer(1 << 20) }
-          sample.operations /= 1e9
-          return sample
-        },
+        ours: { streams.run(for: workspace.budget) },
         limit: {
           var sample = repeated(for: workspace.budget, step: 1024 * 1152) {
             for _ in 0..<1024 {
@@ -28,7 +24,15 @@ extension Row {
           sample.operations /= 1e9
           return sample
         })
-    }
+    },
+    Row(
+      name: "udx-processes", title: "UDX stream between two processes", unit: .gigabytesPerSecond,
+      limit: "the same stream without sockets", hasPeer: true
+    ) { workspace in
+      let streams = JoinedStreams()
+      return Pair(
+        ours: { try SocketStream.receive(for: workspace.budget) }, limit: { streams.run(for: workspace.budget) })
+    },
   ]
 }
 
@@ -52,7 +56,14 @@ final class JoinedStreams {
     sender = streams[0]
   }
 
-  func transfer(_ byteCount: Int) {
+  /// Counts gigabytes.
+  func run(for budget: Double) -> Sample {
+    var sample = repeated(for: budget, step: 1 << 20) { transfer(1 << 20) }
+    sample.operations /= 1e9
+    return sample
+  }
+
+  private func transfer(_ byteCount: Int) {
     let end = receivedCount + byteCount
     var unwritten = byteCount
     while receivedCount < end {

@@ -8,20 +8,9 @@ extension Row {
     name: "memory", title: "memory of an idle node", unit: .megabytes, aim: .figure(25), javascript: 63,
     limit: "sleep"
   ) { workspace in
-    let (admin, server) = (workspace.tools + "/registry-admin", workspace.tools + "/rpc-serve")
-    for path in [admin, server] where access(path, X_OK) != 0 { throw BenchError("\(path) is not built") }
-    let store = workspace.fresh("store")
-    guard try Program(admin, ["init", "--store", store]).wait() == 0 else { throw BenchError("init failed") }
-    let log = workspace.fresh("log")
-    let node = try RunningProgram(server, ["--store", store, "--listen", "unix:\(store)/socket"], errors: log)
     let idle = try RunningProgram("/bin/sleep", ["600"])
-    try node.wait(until: "listening", in: log)
     return Pair(
-      ours: {
-        // Meanwhile, the memory of the start is released, and timers have run.
-        usleep(300_000)
-        return .quantity(try node.program.residentMegabytes())
-      },
+      ours: try IdleNode(workspace).memory,
       limit: { .quantity(try idle.program.residentMegabytes()) })
   }
 
@@ -40,7 +29,7 @@ extension Row {
     }
 
   /// Milliseconds from the start of a program to its end.
-  private static func starting(_ path: String, _ arguments: [String], budget: Double) throws -> Sample {
+  static func starting(_ path: String, _ arguments: [String], budget: Double) throws -> Sample {
     let sample = try repeated(for: budget) {
       let status = try Program(path, arguments).wait()
       guard status == 0 else { throw BenchError("\(path) ended with exit status \(status)") }
