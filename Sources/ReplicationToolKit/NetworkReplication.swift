@@ -42,6 +42,10 @@ package struct NetworkReplication {
     self.listen = listen
     let found = isLive ? [] : try Self.peers(of: announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
     self.connect = connect + found.filter { allowed.isEmpty || allowed.contains($0.key) }
+    if self.connect.isEmpty, !found.isEmpty {
+      throw ToolError(
+        .temporary, "--allow names none of the peers that announce the logs", hint: "`dht-node lookup KEY` lists them")
+    }
     self.announced = announced
     self.allowed = allowed
     self.isLive = isLive

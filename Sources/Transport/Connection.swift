@@ -311,7 +311,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   private var idleDeadline: UInt64 { max(lastRead, lastOwed) + settings.idleTimeoutMilliseconds }
 
   /// A connection that is ending writes nothing more, so a keep-alive would stay due.
-  private var keepAliveTime: UInt64 { isEnding ? .max : lastWrite + settings.keepAliveMilliseconds }
+  private var keepAliveTime: UInt64 { isEnding ? .max : settings.keepAliveTime(after: lastWrite) }
 
   private var nextAlarmTime: UInt64 {
     guard peer != nil else { return startTime + settings.handshakeTimeoutMilliseconds }

@@ -24,4 +24,10 @@ public struct TransportSettings: Sendable {
 
   /// The default settings.
   public init() {}
+
+  /// When a keep-alive is due: up to a fifth early, so that those of all connections share one wake-up a second.
+  func keepAliveTime(after lastWrite: UInt64) -> UInt64 {
+    let time = lastWrite + keepAliveMilliseconds
+    return time - time % max(1, keepAliveMilliseconds / 5)
+  }
 }

@@ -33,6 +33,7 @@ extension DHTFailure {
     case .noAnswer: "is the server running? It may also admit only other keys"
     case .unreachable: "a firewall or a NAT may be between the two; KEY@HOST:PORT uses TCP instead"
     case .refused: "its log may say why"
+    case .otherVersion, .noStream: "a JavaScript server needs hyperdht 6; KEY@HOST:PORT uses TCP instead"
     case .refusedByNodes: "do they run a version that works with this one?"
     }
   }

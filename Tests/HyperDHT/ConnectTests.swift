@@ -191,4 +191,37 @@ struct ConnectTests {
     #expect(client.failures[task] == .cancelled)
     #expect(client.node.streams.streamCount == 0 && client.node.nextDeadline == nil)
   }
+
+  @Test func firstMessageTravelsWithTheHeaderAndTheClientIsNeverAnnounced() throws {
+    let net = Testnet(seed: 14, count: 4)
+    let key = net.serve(net.add())
+    let client = net.add(starts: false)
+    var (sizes, commands): ([Int], Set<DHTCommand>) = ([], [])
+    net.watch = { from, _, bytes in
+      guard from.host == client.server.host else { return }
+      if let header = try? UDXHeader(decoding: bytes) {
+        if header.flags.contains(.data) { sizes.append(bytes.count - UDXHeader.byteCount) }
+      } else if let request = try? DHTRequest(decoding: bytes) {
+        #expect(request.id == nil)
+        commands.insert(request.command)
+      }
+    }
+    #expect(net.call(key, from: client).connection?.messages == [hello])
+    #expect(sizes == [3 + 32 + SecretStream.headerCount + 3 + hello.count + SecretStream.overhead])
+    #expect(commands.subtracting([.ping]) == [DHTCommand(.findPeer), DHTCommand(.handshake)])
+  }
+
+  @Test func relaysArePublishedTogetherAndAskedAgainEvenAfterARoundWithoutAnswers() throws {
+    let net = Testnet(seed: 15, count: 8)
+    let (server, pair) = (net.add(isOpen: false), net.keyPair())
+    func relays() -> [DHTAddress] { server.node.relayAddresses(of: pair.publicKey) }
+    net.act(server) { _ = $0.listen(pair, now: $1) { _ in true } }
+    #expect(net.run(for: 30_000) { !relays().isEmpty })
+    let first = relays()
+    #expect(first.count == 3 && !net.run(for: 310_000) { relays() != first })
+    for node in net.members.prefix(8) { node.isDown = true }
+    #expect(net.run(for: 70_000) { !server.notAnnounced.isEmpty })
+    for node in net.members { node.isDown = false }
+    #expect(net.run(for: 60_000) { relays() == first })
+  }
 }

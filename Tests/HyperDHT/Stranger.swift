@@ -55,7 +55,7 @@ struct Stranger {
   /// The data that this host must sign, and the token that it must send, so that the node stores something.
   func signable(_ target: Fixed32) throws -> AnnounceSignable {
     guard let token = try ask(.lookup, target: target)?.token else { throw VectorError("no token") }
-    return AnnounceSignable(target: target, nodeID: Self.home.nodeID, token: token)
+    return AnnounceSignable(target: target, nodeID: node.dht.id ?? Self.home.nodeID, token: token)
   }
 
   /// Announces a peer. Returns whether the node took it.

@@ -61,4 +61,19 @@ import Testing
     net.act(other) { _ = $0.join(topic, as: pair, now: $1) }
     #expect(net.run(for: 120_000) { member.found[topic] == [pair.publicKey] })
   }
+
+  @Test func firstRoundClearsWhatAnEarlierRunHasLeft() throws {
+    let net = Testnet(seed: 5, count: 30)
+    let pair = net.keyPair()
+    func distance(_ member: Testnet.Member) -> [UInt8] { zip(member.server.nodeID.bytes, topic.bytes).map(^) }
+    let far = try #require(net.members.max { distance($0).lexicographicallyPrecedes(distance($1)) })
+    var stranger = Stranger(far.node)
+    stranger.now = net.now
+    #expect(try stranger.announce(topic, pair) && stranger.lookup(topic)?.peers.count == 1)
+    let member = net.add(starts: false) { settings, _ in settings.dht.bootstrapNodes = [far.server] }
+    net.act(member) { _ = $0.join(topic, as: pair, now: $1) }
+    net.run(for: 5_000)
+    stranger.now = net.now
+    #expect(try stranger.lookup(topic) == nil)
+  }
 }

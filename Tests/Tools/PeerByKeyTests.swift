@@ -2,6 +2,7 @@ import ByteCoding
 import Glibc
 import HypercoreCrypto
 import JSON
+import Registry
 import Synchronization
 import TestSupport
 import Testing
@@ -137,6 +138,9 @@ import Transport
       "hdb-view", ["get", "--peer", name(server), "--dht", node.address, "--view", view, "a", "--json"])
     #expect(found.status == 0 && found.text.contains(#""name":"a""#), "\(found.messages)")
 
+    let byTopic = try Store().run("hdb-view", ["get", "--dht", node.address, "--view", view, "a", "--json"])
+    #expect(byTopic.output == found.output, "\(byTopic.messages)")
+
     #expect(try reader.run("registry-admin", ["init", "--bootstrap", base]).status == 0)
     let second = try await self.server(reader, node, "--peer", name(server))
     try await second.waitForMessage("peer \(name(server)): connected")
@@ -194,6 +198,9 @@ import Transport
     #expect(result.status == 0, "\(result.messages)")
     #expect(try copy.log("cat", key).text == "one\n")
 
+    let picky = try Store().run("hc-log", replicate + ["--allow", self.nobody, key])
+    #expect(picky.status == 3 && picky.messages.contains("--allow names none"), "\(picky.messages)")
+
     let follower = try copy.command("hc-log", replicate + ["--live", key]).start()
     #expect(try store.log("append", "log", input: Array("two\n".utf8)).status == 0)
     let lines = try copy.command("hc-log", ["cat", "--follow", key]).start()
@@ -206,5 +213,60 @@ import Transport
     let without = try copy.run("hc-log", ["replicate", key])
     #expect(without.status == 2 && without.messages.contains("--dht HOST:PORT"), "\(without.messages)")
     try node.stop()
+  }
+
+  @Test func serverThatWasCalledBeforeIsReachedWithAllBootstrapNodesDown() async throws {
+    let first = try DHTProcess()
+    let second = try DHTProcess("--dht", first.address)
+    let server = try await server(.withRegistry(), second)
+    let (cache, empty) = (TemporaryDirectory(), TemporaryDirectory())
+    func call(_ folder: TemporaryDirectory, timeout: String) throws -> Int32 {
+      let arguments = ["--server", name(server), "--dht", first.address, "--timeout", timeout, "status"]
+      return try rpcCall(arguments, environment: ["XDG_CACHE_HOME": folder.path]).status
+    }
+    #expect(try call(cache, timeout: "30s") == 0)
+    try first.stop()
+    #expect(try call(cache, timeout: "30s") == 0)
+    #expect(try call(empty, timeout: "300ms") == 3)
+    try server.stop()
+    try second.stop()
+  }
+
+  @Test func clientsAboveTheLimitAreCountedInTheStatus() async throws {
+    let node = try DHTProcess()
+    let server = try await server(.withRegistry(), node, "--max-connections", "1")
+    let client = try await server.client()
+    #expect(try await client.status().writable)
+    #expect(
+      try rpcCall(["--server", name(server), "--dht", node.address, "--retries", "0", "--timeout", "5s", "status"])
+        .status == 3)
+    #expect(try JSON(parsing: server.store.admin("status", "--json").output)["turnedAway"] == 1)
+    #expect(try server.store.admin("status").text.contains("turned away"))
+    client.close()
+    try server.stop()
+    try node.stop()
+  }
+
+  @Test func statusNamesEachWaitOfTheSearch() async throws {
+    let node = try DHTProcess()
+    let (founder, store) = (try Store.withRegistry(), Store())
+    let base = try #require(JSON(parsing: founder.admin("status", "--json").output)["baseKey"]?.string)
+    #expect(try store.admin("init", "--bootstrap", base).status == 0)
+    func expectWait(_ text: String) async throws {
+      let server = try Server(store, ["--dht", node.address])
+      var status = ""
+      for _ in 0..<300 where !status.contains(text) {
+        try await Task.sleep(for: .milliseconds(200))
+        status = try store.admin("status", "--json").text
+      }
+      try #require(status.contains(text))
+      try server.stop()
+    }
+    try await expectWait("another node that announces this registry")
+    let relay = try #require(DatagramSocket.Address(node.address))
+    _ = try await announce(discoveryKey(of: KeyIdentifier.decode(base)), through: relay, dht: node.address)
+    try await expectWait("an answer of the nodes that announce this registry")
+    try node.stop()
+    try await expectWait("no DHT node answers")
   }
 }

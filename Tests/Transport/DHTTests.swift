@@ -165,4 +165,18 @@ final class LoneDHTNode: Sendable {
     await loop.shutdown()
     await node.stop()
   }
+
+  /// Each answer fills the output, and the next one is made only when the session hears that it has left.
+  @Test func sessionsHearWhenOutputFlowsAgain() async throws {
+    let node = try await LoneDHTNode()
+    let server = try await KeyServer(node)
+    let loop = try loop(node)
+    let client = try await client(of: server.key, on: loop)
+    let (sizes, feed) = AsyncStream.makeStream(of: Int?.self)
+    client.call("one-by-one", batch: (0..<6).map { [$0] }) { feed.yield(try? $1.get().count) }
+    for await size in sizes.prefix(6) { #expect(size == 1 + (1 << 20)) }
+    await loop.shutdown()
+    await server.server.stop()
+    await node.stop()
+  }
 }

@@ -108,6 +108,18 @@ import Testing
     for loop in loops { await loop.shutdown() }
   }
 
+  @Test func peerThatWasOnlyFoundIsNotNamed() async throws {
+    let loop = TransportLoop()
+    let (named, found) = (KeyPair.random().publicKey, KeyPair.random().publicKey)
+    let keeper = PeerKeeper(on: loop, keyPair: .random(), peers: [PeerAddress(publicKey: named, address: .dht)])
+    keeper.start { _, _ in nil }
+    loop.execute { keeper.found(found) }
+    #expect(await keeper.status().map(\.peer.publicKey) == [named, found])
+    #expect(keeper.isNamed(named) && !keeper.isNamed(found))
+    await keeper.drain(timeoutMilliseconds: 0)
+    await loop.shutdown()
+  }
+
   private final class Caller: Sendable {
     let client = Mutex<RPCClient?>(nil)
   }

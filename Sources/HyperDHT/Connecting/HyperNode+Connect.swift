@@ -133,7 +133,7 @@ extension HyperNode {
         guard payload.error == .none else {
           return fail(task, payload.error == .versionMismatch ? .otherVersion : .refused(payload.error))
         }
-        guard let stream = payload.stream else { return fail(task, .refused(.aborted)) }
+        guard let stream = payload.stream else { return fail(task, .noStream) }
         let relays = payload.relayAddresses.isEmpty ? [node] : payload.relayAddresses
         attempt.server = AnsweredServer(outcome: outcome, streamID: stream.id, relays: relays)
         attempts[task] = attempt

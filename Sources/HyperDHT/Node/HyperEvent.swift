@@ -58,6 +58,8 @@ public enum ConnectError: Error, Hashable, Sendable {
   case otherVersion
   /// The server refuses, with this reason.
   case refused(PeerError)
+  /// The answer of the server names no stream.
+  case noStream
   /// The server has answered, but no datagram gets from here to there.
   case unreachable
   /// ``HyperNode/cancel(_:)`` was called, or the node was stopped.
@@ -73,6 +75,7 @@ extension ConnectError: CustomStringConvertible {
     case .noAnswer: "the key is announced, but its server does not answer"
     case .otherVersion: "the server speaks another version of HyperDHT"
     case .refused(let error): "the server refuses the connection with error \(error.rawValue)"
+    case .noStream: "the server offers no UDX stream"
     case .unreachable: "the server answers in the DHT, but cannot be reached directly"
     case .cancelled: "cancelled"
     }

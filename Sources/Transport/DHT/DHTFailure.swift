@@ -18,8 +18,10 @@ public enum DHTFailure: String, Error, Sendable, CaseIterable {
   case unreachable = "the server answers in the DHT, but cannot be reached directly"
   /// The nodes of the DHT store no announcement of this side.
   case refusedByNodes = "the DHT nodes refuse to announce this key"
-  /// The peer speaks another version of the protocol, or gives up.
+  /// The peer has answered the handshake with an error.
   case refused = "the server refuses the connection"
+  case otherVersion = "the server speaks another version of HyperDHT"
+  case noStream = "the server offers no UDX stream"
 
   /// Nil when this side has ended the attempt.
   init?(_ error: ConnectError) {
@@ -28,7 +30,9 @@ public enum DHTFailure: String, Error, Sendable, CaseIterable {
     case .notFound: self = .notAnnounced
     case .noAnswer: self = .noAnswer
     case .unreachable: self = .unreachable
-    case .otherVersion, .refused: self = .refused
+    case .refused: self = .refused
+    case .otherVersion: self = .otherVersion
+    case .noStream: self = .noStream
     case .cancelled: return nil
     }
   }

@@ -12,7 +12,7 @@ extension FuzzTarget {
       Shape(PeerRecord.self), Shape(LookupReply.self), Shape(AnnounceMessage.self), Shape(MutablePutMessage.self),
       Shape(PeerHandshakeMessage.self), Shape(PeerHolepunchMessage.self), Shape(HandshakePayload.self),
       Shape(HolepunchPayload.self), Shape(PluginMessage.self), Shape(PairMessage.self), Shape(UnpairMessage.self),
-      Shape("HyperNode", answerDatagrams),
+      Shape("HyperNode", answerDatagrams), Shape(ServerAddress.self),
     ],
     vectors: ["05-hyperdht-messages", "05-dht-capture"], memoryFactor: 4096)
 

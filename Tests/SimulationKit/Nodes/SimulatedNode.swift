@@ -176,6 +176,9 @@ final class SimulatedNode {
     throw Violation("\(name) is woken \(ringing.count) times in a second: \(process?.deadlines ?? "")")
   }
 
+  /// Takes one ring back: a stream spreads its datagrams over time, so a timer that lets some leave is work.
+  func sentDatagrams() { ringing.count -= 1 }
+
   // MARK: From the network
 
   private func tell(_ label: String, _ body: @escaping (AddressWiring) throws -> Void) {

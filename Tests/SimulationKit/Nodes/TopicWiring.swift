@@ -74,6 +74,7 @@ final class TopicWiring: Wiring {
     }
     let (datagrams, incarnation) = (member.takeDatagrams(), owner.incarnation)
     guard !datagrams.isEmpty else { return }
+    owner.sentDatagrams()
     network.scheduler.at(owner.disk.time) { [owner, network, settings = member.node.settings] in
       if owner.incarnation == incarnation { network.send(datagrams, of: settings) }
     }

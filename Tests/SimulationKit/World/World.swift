@@ -120,7 +120,7 @@ public final class World {
     let seconds: UInt64 = 30
     try scheduler.run(until: scheduler.now + seconds * 1_000_000)
     let counts = zip(living, before).map { $0.stepCount - $1 }
-    for (node, count) in zip(living, counts) where count > Int(seconds) * World.idleStepsPerSecond {
+    for (node, count) in zip(living, counts) where count > Int(seconds) * idleStepsPerSecond {
       throw Violation("\(node.name) does \(count) steps in \(seconds) s although there is nothing to do")
     }
     guard try Agreement(self).isReached() else { throw Violation("the nodes no longer agree, with nothing to do") }
@@ -130,8 +130,8 @@ public final class World {
   }
 
   /// The largest number of steps per second of an idle node, which only checks whether to acknowledge and keeps its
-  /// connections alive.
-  static let idleStepsPerSecond = 30
+  /// connections alive. In a DHT, each datagram of its searches for lost peers is a step, too.
+  private var idleStepsPerSecond: Int { datagrams == nil ? 30 : 90 }
   /// The time limit to agree after the last fault. A node repeats a failed fast-forward after 300 s.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
