@@ -112,6 +112,7 @@ import ToolKit
   @Test func incompleteHeaderIsReported() {
     let error = #expect(throws: ToolError.self) { try read("name;type\na;b\n") }
     #expect(error?.message.contains("names name, driveKey") == true)
+    #expect(error?.hints == ["line 1 has no column driveKey"])
     #expect(throws: ToolError.self) { try read("name,driveKey,Name\na,b,c\n") }
   }
 
@@ -123,5 +124,21 @@ import ToolKit
     let rows = String(repeating: "a,x\n", count: 5_000)
     let found = try read("name,driveKey\n\"b,y\n" + rows)
     #expect(found.count == 5_001 && found.prefix(2) == ["2!", "3 a x"])
+  }
+
+  @Test func lineThatIsCutAnywhereHidesNoOther() throws {
+    let good = #"{"name":"b","driveKey":"y"}"#
+    let line = #"{"name":"a","files":[1,{"x":[]}],"driveKey":"x"}"#
+    for cut in (1..<line.count).map(line.prefix) {
+      #expect(try read("\(cut)\n\(good)\n\(good)\n") == ["1!", "2 b y", "3 b y"], "\(cut)")
+      #expect(try read("\(cut)\n\(cut)\n\(good)") == ["1!", "2!", "3 b y"], "\(cut)")
+    }
+  }
+
+  @Test func quotationMarkOfALaterRowDoesNotCloseAnOpenOne() throws {
+    for cell in ["x y", "x, y"] {
+      #expect(try read("name,driveKey\na,\"cut\nb,y\nc,\"\(cell)\"\nd,z\n") == ["2!", "3 b y", "4 c \(cell)", "5 d z"])
+    }
+    #expect(try read("name,driveKey\n\"big\" model,x\nb,y\n") == ["2!", "3 b y"])
   }
 }

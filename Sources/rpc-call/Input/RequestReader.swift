@@ -80,9 +80,14 @@ struct RequestReader: ~Copyable {
       throw .notUnicode(found.byte, "line \(first.number) of standard input", file: "standard input")
     }
     let required = fields.filter(\.isRequired).map(\.name).joined(separator: ", ")
+    let lack = seen.lazy.compactMap { line in
+      TableReader.missing(in: line, fields: fields).map {
+        "line \(line.number) has no column \($0.joined(separator: ", "))"
+      }
+    }
     throw ToolError(
       .usage, "standard input is neither JSON nor a table whose header names \(required)",
-      hint: "line \(first.number) is: \(String(decoding: first.bytes.prefix(100), as: UTF8.self))")
+      hint: lack.first ?? "line \(first.number) is: \(String(decoding: first.bytes.prefix(100), as: UTF8.self))")
   }
 }
 

@@ -6,6 +6,7 @@ import ToolKit
 /// and underscores do not matter. Other columns are ignored, like unknown members in JSON.
 struct TableReader {
   private static let rowLineLimit = 200
+  private static let separators = Array("\t;,|".utf8)
 
   private let separator: UInt8
   /// The member in each column; nil for columns to ignore.
@@ -15,10 +16,8 @@ struct TableReader {
   ///
   /// - Throws: when two columns name the same member.
   init?(header: LineSource.Line, fields: [RequestField]) throws(ToolError) {
-    for separator in [UInt8(ascii: "\t"), UInt8(ascii: ";"), UInt8(ascii: ","), UInt8(ascii: "|")] {
-      var row = TableRow(separator: separator)
-      row.take(header.bytes)
-      let columns = Self.columns(row.cells, fields)
+    for separator in Self.separators {
+      let columns = Self.columns(header, separator, fields)
       let names = columns.compactMap { $0?.name }
       guard !names.isEmpty, fields.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { continue }
       if let name = names.first(where: { name in names.count { $0 == name } > 1 }) {
@@ -31,9 +30,20 @@ struct TableReader {
     return nil
   }
 
+  /// The required members that a line lacks to be the header; nil when it names no member at all.
+  static func missing(in line: LineSource.Line, fields: [RequestField]) -> [String]? {
+    let readings = separators.map { columns(line, $0, fields).compactMap { $0?.name } }
+    guard let names = readings.max(by: { $0.count < $1.count }), !names.isEmpty else { return nil }
+    return fields.filter { $0.isRequired && !names.contains($0.name) }.map(\.name)
+  }
+
   /// The field that each cell of a header names. A field's other name counts only if no cell has its main name.
-  private static func columns(_ cells: [String], _ fields: [RequestField]) -> [RequestField?] {
-    let cells = cells.map { plain($0) }
+  private static func columns(
+    _ header: LineSource.Line, _ separator: UInt8, _ fields: [RequestField]
+  ) -> [RequestField?] {
+    var row = TableRow(separator: separator)
+    row.take(header.bytes)
+    let cells = row.cells.map { plain($0) }
     return cells.map { cell in
       fields.first { plain($0.name) == cell }
         ?? fields.first { $0.otherName.map(plain) == cell && !cells.contains(plain($0.name)) }
@@ -53,10 +63,13 @@ struct TableReader {
         others.append(line)
         row.take(line.bytes)
       }
-      guard !row.isOpen else {
+      guard !row.isOpen, !row.hasStrayText else {
         source.putBack(others)
-        return RequestReader.Item(
-          line: first.number, content: .failure(FormError("a quotation mark is never closed")))
+        let cause =
+          row.isOpen || !others.isEmpty
+          ? "a quotation mark is never closed"
+          : "text follows a closing quotation mark; write one inside a cell as \"\""
+        return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
       }
       if row.cells.allSatisfy(\.isEmpty) { continue }
       let bytes = first.bytes + others.flatMap(\.bytes)

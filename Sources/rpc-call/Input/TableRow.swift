@@ -7,6 +7,8 @@ struct TableRow {
   private var isQuoted = false
   /// Whether a quotation mark is still open, so that the row continues on the next line.
   private(set) var isOpen = false
+  /// Whether text follows a closing quotation mark. That mark was then meant to open a cell, or to be part of one.
+  private(set) var hasStrayText = false
 
   init(separator: UInt8) { self.separator = separator }
 
@@ -32,6 +34,7 @@ struct TableRow {
         (isQuoted, isOpen) = (true, true)
         cell = []
       } else if !isQuoted || byte != 0x20 {
+        hasStrayText = hasStrayText || isQuoted
         cell.append(byte)
       }
     }

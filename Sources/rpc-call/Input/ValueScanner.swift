@@ -1,3 +1,5 @@
+import JSON
+
 /// Finds the end of a JSON array or object byte by byte, and notices early when the text is invalid.
 ///
 /// The scanner checks only brackets, names, colons and commas, and leaves the rest to the parser. So it notices a
@@ -40,7 +42,7 @@ struct ValueScanner {
       isInWord = false
       return .unfinished
     case UInt8(ascii: "{"), UInt8(ascii: "["):
-      guard takesValue else { return .invalid }
+      guard takesValue, isObject.count <= JSON.maximumDepth else { return .invalid }
       isObject.append(byte == UInt8(ascii: "{"))
       expected = byte == UInt8(ascii: "{") ? .nameOrEnd : .valueOrEnd
     case UInt8(ascii: "}"), UInt8(ascii: "]"):

@@ -64,6 +64,7 @@ struct ValueSplitter {
     var text: [UInt8] = []
     var line = first
     var position = start
+    var later: [LineSource.Line] = []
     while true {
       while position < line.bytes.count {
         let progress = scanner.take(line.bytes[position])
@@ -76,7 +77,7 @@ struct ValueSplitter {
           return item(first.number, text)
         case .invalid:
           text += line.bytes[(line.number == first.number ? start : 0)...]
-          if line.number != first.number { try skip(from: line, indentation: start - first.start, &source) }
+          try skip(later, indentation: start - first.start, &source)
           return item(first.number, text)
         }
       }
@@ -84,21 +85,23 @@ struct ValueSplitter {
       text.append(0x0a)
       // A JSON string cannot contain a line break. The parser reports the error.
       guard scanner.take(0x0a) != .invalid, text.count <= 2 * MethodCoding.maximumBodySize, let next = try source.next()
-      else { return item(first.number, text) }
+      else {
+        try skip(later, indentation: start - first.start, &source)
+        return item(first.number, text)
+      }
+      later.append(next)
       line = next
       position = 0
     }
   }
 
   /// Skips the rest of an invalid value of several lines, up to the next array or object that is not indented
-  /// further.
-  private func skip(
-    from broken: LineSource.Line, indentation: Int, _ source: inout LineSource
-  ) throws(ToolError) {
-    var line: LineSource.Line? = broken
-    while let current = line {
-      if let place = current.indentation, place <= indentation, current.beginsJSON { return source.putBack([current]) }
-      line = try source.next()
+  /// further. That may be among the lines that were read: a value that is cut after a colon takes the next one as its part.
+  private func skip(_ read: [LineSource.Line], indentation: Int, _ source: inout LineSource) throws(ToolError) {
+    guard !read.isEmpty else { return }
+    source.putBack(read)
+    while let line = try source.next() {
+      if let place = line.indentation, place <= indentation, line.beginsJSON { return source.putBack([line]) }
     }
   }
 
