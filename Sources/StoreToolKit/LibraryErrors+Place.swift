@@ -46,15 +46,7 @@ extension ToolError {
   /// - Parameter hint: what to do. It is not used when only the database is lost and the secrets remain.
   public static func missingStore(_ path: String, hint: String) -> ToolError {
     let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
-    // Files at the top of a store of version 7 and 6 of the Node.js module.
-    if ["CORESTORE", "primary-key"].contains(where: { access("\(folder)/\($0)", F_OK) == 0 }) {
-      return ToolError(
-        .localIO, "\(folder) is a Corestore of Node.js programs, which has another format",
-        hints: [
-          "`hc-log replicate` fetches its logs: docs/javascript.md has the few lines that serve them",
-          "use another folder for a store of these tools",
-        ])
-    }
+    if let foreign = foreignStore(folder) { return foreign }
     guard access("\(folder)/\(SecretDirectory.name)/seed", F_OK) == 0 else {
       return ToolError(.localIO, "no store at \(path)", hint: hint)
     }
@@ -63,6 +55,18 @@ extension ToolError {
       hints: [
         "restore a backup to a new folder: `registry-admin restore --as-writer`",
         "without one, `registry-admin init` makes a node that fetches its old data from its peers",
+      ])
+  }
+
+  /// The error for a folder that holds a store of the Node.js module; nil for any other.
+  static func foreignStore(_ folder: String) -> ToolError? {
+    // Files at the top of a store of version 7 and 6.
+    guard ["CORESTORE", "primary-key"].contains(where: { access("\(folder)/\($0)", F_OK) == 0 }) else { return nil }
+    return ToolError(
+      .localIO, "\(folder) is a Corestore of Node.js programs, which has another format",
+      hints: [
+        "`hc-log replicate` fetches its logs: docs/javascript.md has the few lines that serve them",
+        "use another folder for a store of these tools",
       ])
   }
 }

@@ -16,6 +16,10 @@ extension StoreLocation {
   public func open(create: Bool = false, isReadOnly: Bool = false) throws -> Corestore {
     let (path, sync) = try resolve()
     try OutputGuard.willUse(store: path)
+    if create, let foreign = ToolError.foreignStore(path) {
+      Messages.warning("\(foreign.message); this command uses a store beside it, without its logs")
+      for hint in foreign.hints { Messages.hint(hint) }
+    }
     return try Corestore(
       directory: path,
       options: StoreOptions(create: create, isReadOnly: isReadOnly, durability: sync == .full ? .full : .normal))

@@ -12,7 +12,7 @@ struct SchemaCommand: ParsableCommand {
 extension SchemaCommand {
   struct Build: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Make or update the three files from a description.")
+      commandName: "build", abstract: "Make or update the three files from a description.")
 
     @Argument(help: "The folder of the files.")
     var dir: String
@@ -57,7 +57,7 @@ extension SchemaCommand {
 
   struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check the three files, and whether they may replace older ones.")
+      commandName: "check", abstract: "Check the three files, and whether they may replace older ones.")
 
     @Argument(help: "The folder of the files.")
     var dir: String
@@ -77,7 +77,7 @@ extension SchemaCommand {
 
   struct Print: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print schema.json, db.json or dispatch.json of the registry itself.")
+      commandName: "print", abstract: "Print schema.json, db.json or dispatch.json of the registry itself.")
 
     @Argument(help: "The file to print.")
     var file: DefinitionFile

@@ -19,6 +19,7 @@ import Testing
   @Test func homeFolder() throws {
     let home = try #require(getenv("HOME").map { String(cString: $0) })
     #expect(try ConfigurationFile("store = ~/models", path: "c").values == [.store: home + "/models"])
+    #expect(try ConfigurationFile("store = $HOME/models", path: "c").values == [.store: home + "/models"])
     #expect(try ConfigurationFile("store = a/~/b", path: "c").values == [.store: "a/~/b"])
   }
 

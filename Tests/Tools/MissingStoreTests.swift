@@ -13,4 +13,11 @@ import Testing
     #expect(result.status == 7)
     #expect(result.messages.contains("hint: `\(command)"), "\(result.messages)")
   }
+
+  @Test(arguments: [["ls"], ["create", "log"]]) func storeOfNodeJSIsNamed(arguments: [String]) throws {
+    let folder = TemporaryDirectory()
+    _ = try folder.write("CORESTORE", [])
+    let result = try Store().run("hc-log", arguments + ["--store", folder.path])
+    #expect(result.messages.contains("docs/javascript.md"), "\(result.messages)")
+  }
 }

@@ -24,6 +24,11 @@ import Testing
     #expect(result.status == 2 && result.output.isEmpty && result.messages.contains("SUBCOMMANDS:"))
   }
 
+  @Test func misspeltVerbOfAGroupGetsASuggestion() throws {
+    let result = try Store().run("registry-admin", ["schema", "biuld"])
+    #expect(result.status == 2 && result.messages.contains("did you mean build?"), "\(result.messages)")
+  }
+
   @Test func optionsMayComeBeforeTheVerb() throws {
     let registry = try RegistryStore()
     try registry.fill(3)

@@ -46,6 +46,7 @@ extension ApplyProgramError: CustomStringConvertible {
 extension ApplyProgramError: ToolErrorConvertible {
   public var toolError: ToolError {
     var hints = lastLines.map { "it wrote: \($0)" }
+    if let flaw = WindowsText.flaw(ofScriptIn: command) { hints.append(flaw) }
     let status: ExitStatus
     switch cause {
     case .start, .ended, .interrupted: status = .temporary

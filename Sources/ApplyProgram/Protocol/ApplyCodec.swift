@@ -1,6 +1,7 @@
 package import ByteCoding
 package import HypercoreCrypto
 package import JSON
+import ToolKit
 
 /// Converts messages of `ab-apply(5)` to lines and back, with the encodings that the program chose.
 public struct ApplyCodec: Sendable, Hashable {
@@ -69,7 +70,9 @@ package enum ApplyMember {
 
   package static func object(_ line: [UInt8]) throws(ApplyProtocolError) -> (type: String?, object: JSONObject) {
     let value: JSON
-    do throws(JSONError) { value = try JSON(parsingExactly: line) } catch { throw .notAnObject("\(error)") }
+    do throws(JSONError) { value = try JSON(parsingExactly: WindowsText.unmarked(line)) } catch {
+      throw .notAnObject("\(error)")
+    }
     guard let object = value.object else { throw .notAnObject("another JSON value") }
     return (object["type"]?.string, object)
   }

@@ -174,7 +174,10 @@ public struct RecordReader: ~Copyable {
   }
 
   private func tooLarge() -> ToolError {
-    ToolError(.usage, "record \(count + 1) of \(name) is larger than \(limit) bytes", hint: "is the separator right?")
+    let isArray = framing == .textLines && buffer[start] == UInt8(ascii: "[")
+    return ToolError(
+      .usage, "record \(count + 1) of \(name) is larger than \(limit) bytes",
+      hint: isArray ? "`jq -c '.[]'` writes each item of a JSON array on a line of its own" : "is the separator right?")
   }
 
   /// Reads more bytes after `end`; false at the end of the stream.

@@ -83,12 +83,14 @@ extension ToolCommand {
 
   /// Reports a first word that is not a verb; the parser only says that there is an unexpected argument.
   ///
-  /// - Returns: whether the first word is an unknown verb.
+  /// - Returns: whether the first word, or the one after a group of verbs, is an unknown verb.
   private static func reportUnknownVerb() -> Bool {
-    let verbs = configuration.subcommands.compactMap { $0.configuration.commandName }
-    let word = ProcessArguments.rest.first { !$0.hasPrefix("-") }
-    guard !verbs.isEmpty, configuration.defaultSubcommand == nil, let word,
-      ProcessArguments.rest.first == word, !(verbs + ["help"]).contains(word)
+    var (group, words) = (configuration, ProcessArguments.rest[...])
+    while let inner = group.subcommands.first(where: { $0.configuration.commandName == words.first }) {
+      (group, words) = (inner.configuration, words.dropFirst())
+    }
+    let verbs = group.subcommands.compactMap { $0.configuration.commandName }
+    guard !verbs.isEmpty, group.defaultSubcommand == nil, let word = words.first, !word.hasPrefix("-"), word != "help"
     else { return false }
     let near = Spelling.nearest(to: word, in: verbs).map { ["did you mean \($0)?"] } ?? []
     Messages.report(

@@ -3,7 +3,7 @@ import Glibc
 /// A configuration file with lines of the form `name = value`.
 ///
 /// Blank lines and lines that begin with `#` or `;` are ignored. A name without a value counts as not set, like an
-/// empty variable. A value may be quoted, and `~/` at its beginning stands for the home folder.
+/// empty variable. A value may be quoted, and `~/` or `$HOME/` at its beginning stands for the home folder.
 struct ConfigurationFile {
   private(set) var values: [Settings.Name: String] = [:]
   /// The file and the line of each value.
@@ -52,7 +52,8 @@ struct ConfigurationFile {
   }
 
   private static func home(in value: String) -> String {
-    guard value == "~" || value.hasPrefix("~/"), let home = System.environment("HOME") else { return value }
-    return home + value.dropFirst()
+    let first = value.prefix { $0 != "/" }
+    guard ["~", "$HOME", "${HOME}"].contains(first), let home = System.environment("HOME") else { return value }
+    return home + value[first.endIndex...]
   }
 }

@@ -1,6 +1,7 @@
 import ByteCoding
 import JSON
 import ProtomuxRPC
+import ToolKit
 
 /// The messages to and from an `--exec-lines` command: one JSON object per line.
 enum LineProtocol {
@@ -20,7 +21,7 @@ enum LineProtocol {
 
   /// Decodes an answer: `{"value":HEX}`, `{"error":TEXT}` or `{"error":{"message":TEXT,"code":WORD}}`.
   static func answer(_ line: [UInt8]) throws(CommandFailure) -> [UInt8] {
-    guard let object = try? JSON(parsing: line) else { throw .malformed("not JSON") }
+    guard let object = try? JSON(parsing: WindowsText.unmarked(line)) else { throw .malformed("not JSON") }
     if let text = object["value"]?.string {
       guard let value = Hex.decode(text) else { throw .malformed("value is not hex") }
       let limit = CommandCall.maximumReplyByteCount
