@@ -48,4 +48,13 @@ import TransportToolKit
     }
     #expect(DHTChoice(argument: "none") == .nobody && DHTChoice(argument: "public") == .public)
   }
+
+  @Test(arguments: [
+    ("203.0.113.5:49737", "203.0.113.6", "203.0.113.6:49737"), ("203.0.113.5:49737", "203.0.113.5", "203.0.113.5:0"),
+    ("10.0.0.1:1", "10.0.0.2", "10.0.0.2:49737"), ("203.0.113.5:1", "10.0.0.2", nil), ("127.0.0.1:1", "127.0.0.1", nil),
+  ])
+  func oneMoreNodeListensWhereItReachesTheOthers(node: String, source: String, listening: String?) throws {
+    let place = NodePlace(joining: [try #require(DHTAddress(node))]) { _ in IPv4Address(source) }
+    #expect(place?.listening.description == listening)
+  }
 }

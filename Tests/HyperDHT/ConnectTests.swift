@@ -105,13 +105,14 @@ struct ConnectTests {
     #expect(net.call(key, from: client, through: [server.server]).connection?.messages == [hello])
   }
 
-  @Test func serverIsFoundAgainAfterItsNodesStartAnew() throws {
+  @Test(arguments: [0, 2_000, 20_000, 100_000, 107_000, 300_000] as [UInt64])
+  func serverIsFoundAgainAfterItsNodesStartAnew(after time: UInt64) throws {
     let net = Testnet(seed: 8, count: 1)
     let key = net.serve(net.add())
     net.members[0].isDown = true
-    net.run(for: 2000)
+    net.run(for: time)
     net.restart(net.members[0])
-    net.run(for: 10_000)
+    net.run(for: 9_000)
     #expect(net.call(key, from: net.add(starts: false)).connection?.messages == [hello])
   }
 

@@ -21,7 +21,9 @@ import Testing
           window.admit(CallRequest(name: nil, body: body(admitted)), deadline: UInt64(1000 + admitted))
           admitted += 1
         case 2:
-          let (numbers, bodies, deadline) = window.takeUnsent()
+          let batch = window.unsent
+          window.sent(batch)
+          let (numbers, bodies, deadline) = (batch.numbers, batch.bodies, batch.deadline)
           #expect(bodies == numbers.map { body($0) } && numbers == numbers.sorted())
           #expect(numbers.allSatisfy { !answered.contains($0) && !sent.contains($0) })
           #expect(deadline == numbers.first.map { UInt64(1000 + $0) } ?? .max)

@@ -269,4 +269,19 @@ import Transport
     try node.stop()
     try await expectWait("no DHT node answers")
   }
+
+  @Test func refusedKeyGetsNoAnswerAtAll() throws {
+    let (node, store) = (try DHTProcess(), Store())
+    #expect(try store.log("create", "log").status == 0)
+    let server = try store.command(
+      "hc-log", ["replicate", "--live", "--listen", "dht", "--dht", node.address, "--allow", nobody]
+    ).start()
+    try server.wait { _, messages in messages.contains("listening ") && messages.hasSuffix("\n") }
+    let name = String(decoding: server.errors, as: UTF8.self).dropFirst("listening ".count).dropLast()
+    let result = try rpcCall(["--server", String(name), "--dht", node.address, "--timeout", "1s", "status"])
+    #expect(result.status == 3 && result.messages.contains("its server does not answer"), "\(result.messages)")
+    server.signal(SIGTERM)
+    _ = try server.finish()
+    try node.stop()
+  }
 }

@@ -4,8 +4,9 @@ internal import HypercoreCrypto
 
 /// What announcing a server and announcing a topic have in common.
 extension HyperNode {
-  /// How long to wait after a failed round: a second, then 2, 4, 8, 16 and each time 30 seconds.
-  static func retryWait(afterFailures count: Int) -> UInt64 { min(1000 << UInt64(min(count, 5)), 30_000) }
+  /// How long to wait after a failed round: a second, then 2, 4 and each time 8 seconds, so that a server is found
+  /// within ten seconds after a DHT is back.
+  static func retryWait(afterFailures count: Int) -> UInt64 { 1000 << UInt64(min(count, 3)) }
 
   /// Asks a node for a token with which its announcement can be taken back. The one from back then is not valid any more.
   func askForToken(_ command: PeerCommand, at node: DHTAddress, target: Fixed32, for owner: TaskOwner) {

@@ -41,7 +41,7 @@ struct Server {
   /// Announcements live for 13 minutes or more.
   static let roundInterval: UInt64 = 300_000
   /// Rounds that something makes necessary are at least so far apart.
-  static let shortestInterval: UInt64 = 10_000
+  static let shortestInterval: UInt64 = 5_000
   /// A round that takes longer is given up.
   static let longestRound: UInt64 = 60_000
 

@@ -1,8 +1,17 @@
-internal import ByteCoding
+package import ByteCoding
 internal import Glibc
 
 /// The addresses of this machine in its networks.
-enum LocalHosts {
+package enum LocalHosts {
+  /// The address from which datagrams for another one would leave; nil without a route. Sends nothing.
+  package static func source(toward address: DatagramSocket.Address) -> IPv4Address? {
+    let descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    guard descriptor >= 0 else { return nil }
+    defer { close(descriptor) }
+    var place = sockaddr_in(address)
+    return place.becomeOwnAddress(of: descriptor, after: connect) ? DatagramSocket.Address(place).host : nil
+  }
+
   /// The IPv4 addresses of all interfaces that are up, without those that only this machine can use.
   static var current: [IPv4Address] {
     var list: UnsafeMutablePointer<ifaddrs>?

@@ -52,13 +52,7 @@ public final class DatagramSocket: @unchecked Sendable {
     descriptor = socket(AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue), 0)
     guard descriptor >= 0 else { throw .listenFailed(.init(address), reason: OpenFiles.reason(errno)) }
     var bound = sockaddr_in(address)
-    let descriptor = descriptor
-    let isBound = withUnsafeMutablePointer(to: &bound) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { raw in
-        var size = socklen_t(MemoryLayout<sockaddr_in>.size)
-        return bind(descriptor, raw, size) == 0 && getsockname(descriptor, raw, &size) == 0
-      }
-    }
+    let isBound = bound.becomeOwnAddress(of: descriptor, after: bind)
     self.address = Address(bound)
     widenBuffers()
     guard isBound else {
@@ -146,6 +140,18 @@ extension sockaddr_in {
     sin_family = sa_family_t(AF_INET)
     sin_port = address.port.bigEndian
     sin_addr.s_addr = address.host.bits.bigEndian
+  }
+
+  /// Binds or connects a socket to this address, and replaces it by the one that the socket then has.
+  mutating func becomeOwnAddress(
+    of descriptor: Int32, after call: (Int32, UnsafePointer<sockaddr>?, socklen_t) -> Int32
+  ) -> Bool {
+    withUnsafeMutablePointer(to: &self) { pointer in
+      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { raw in
+        var size = socklen_t(MemoryLayout<sockaddr_in>.size)
+        return call(descriptor, raw, size) == 0 && getsockname(descriptor, raw, &size) == 0
+      }
+    }
   }
 }
 

@@ -37,12 +37,29 @@ public final class RPCClient: Sendable {
     settings: TransportSettings = TransportSettings(), channelIdentifier: [UInt8]? = nil,
     capabilitySecret: Fixed32? = nil, onClose: (@Sendable (TransportError) -> Void)? = nil
   ) async throws(TransportError) -> RPCClient {
+    try await connect(
+      on: loop, to: PeerAddress(publicKey: serverKey, address: address), keyPair: keyPair, settings: settings,
+      channelIdentifier: channelIdentifier, capabilitySecret: capabilitySecret, onOpen: { _ in }, onClose: onClose)
+  }
+
+  /// The same, for a caller that knows its first calls.
+  ///
+  /// - Parameter onOpen: called on the event loop as soon as the server has proved its key. Calls that it makes leave with
+  ///   the first bytes of the connection.
+  @discardableResult
+  public static func connect(
+    on loop: TransportLoop, to server: PeerAddress, keyPair: KeyPair, settings: TransportSettings = TransportSettings(),
+    channelIdentifier: [UInt8]? = nil, capabilitySecret: Fixed32? = nil,
+    onOpen: @escaping @Sendable (RPCClient) -> Void, onClose: (@Sendable (TransportError) -> Void)? = nil
+  ) async throws(TransportError) -> RPCClient {
+    let (address, serverKey) = (server.address, server.publicKey)
     let (connection, router) = try await Connector.connect(
       on: loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: settings
     ) { _, connection in
       let part = RPCClientPart(
         connection, identifier: channelIdentifier ?? serverKey.bytes, secret: capabilitySecret, ownsConnection: true)
       part.onClose = onClose
+      onOpen(RPCClient(connection, part))
       return ConnectionRouter([part])
     }
     guard let part = router.parts.first as? RPCClientPart else { preconditionFailure("a router keeps its parts") }

@@ -72,10 +72,15 @@ public final class RPCServer: Sendable {
 
   /// Also serves callers that know only this side's key, and lets them find it in the DHT; see ``Listener``.
   ///
-  /// - Parameter onChange: called on the event loop when others can find this side, with nil, and when they cannot, with the
-  ///   reason.
-  public func listen(through endpoint: DHTEndpoint, onChange: @escaping @Sendable (DHTFailure?) -> Void) {
-    listener.listen(through: endpoint, onChange: onChange)
+  /// - Parameters:
+  ///   - admits: whether a caller with this key may connect. One that may not gets no answer at all, while
+  ///     ``RPCServerSettings/admits`` decides only after the handshake.
+  ///   - onChange: called on the event loop when others can find this side, with nil, and when they cannot, with the reason.
+  public func listen(
+    through endpoint: DHTEndpoint, admits: @escaping @Sendable (Fixed32) -> Bool = { _ in true },
+    onChange: @escaping @Sendable (DHTFailure?) -> Void
+  ) {
+    listener.listen(through: endpoint, admits: admits, onChange: onChange)
   }
 
   /// The addresses it listens on, with the ports that the system chose.

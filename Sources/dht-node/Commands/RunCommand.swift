@@ -29,8 +29,9 @@ struct RunCommand: ParsableCommand {
   func validate() throws { if address?.port == 0 { throw ValidationError("others cannot reach port 0") } }
 
   func run() throws {
-    let place = try NodePlace(address: address, listen: listen)
     let nodes = try dht.nodes()
+    let derived = address == nil && listen == nil ? NodePlace(joining: nodes) : nil
+    let place = try derived ?? NodePlace(address: address, listen: listen)
     let termination = try Signals.catchTermination()
     Signals.outliveTerminal()
     let loop = try TransportLoop.forTool()

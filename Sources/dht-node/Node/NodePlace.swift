@@ -1,5 +1,6 @@
 import ByteCoding
 import DHTRPC
+import HyperDHT
 import ToolKit
 import Transport
 import TransportToolKit
@@ -29,6 +30,17 @@ struct NodePlace {
       throw ToolError(
         .usage, "other nodes need one address of this node", hint: "--address HOST says where they reach it")
     }
+  }
+
+  /// The place of one more node of a DHT, when the user names none: the address from which this machine reaches the others.
+  /// Nil when they are on the loopback, or when a NAT lies between.
+  init?(joining nodes: [DHTAddress], source: (DHTAddress) -> IPv4Address? = LocalHosts.source) {
+    guard let far = nodes.first(where: { !$0.host.isLoopback }), let own = source(far),
+      far.host.isPrivate || !own.isPrivate
+    else { return nil }
+    let isTaken = nodes.contains(DHTAddress(host: own, port: HostArgument.standardPort))
+    listening = DHTAddress(host: own, port: isTaken ? 0 : HostArgument.standardPort)
+    (host, port) = (own, nil)
   }
 
   /// Where others reach the node when it listens at this port.

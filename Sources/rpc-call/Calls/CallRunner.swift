@@ -15,7 +15,7 @@ final class CallRunner {
     case requests([CallRequest], weight: Int)
     /// No more requests follow. The error is the reason why the input ended early.
     case inputEnded(ToolError?)
-    case connected(Int, RPCClient)
+    case connected(Int, RPCClient, sent: CallWindow.Batch)
     case finished(Int, connection: Int, Result<[UInt8], RPCError>)
     case disconnected(Int, TransportError)
   }
@@ -132,7 +132,10 @@ final class CallRunner {
     }
     switch link {
     case .none where window.hasUnanswered: connect(now)
-    case .open(let client): send(on: client, now)
+    case .open(let client):
+      let batch = window.unsent
+      window.sent(batch)
+      Self.send(batch, on: client, connection, settings, mailbox)
     default: break
     }
   }
@@ -165,25 +168,31 @@ final class CallRunner {
     transport.handshakeTimeoutMilliseconds = limit
     transport.maximumFrameByteCount = 16 << 20
     let server = settings.servers[rotation.current]
-    let (loop, mailbox, identity, number) = (loop, mailbox, settings.identity, connection)
+    let (loop, mailbox, settings, number, batch) = (loop, mailbox, settings, connection, window.unsent)
     Task.detached { [transport] in
       do throws(TransportError) {
-        let client = try await RPCClient.connect(
-          on: loop, to: server.address, serverKey: server.key, keyPair: identity, settings: transport
-        ) { mailbox.post(.disconnected(number, $0)) }
-        mailbox.post(.connected(number, client))
+        try await RPCClient.connect(on: loop, to: server.peer, keyPair: settings.identity, settings: transport) {
+          client in
+          // After the limit, the runner may already have sent the calls elsewhere.
+          let batch = monotonicMilliseconds() <= now + limit ? batch : CallWindow.Batch(end: 0)
+          mailbox.post(.connected(number, client, sent: batch))
+          CallRunner.send(batch, on: client, number, settings, mailbox)
+        } onClose: {
+          mailbox.post(.disconnected(number, $0))
+        }
       } catch {
         mailbox.post(.disconnected(number, error))
       }
     }
   }
 
-  private func send(on client: RPCClient, _ now: UInt64) {
-    let (numbers, bodies, deadline) = window.takeUnsent()
+  private static func send(
+    _ batch: CallWindow.Batch, on client: RPCClient, _ connection: Int, _ settings: Settings, _ mailbox: Mailbox<Event>
+  ) {
+    let (numbers, now) = (batch.numbers, monotonicMilliseconds())
     guard !numbers.isEmpty else { return }
-    let limit = min(settings.attemptMilliseconds, deadline > now ? deadline - now : 1)
-    let (mailbox, connection) = (mailbox, connection)
-    client.call(settings.method, batch: bodies, timeoutMilliseconds: limit) { index, result in
+    let limit = min(settings.attemptMilliseconds, batch.deadline > now ? batch.deadline - now : 1)
+    client.call(settings.method, batch: batch.bodies, timeoutMilliseconds: limit) { index, result in
       mailbox.post(.finished(numbers[index], connection: connection, result))
     }
   }
@@ -199,10 +208,10 @@ final class CallRunner {
     case .inputEnded(let error):
       inputIsOver = true
       inputError = error
-    case .connected(let number, let client):
+    case .connected(let number, let client, let batch):
       guard number == connection, case .connecting = link else { return client.close() }
       link = .open(client)
-      window.rewind()
+      window.sent(batch)
     case .finished(let number, let connection, let result): try finished(number, connection, result)
     case .disconnected(let number, let reason):
       guard number == connection else { return }

@@ -34,22 +34,29 @@ struct CallWindow {
     byteCount += request.body.count
   }
 
-  /// Returns the numbers and bodies of all unanswered calls that were not sent on this connection yet.
-  mutating func takeUnsent() -> (numbers: [Int], bodies: [[UInt8]], deadline: UInt64) {
+  /// Calls that are sent together.
+  struct Batch {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
     var deadline = UInt64.max
-    while nextToSend < first + slots.count {
-      let slot = slots[nextToSend - first]
-      if slot.result == nil {
-        numbers.append(nextToSend)
-        bodies.append(slot.request.body)
-        deadline = min(deadline, slot.deadline)
-      }
-      nextToSend += 1
+    /// The number after the last call that was looked at.
+    let end: Int
+  }
+
+  /// All unanswered calls that were not sent on this connection yet.
+  var unsent: Batch {
+    var batch = Batch(end: first + slots.count)
+    for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.result == nil {
+      batch.numbers.append(number)
+      batch.bodies.append(slot.request.body)
+      batch.deadline = min(batch.deadline, slot.deadline)
     }
+    return batch
+  }
+
+  mutating func sent(_ batch: Batch) {
+    nextToSend = max(nextToSend, batch.end)
     sentEnd = max(sentEnd, nextToSend)
-    return (numbers, bodies, deadline)
   }
 
   /// After a connection has ended, all unanswered calls must be sent again.

@@ -61,6 +61,10 @@ final class RegistryCluster {
       guard now() < deadline else { throw BenchError("the nodes did not become indexers") }
       usleep(20_000)
     }
+    // The view gets its key when the last change of the indexers is final.
+    guard try Program(admin, ["status", "--storage", stores[0], "--wait-indexed"]).wait() == 0 else {
+      throw BenchError("the change of the indexers did not become final")
+    }
     _ = try puts(3)
   }
 
