@@ -61,7 +61,8 @@ final class Server {
   func waitForMessage(_ text: String) async throws {
     for _ in 0..<2000 {
       if String(decoding: process.errors, as: UTF8.self).contains(text) { return }
-      try? process.wait(timeoutMilliseconds: 1) { _, errors in errors.contains(text) }
+      // Searching a long text here would use up the time before anything is read.
+      try? process.wait(timeoutMilliseconds: 2) { _, _ in false }
       try await Task.sleep(for: .milliseconds(10))
     }
     throw CommandError("rpc-serve does not say \(text), but: \(messages)")
