@@ -31,10 +31,23 @@ public enum Connector {
     do { return try await ready.futureResult.get() } catch { throw TransportError(error) }
   }
 
+  /// Connects without waiting for the result. One of the two functions is called, on the event loop.
+  package static func dial(
+    _ peer: PeerAddress, on loop: TransportLoop, keyPair: KeyPair, settings: TransportSettings,
+    makeSession: @escaping PeerKeeper.MakeSession, onFailure: @escaping @Sendable (TransportError) -> Void
+  ) {
+    open(
+      on: loop, to: peer.address, serverKey: peer.publicKey, keyPair: keyPair, settings: settings,
+      budget: ConnectionBudget(), makeSession: makeSession
+    ) { connection, reason in
+      if connection?.peer == nil { onFailure(reason) }
+    }
+  }
+
   /// Connects and proves both keys.
   ///
   /// - Parameters:
-  /// - makeSession: called on the event loop once both keys are proved.
+  ///   - makeSession: called on the event loop once both keys are proved.
   ///   - onEnd: called once, on the event loop, with the reason why there was no connection or why it ended.
   static func open(
     on loop: TransportLoop, to address: TransportAddress, serverKey: Fixed32, keyPair: KeyPair,
@@ -51,8 +64,10 @@ public enum Connector {
       }
     }
     let attempt = Attempt()
+    let buffers = AdaptiveRecvByteBufferAllocator(minimum: 64, initial: 2_048, maximum: settings.readByteCount)
     let bootstrap = ClientBootstrap(group: eventLoop)
       .connectTimeout(.milliseconds(Int64(clamping: settings.connectTimeoutMilliseconds)))
+      .channelOption(.recvAllocator, value: buffers)
       .channelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           var generator = SystemRandomNumberGenerator()
@@ -71,6 +86,8 @@ public enum Connector {
       }
     let socket: EventLoopFuture<any NIOCore.Channel>
     switch address {
+    case .tcp(let host, _) where HostName.isMistypedAddress(host):
+      socket = eventLoop.makeFailedFuture(HostName.Unknown())
     case .tcp(let host, let port): socket = bootstrap.connect(host: host, port: port)
     case .unix(let path): socket = bootstrap.connect(unixDomainSocketPath: path)
     }

@@ -29,6 +29,7 @@ package struct ListeningSocket: Sendable {
       .childChannelInitializer { channel in channel.eventLoop.makeCompletedFuture { try accept(channel) } }
     switch address {
     case .tcp(let host, let port):
+      if HostName.isMistypedAddress(host) { throw HostName.Unknown() }
       channel =
         try await bootstrap
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)

@@ -21,6 +21,8 @@ public struct TransportSettings: Sendable {
   public var writeHighWatermarkByteCount = 1 << 20
   /// The bytes of output that a peer may leave unread before the connection is dropped.
   public var maximumOutputByteCount = 64 << 20
+  /// The most bytes that one read takes from a socket that this side has connected. A connection keeps four such buffers.
+  package var readByteCount = 65_536
 
   /// The default settings.
   public init() {}

@@ -171,7 +171,10 @@ import Testing
     let (address, key) = (server.address, server.keyPair)
     await server.server.drain(timeoutMilliseconds: 0)
     let loop = server.loop
-    for address in [address, .unix(path: "/nonexistent/socket"), .tcp(host: "no such host.invalid", port: 1)] {
+    for address in [
+      address, .unix(path: "/nonexistent/socket"), .tcp(host: "no such host.invalid", port: 1),
+      .tcp(host: "127.0.0.256", port: 1),
+    ] {
       do {
         _ = try await RPCClient.connect(on: loop, to: address, serverKey: key.publicKey, keyPair: key)
         Issue.record("connected to \(address)")

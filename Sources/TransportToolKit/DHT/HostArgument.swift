@@ -2,6 +2,7 @@ public import ArgumentParser
 public import ByteCoding
 import Glibc
 public import ToolKit
+import Transport
 
 /// A host on the command line: `HOST` or `HOST:PORT`.
 public struct HostArgument: ExpressibleByArgument, Hashable, Sendable {
@@ -37,6 +38,7 @@ public struct HostArgument: ExpressibleByArgument, Hashable, Sendable {
   }
 
   private func lookUp() throws(ToolError) -> IPv4Address {
+    if HostName.isMistypedAddress(host) { throw ToolError(.usage, "\(host) is not an IPv4 address") }
     var hints = addrinfo()
     hints.ai_family = AF_INET
     hints.ai_socktype = Int32(SOCK_DGRAM.rawValue)
