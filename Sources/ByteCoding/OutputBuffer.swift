@@ -2,7 +2,7 @@
 ///
 /// The buffer keeps up to ``keptCapacity`` bytes of memory for its next use, so steady traffic allocates nothing.
 public struct OutputBuffer: Sendable {
-  /// Number of bytes collected. The storage is longer and already initialised, so appending only copies.
+  /// Number of bytes collected. The storage is longer, so appending only copies. The rest of it is never read.
   public private(set) var count = 0
   private var storage: [UInt8] = []
 
@@ -55,7 +55,11 @@ public struct OutputBuffer: Sendable {
 
   private mutating func grow(_ byteCount: Int) {
     let needed = max(count + byteCount, storage.count * 2, 512)
-    storage.append(contentsOf: [UInt8](repeating: 0, count: needed - storage.count))
+    // Every large message makes the buffer grow, so zeroing the new memory would cost as much as filling it.
+    storage = [UInt8](unsafeUninitializedCapacity: needed) { [storage, count] new, length in
+      _ = new.initialize(fromContentsOf: storage[..<count])
+      length = needed
+    }
   }
 
   /// Hands the bytes to `body` without a copy.

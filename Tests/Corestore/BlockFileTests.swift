@@ -212,8 +212,11 @@ import Testing
         try verifier.store()
       }
       #expect(try batch.allSatisfy { try log.get($0) == source.get($0) }, "seed \(seed)")
+      #expect(log.contiguousLength == order.min() ?? count, "seed \(seed)")
     }
     #expect(try log.filedBlocks() == [place] && log.has(0..<count), "seed \(seed)")
+    try log.clear(2..<3)
+    #expect(log.contiguousLength == 2, "seed \(seed)")
     #expect(BlockFile.Stamp(path: path)?.byteCount == byteCount)
   }
 

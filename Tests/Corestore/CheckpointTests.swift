@@ -71,6 +71,16 @@ import Testing
     #expect(try store.health().problems.isEmpty)
   }
 
+  @Test func logOfSmallDurableCommitsRestartsEarly() throws {
+    let directory = TemporaryDirectory()
+    let storage = try SQLiteStorage(directory: directory.path)
+    let log = try Corestore(storage: storage, secrets: MemorySecrets()).get(name: "log")
+    let count = Checkpoint.Gauge.syncLimit + 10
+    for _ in 0..<count { try log.append([[1]]) }
+    #expect(try #require(storage.database.walIndex).length < count)
+    #expect(try Corestore(directory: directory.path).get(name: "log").length == UInt64(count))
+  }
+
   /// Some reader always uses the log. Writers wait until a moment without one.
   @Test func logRestartsDespiteConstantReaders() throws {
     let directory = TemporaryDirectory()

@@ -12,9 +12,12 @@ extension SQLiteStorage {
     var versionWithout: UInt64?
     /// The files that wait for blocks, by the area of their log.
     var receivers: [(area: AreaID, receiver: BlockReceiver)] = []
+    /// Blocks that were all there earlier in this download. Without it, each new block would cost a look at every file
+    /// before it.
+    var arrived: [AreaID: Range<UInt64>] = [:]
 
     /// Forgets the table, which another connection or a rollback may have changed.
-    mutating func forget() { (table, versionWithout) = (nil, nil) }
+    mutating func forget() { (table, versionWithout, arrived) = (nil, nil, [:]) }
   }
 
   /// The table of files; nil in a store without it.
@@ -68,7 +71,11 @@ extension SQLiteStorage {
   }
 
   public func endInFiles(from start: UInt64, in area: AreaID) throws -> UInt64 {
-    try hasBlockInFile(start, in: area) ? firstMissingBlock(from: start, in: area) : start
+    guard try hasBlockInFile(start, in: area) else { return start }
+    let known = files.arrived[area].flatMap { $0.contains(start) ? $0.upperBound : nil }
+    let end = try firstMissingBlock(from: known ?? start, in: area)
+    if !files.receivers.isEmpty { files.arrived[area] = start..<end }
+    return end
   }
 
   public func filedBlocks(in area: AreaID) throws -> [FiledBlocks] {
@@ -82,6 +89,11 @@ extension SQLiteStorage {
     try checkEntries(to: blocks.blocks.upperBound)
     try deleteStoredBlocks(blocks.blocks, in: area)
     try madeFileTable().put(blocks, in: area)
+  }
+
+  func forgetFiles(_ range: Range<UInt64>, in area: AreaID) throws {
+    files.arrived[area] = nil
+    try fileTable()?.remove(range, in: area)
   }
 
   /// Writes blocks into the files that wait for them, and returns the others.
@@ -114,7 +126,11 @@ extension Corestore {
   }
 
   /// Ends the use of all files that wait for blocks.
-  public func endReceiving() { (context.storage as? SQLiteStorage)?.files.receivers = [] }
+  public func endReceiving() {
+    guard let storage = context.storage as? SQLiteStorage else { return }
+    storage.files.receivers = []
+    storage.files.arrived = [:]
+  }
 
   /// A file that has blocks of a log which are not in the store.
   public struct OutsideFile: Sendable, Hashable {

@@ -29,12 +29,18 @@ struct Checkpoint {
     var limit: UInt32 = 8192
     private var seen: UInt32 = 0
     private var next: UInt32 = 0
+    private var syncCount = 0
+
+    /// Syncing a file that has grown takes nearly twice as long as syncing one that was overwritten. So a log of small
+    /// commits restarts after this many syncs, which costs three more.
+    static let syncLimit = 256
 
     /// Whether a log of this length must be copied now. After an attempt the log has to grow before the next one.
-    mutating func isDue(_ length: UInt32) -> Bool {
-      if length < seen { next = limit }
+    mutating func isDue(_ length: UInt32, isSynced: Bool) -> Bool {
+      if length < seen { (next, syncCount) = (0, 0) }
       seen = length
-      guard length >= max(next, limit) else { return false }
+      if isSynced { syncCount += 1 }
+      guard length >= next, length >= limit || syncCount >= Self.syncLimit else { return false }
       next = length + max(length / 2, 1)
       return true
     }

@@ -147,7 +147,7 @@ extension SQLiteStorage {
     guard !range.isEmpty else { return }
     willWrite()
     try deleteStoredBlocks(range, in: area)
-    try fileTable()?.remove(range, in: area)
+    try forgetFiles(range, in: area)
   }
 
   /// Deletes blocks from the database only.
@@ -161,7 +161,7 @@ extension SQLiteStorage {
     willWrite()
     bind(range, in: area, sql.deleteEntries)
     try sql.deleteEntries.run()
-    try fileTable()?.remove(range, in: area)
+    try forgetFiles(range, in: area)
   }
 
   func checkEntries(to end: UInt64) throws(StoreError) {

@@ -30,7 +30,7 @@ extension SQLiteStorage {
 
   /// Copies the log when it has become too long, so that it can restart.
   func shortenLog() {
-    guard let length = database.walIndex?.length, gauge.isDue(length) else { return }
+    guard let length = database.walIndex?.length, gauge.isDue(length, isSynced: synchronous != .normal) else { return }
     copyLog(patience: gauge.patience(length, busyTimeoutMilliseconds: options.busyTimeoutMilliseconds))
   }
 

@@ -109,13 +109,13 @@ extension SQLiteStorage {
   private static func prepare(_ database: Database, _ options: StoreOptions) throws(StoreError) {
     if options.isReadOnly {
       try checkVersion(database, database.integer("PRAGMA user_version") ?? 0)
-      try database.execute("PRAGMA query_only = 1; PRAGMA cache_size = -16384")
+      try database.execute("PRAGMA query_only = 1; PRAGMA cache_size = -12288")
       return
     }
     try setLogMode(database)
     try database.execute(
       """
-      PRAGMA synchronous = \(options.durability.pragma); PRAGMA cache_size = -16384;
+      PRAGMA synchronous = \(options.durability.pragma); PRAGMA cache_size = -12288;
       PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = 67108864; PRAGMA temp_store = MEMORY
       """)
     database.hasLostPages = LostPages.areNoted(database.path)

@@ -23,7 +23,7 @@ public final class BlockVerifier {
   }
 
   /// The most nodes that the verifier remembers between transactions.
-  private static let rememberedNodeLimit = 1 << 16
+  private static let rememberedNodeLimit = 1 << 13
 
   private let log: Hypercore
   private var tree = MerkleTree()

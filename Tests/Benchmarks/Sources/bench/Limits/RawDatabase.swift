@@ -73,7 +73,7 @@ extension RawDatabase {
   /// The pragmas with which the store opens its database.
   static func pragmas(durable: Bool) -> [String] {
     [
-      "journal_mode=WAL", "synchronous=\(durable ? "FULL" : "NORMAL")", "cache_size=-16384",
+      "journal_mode=WAL", "synchronous=\(durable ? "FULL" : "NORMAL")", "cache_size=-12288",
       "wal_autocheckpoint=8192", "journal_size_limit=67108864", "temp_store=MEMORY",
     ]
   }

@@ -54,8 +54,21 @@ struct Program {
   }
 
   /// Resident memory in MB, anonymous and mapped pages together, as ps shows it.
-  func residentMegabytes() throws -> Double {
-    for line in try readText("/proc/\(process)/status").split(separator: "\n") where line.hasPrefix("VmRSS:") {
+  func residentMegabytes() throws -> Double { try megabytes("VmRSS:") }
+
+  /// Waits for the end, and returns the most memory that the program used. The figure of `wait4` would include the
+  /// memory of this process at the time of the start.
+  func peakMegabytes() -> Double {
+    var peak = 0.0
+    while !hasEnded {
+      peak = (try? megabytes("VmHWM:")) ?? peak
+      usleep(10_000)
+    }
+    return peak
+  }
+
+  private func megabytes(_ name: String) throws -> Double {
+    for line in try readText("/proc/\(process)/status").split(separator: "\n") where line.hasPrefix(name) {
       if let kilobytes = Double(line.split(separator: " ", omittingEmptySubsequences: true).dropLast().last ?? "") {
         return kilobytes / 1024
       }

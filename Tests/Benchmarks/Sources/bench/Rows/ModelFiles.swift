@@ -46,11 +46,9 @@ final class ModelFiles {
   private func run(_ arguments: [String]) throws -> Run {
     let start = now()
     let program = try Program(tool, arguments)
-    var (status, usage) = (Int32(0), rusage())
-    while wait4(program.process, &status, 0, &usage) < 0, errno == EINTR {}
-    guard status == 0 else { throw BenchError("hc-drive \(arguments[0]) failed") }
-    return Run(
-      sample: Sample(operations: gigabytes, seconds: now() - start), megabytes: Double(usage.ru_maxrss) / 1024)
+    let megabytes = program.peakMegabytes()
+    guard program.wait() == 0 else { throw BenchError("hc-drive \(arguments[0]) failed") }
+    return Run(sample: Sample(operations: gigabytes, seconds: now() - start), megabytes: megabytes)
   }
 
   /// Makes a drive of the files in a new store.
