@@ -1,7 +1,7 @@
-public import ByteCoding
+import ByteCoding
 import Hypercore
 import HypercoreCrypto
-public import Protomux
+import Protomux
 
 /// Exchanges the blocks of a log that is frozen because its writer signed two histories.
 ///

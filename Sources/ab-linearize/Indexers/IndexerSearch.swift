@@ -36,7 +36,7 @@ struct IndexerSearch {
   /// The writer whose first node has no references: its log has the key of the base. Nil unless there is exactly one.
   var bootstrap: Fixed32? {
     get throws {
-      let first = try logs.filter { log in
+      let first = logs.filter { log in
         guard log.length > 0, let message = try? OplogMessage(decoding: log.block(at: 0)) else { return false }
         return message.heads.isEmpty
       }
@@ -46,7 +46,7 @@ struct IndexerSearch {
 
   /// Applies the nodes as those of a registry, until all changes of members are final.
   private func replay(_ bootstrap: Fixed32, _ newest: Fixed32) throws -> [IndexerEpoch]? {
-    let count = try operationCount()
+    let count = operationCount()
     guard count > 0 else { return nil }
     let application = MemberOperations()
     do {
@@ -67,9 +67,9 @@ struct IndexerSearch {
   }
 
   /// The number of nodes that change the members of a registry.
-  private func operationCount() throws -> Int {
-    try logs.reduce(0) { count, log in
-      try count
+  private func operationCount() -> Int {
+    logs.reduce(0) { count, log in
+      count
         + (0..<log.length).count { seq in
           guard let message = try? OplogMessage(decoding: try log.block(at: seq)) else { return false }
           return message.value.map(MemberOperations.contains) ?? false

@@ -42,7 +42,7 @@ struct HistoryCommand: ParsableCommand {
       guard let blocks = range.resolve(length: length) else {
         throw ToolError(.negative, "there is no such block: the view has \(length) blocks")
       }
-      let database = try state.database(specification, at: length)
+      let database = state.database(specification, at: length)
       try key?.settle(in: database)
       return try database.changes(
         Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)), reverse: order.reverse)
