@@ -1,5 +1,5 @@
 import Autobase
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Hypercore
 import Hyperdrive
@@ -33,6 +33,17 @@ extension NodeDriver {
       defer { files.close() }
       return try Drive.contentKey(of: files, in: store) == log.key && view.get(driveKey: record.key) != nil
     }
+  }
+
+  /// The drives of the store that an entry of the registry names.
+  package func drivesOfEntries() throws -> Set<Fixed32> {
+    let (store, view) = (node.store, node.view)
+    return try Set(
+      store.cores().map(\.key).filter { key in
+        let log = try store.get(key: key, isReadOnly: true)
+        defer { log.close() }
+        return try !isOfRegistry(log) && Drive.isDrive(log, in: store) && view.get(driveKey: key) != nil
+      })
   }
 
   /// Whether to fetch the log of a writer that a peer announced: only if the writer is or was a member. Otherwise any

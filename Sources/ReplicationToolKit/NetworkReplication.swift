@@ -14,6 +14,8 @@ package struct NetworkReplication {
   package let keyPair: KeyPair
   package let listen: [TransportAddress]
   package let connect: [ServerArgument]
+  /// The peers that a search in the DHT has found.
+  private let found: [ServerArgument]
   /// The logs whose peers are looked for in the DHT, and that find this side there.
   package let announced: [Fixed32]
   /// The keys of peers that may connect; empty to admit all.
@@ -27,7 +29,8 @@ package struct NetworkReplication {
 
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
-    announced: [Fixed32] = [], dht: DHTOptions, allowed: Set<Fixed32>, isLive: Bool, timeoutMilliseconds: Int64,
+    found: [ServerArgument] = [], announced: [Fixed32] = [], dht: DHTOptions, allowed: Set<Fixed32>, isLive: Bool,
+    timeoutMilliseconds: Int64,
     storeDirectory: String, announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
     loop = try .forTool()
@@ -36,13 +39,15 @@ package struct NetworkReplication {
       guard !nodes.isEmpty else { throw .noDHT() }
       try loop.join(nodes, isServing: true)
     }
-    try loop.find(connect, in: dht)
+    try loop.find(connect + found, in: dht)
     self.job = job
     self.keyPair = keyPair
     self.listen = listen
-    let found = isLive ? [] : try Self.peers(of: announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
-    self.connect = connect + found.filter { allowed.isEmpty || allowed.contains($0.key) }
-    if self.connect.isEmpty, !found.isEmpty {
+    self.connect = connect
+    let found =
+      try found + Self.peers(of: isLive ? [] : announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
+    self.found = found.filter { allowed.isEmpty || allowed.contains($0.key) }
+    if connect.isEmpty, self.found.isEmpty, !found.isEmpty {
       throw ToolError(
         .temporary, "--allow names none of the peers that announce the logs", hint: "`dht-node lookup KEY` lists them")
     }
@@ -75,10 +80,12 @@ package struct NetworkReplication {
 
   /// Runs until the job has ended or a termination signal arrives.
   package func run(termination: Int32, ready: () -> Void) throws {
+    Heap.reusesLargeBuffers()
     let settings = settings
     let watcher = StoreWatcher(directory: storeDirectory)
     let done = try Wakeup()
     job.onEnd = { done.signal() }
+    if !isLive { job.dials = Dials(named: connect.map(\.peer), found: found.map(\.peer)) }
     let keeper = isLive ? makeKeeper(settings) : nil
     let listener = try startListening(settings, keeper)
     for address in listener?.addresses ?? [] { announce(address) }
@@ -86,16 +93,14 @@ package struct NetworkReplication {
     ready()
     if isLive { Messages.goOnUnread() }
     keeper?.start(makeSession)
-    if let keeper { join(keeper) }
-    var failure: ToolError?
-    do { if !isLive { try connectOnce(settings) } } catch { failure = error }
-    if failure == nil { wait(termination, done, watcher) }
+    if let keeper { join(keeper) } else { dial(settings) }
+    wait(termination, done, watcher)
     waiting {
       await keeper?.drain(timeoutMilliseconds: Self.drainMilliseconds)
       await listener?.drain(timeoutMilliseconds: Self.drainMilliseconds)
     }
     close()
-    if let failure { throw failure }
+    if let failure = job.dials.failure { throw ToolError(failure) }
   }
 
   /// Whether a peer with this key may connect.
@@ -123,7 +128,10 @@ package struct NetworkReplication {
   private static let patienceMilliseconds: Int32 = 50
 
   private var settings: TransportSettings {
-    TransportSettings(patienceMilliseconds: UInt64(clamping: timeoutMilliseconds))
+    var settings = TransportSettings(patienceMilliseconds: UInt64(clamping: timeoutMilliseconds))
+    // The blocks of one read are stored in one transaction, so a download gains from large reads.
+    if !isLive { settings.readByteCount = 1 << 20 }
+    return settings
   }
 
   private var makeSession: PeerKeeper.MakeSession {
@@ -160,41 +168,20 @@ package struct NetworkReplication {
     }
   }
 
-  /// Connects to all peers. Fails only if none can be reached.
-  private func connectOnce(_ settings: TransportSettings) throws(ToolError) {
-    guard !connect.isEmpty else { return }
-    let (loop, keyPair, peers, makeSession) = (loop, keyPair, connect, makeSession)
-    let results: [Result<Void, TransportError>] = waiting {
-      await withTaskGroup { group in
-        for peer in peers {
-          group.addTask { () -> Result<Void, TransportError> in
-            do throws(TransportError) {
-              _ = try await Connector.connect(
-                on: loop, to: peer.address, serverKey: peer.key, keyPair: keyPair, settings: settings
-              ) { remote, connection in
-                guard let router = makeSession(remote, connection) as? ConnectionRouter else {
-                  preconditionFailure("a peer that was asked for is admitted")
-                }
-                return router
-              }
-              return .success(())
-            } catch {
-              return .failure(error)
-            }
-          }
-        }
-        return await group.reduce(into: []) { $0.append($1) }
+  private func dial(_ settings: TransportSettings) {
+    let (job, makeSession) = (job, makeSession)
+    let peers = Set((connect + found).map(\.peer))
+    for peer in peers {
+      Connector.dial(peer, on: loop, keyPair: keyPair, settings: settings) { remote, connection in
+        guard !job.isOver else { return nil }
+        job.dialEnded(peer, nil, at: Self.now)
+        return makeSession(remote, connection)
+      } onFailure: { error in
+        guard !job.isOver else { return }
+        if peers.count > 1 { Messages.warning(peer.address == .dht ? "\(peer): \(error)" : "\(error)") }
+        job.dialEnded(peer, error, at: Self.now)
       }
     }
-    var last: TransportError?
-    var count = 0
-    for result in results {
-      do { try result.get(); count += 1 } catch {
-        if results.count > 1 { Messages.warning("\(error)") }
-        last = error
-      }
-    }
-    if count == 0, let last { throw ToolError(last) }
   }
 
   /// Waits until the job ends or a signal arrives. Meanwhile reports commits of other processes to the job.
@@ -211,8 +198,8 @@ package struct NetworkReplication {
       if items[2].revents != 0 || watcher.filesChanged() {
         watcher.drain()
         loop.execute { [job] in job.storeChanged(at: Self.now) }
-        // Handle a burst of commits together.
-        usleep(2_000)
+        // Handle a burst of commits together. During a download, they are mostly this process's own.
+        poll(&items, 2, isLive ? 2 : Self.patienceMilliseconds)
       }
       // Without a connection nothing else checks the job's deadlines.
       loop.execute { [job] in job.expire(at: Self.now) }

@@ -5,6 +5,8 @@ import HypercoreCrypto
 package import Replication
 import StoreToolKit
 package import ToolKit
+import Transport
+import TransportToolKit
 
 /// One run of `hc-log replicate`: selects the logs and decides when the run has ended. The owner of the connections
 /// reports their events. The job belongs to the thread of the connections.
@@ -43,14 +45,13 @@ package final class ReplicationJob: @unchecked Sendable {
   package private(set) var connectionCount = 0
   private var isAsking = true
   private var isClosed = false
-  private var lastProgress: UInt64
-  private var progressMark: [UInt64] = []
+  package internal(set) var dials = Dials()
+  /// Why the last connection ended, while no other one is open.
+  private var loss: String?
   /// Invalid data from a peer, and the time until which the peer may show that it has another history.
   private var suspicion: (text: String, end: UInt64)?
   private var nextStep: UInt64?
-  private var progress: Progress
-  private let countsBytes: Bool
-  private var progressCount: UInt64 = 0
+  private var progress: ReplicationProgress
 
   /// A peer that requests nothing for this time does not want the blocks that it lacks.
   private static let idleMilliseconds: UInt64 = 2_000
@@ -67,16 +68,17 @@ package final class ReplicationJob: @unchecked Sendable {
     store: Corestore, goals: [ReplicationGoal], isWhole: Bool, policy: DownloadPolicy, isLive: Bool,
     timeoutMilliseconds: UInt64, now: UInt64, byteCount: UInt64? = nil
   ) {
-    countsBytes = byteCount != nil
-    progress = countsBytes ? Progress("fetched", total: byteCount, unit: .bytes) : Progress("replicated")
+    progress = ReplicationProgress(byteCount: byteCount, now: now)
     self.store = store
     self.goals = goals
     self.isWhole = isWhole
     self.policy = policy
     self.isLive = isLive
     self.timeoutMilliseconds = timeoutMilliseconds
-    lastProgress = now
-    replicator = StoreReplicator(store: store)
+    var settings = StoreReplicationSettings()
+    // The peer must not run out of requests while this side stores what several large reads have brought.
+    if !isLive { settings.core.maximumBytesInFlight = 16 << 20 }
+    replicator = StoreReplicator(store: store, settings: settings)
     if !isWhole {
       let keys = Set(goals.map { $0.log.discoveryKey })
       replicator.admits = { _, key in keys.contains(key) }
@@ -87,9 +89,19 @@ package final class ReplicationJob: @unchecked Sendable {
 
   // MARK: Events
 
+  var isOver: Bool { end != nil || isClosed }
+
+  func dialEnded(_ peer: PeerAddress, _ error: TransportError?, at now: UInt64) {
+    dials.ended(peer, error, at: now)
+    if let failure = dials.failure { return finish(.failed(ToolError(failure))) }
+    progress.lastChange = now
+    look(at: now)
+  }
+
   package func connected(at now: UInt64) {
     connectionCount += 1
-    lastProgress = now
+    loss = nil
+    progress.lastChange = now
     look(at: now)
   }
 
@@ -97,7 +109,17 @@ package final class ReplicationJob: @unchecked Sendable {
     guard end == nil, !isLive, !isClosed else { return }
     if let problem = problem(at: now) { return finish(.bad(problem)) }
     guard replicator.streams.isEmpty else { return look(at: now) }
+    loss = reason
+    if dials.isAwaited(for: need, at: now) { look(at: now) } else { finish(afterLoss: reason) }
+  }
+
+  private func finish(afterLoss reason: String) {
     finish(connectionCount > 0 && (hasAll || !isAsking) && cutOff.isEmpty ? .done : .lost(reason))
+  }
+
+  private var need: Dials.Need {
+    guard hasAll, goals.allSatisfy({ remote($0).isKnown }) else { return .blocks }
+    return if case .ranges = policy { .nothing } else { .newerHead }
   }
 
   /// Whether this store has everything that was requested, as far as it is known.
@@ -166,7 +188,8 @@ package final class ReplicationJob: @unchecked Sendable {
 
   package var nextDeadline: UInt64? {
     guard end == nil else { return nil }
-    let patience = isLive ? nil : lastProgress + timeoutMilliseconds
+    // Attempts to connect have their own timeout.
+    let patience = isLive || dials.isPending ? nil : progress.lastChange + timeoutMilliseconds
     return [nextStep, patience].compactMap { $0 }.min()
   }
 
@@ -178,18 +201,23 @@ package final class ReplicationJob: @unchecked Sendable {
   private func step(at now: UInt64) {
     guard end == nil else { return }
     nextStep = nil
-    let status = replicator.coreReplicators.map { ($0, $0.status) }
-    show(status.map(\.1), at: now)
+    let status = replicator.coreReplicators.map(\.status)
+    status.forEach(note)
+    progress.update(replicator, status, at: now)
     if let problem = problem(at: now) { return finish(.bad(problem)) }
     if suspicion != nil { return look(at: now + 45) }
     guard !isLive else { return }
+    // A terminal is to show what the run waits for, even when nothing arrives.
+    look(at: now + 250)
+    if dials.isAwaited(for: need, at: now) { return }
+    if let loss { return finish(afterLoss: loss) }
     if connectionCount > 0, isSettled {
       if isAsking { stopAsking() }
       if replicator.streams.allSatisfy({ isSatisfied($0, at: now) }) { return finish(.done) }
       look(at: now + 45)
     }
-    guard now >= lastProgress + timeoutMilliseconds else { return }
-    let waits = status.flatMap(\.1.waits).first.map { "\($0)" }
+    guard now >= progress.lastChange + timeoutMilliseconds else { return }
+    let waits = status.flatMap(\.waits).first.map { "\($0)" }
     finish(.timedOut(connectionCount == 0 ? "no peer connected" : waits ?? "the peer went silent"))
   }
 
@@ -202,26 +230,6 @@ package final class ReplicationJob: @unchecked Sendable {
     let key = discoveryKey(of: status.key)
     remotes[key, default: RemoteLog()].note(status)
     for peer in status.peers { remoteContiguous[key, default: 0].raise(to: peer.contiguousLength) }
-  }
-
-  private func show(_ status: [CoreReplicationStatus], at now: UInt64) {
-    var mark = replicator.streams.map { UInt64($0.coreCount) }
-    for core in status {
-      note(core)
-      mark += [core.length, core.contiguousLength, core.fork]
-      for peer in core.peers {
-        mark += [peer.length, peer.contiguousLength, peer.blocksUploaded, peer.blocksDownloaded]
-      }
-    }
-    if mark != progressMark {
-      progressMark = mark
-      lastProgress = now
-    }
-    let count = replicator.traffic.values.reduce(0) {
-      $0 + (countsBytes ? $1.bytesDownloaded : $1.blocksDownloaded + $1.blocksUploaded)
-    }
-    progress.advance(by: count - min(count, progressCount))
-    progressCount = count
   }
 
   /// Misbehaviour of a peer. Invalid data may also come from a peer with another history, so the peer is first asked to
@@ -285,7 +293,7 @@ package final class ReplicationJob: @unchecked Sendable {
       isComplete = false
       if peer.blocksUploaded > 0 { hasFetched = true }
     }
-    return isComplete || now >= lastProgress + (hasFetched ? Self.quietMilliseconds : Self.idleMilliseconds)
+    return isComplete || now >= progress.lastChange + (hasFetched ? Self.quietMilliseconds : Self.idleMilliseconds)
   }
 
   /// Ends the replication. The counts stay available.

@@ -23,22 +23,24 @@ struct OpenDrive {
     let reference = options.drive
     let peers = try peers?.completed(for: reference)
     let key = try reference.key(in: options.location, asking: peers)
-    let hasPeers = peers?.peers.isEmpty == false
+    let searches = try peers?.searches(for: reference) == true
+    let hasPeers = searches || peers?.peers.isEmpty == false
     store =
       try hasPeers
       ? options.location.open(create: true) : isChanging ? options.location.open() : options.location.openDrives()
     guard try hasPeers || store.has(key: key) else {
       throw ToolError(
         .negative, "the store does not have the drive \(reference.text)",
-        hint: "--peer KEY@ADDRESS fetches it from a peer")
+        hint: "--peer KEY@ADDRESS fetches it from a peer, and --dht NODES from the peers that announce it")
     }
     text = reference.text
     lock = nil
     let drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
     var isNewest = false
-    if let peers, hasPeers {
+    if let peers, !peers.peers.isEmpty || searches && !drive.isOwn {
       let found = try DrivePeers(peers, store, in: options.location.resolve().path)
       self.peers = found
+      if searches { try found.search(for: key, text) }
       do {
         // JavaScript peers have only those blocks of the list that they have read.
         try found.fetch(drive.log, .everything, text, acceptsGaps: true)

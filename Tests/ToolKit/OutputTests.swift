@@ -165,6 +165,12 @@ import Testing
     #expect(
       Progress.text("load", done: 50, total: 100, milliseconds: 1000)
         == "load [############------------] 50/100, 50/s, 1 s left")
+    #expect(
+      Progress.text("load", done: 50, total: 100, remark: .running("2 peers"), milliseconds: 1000)
+        == "load [########--------] 50/100, 50/s, 1 s left, 2 peers")
+    #expect(
+      Progress.text("load", done: 50, total: 100, remark: .stalled("waits for a peer"), milliseconds: 1000)
+        == "load 50/100, waits for a peer")
     #expect(Progress.text("load", done: 7, total: nil, milliseconds: 1000) == "load 7, 7/s")
     #expect(Progress.text("load", done: 9, total: 5, milliseconds: 0).hasPrefix("load [########################] 9/5"))
   }

@@ -11,6 +11,15 @@ public struct Progress: ~Copyable {
   private var done: UInt64 = 0
   private var nextDrawing: Int64
 
+  package var remark: Remark?
+
+  /// Words at the end of the line.
+  package enum Remark {
+    case running(String)
+    /// Takes the place of the bar and the rate, which say nothing while the work stands still.
+    case stalled(String)
+  }
+
   private enum Style { case hidden, redrawn, lines }
 
   /// What is counted.
@@ -57,7 +66,9 @@ public struct Progress: ~Copyable {
     }
     nextDrawing = now + 100
     Progress.isDrawn.store(true, ordering: .relaxed)
-    var line = "\r" + text(at: now) + "\u{1b}[K"
+    // A line that wraps could not be redrawn.
+    let width = max(1, (System.terminalColumns(2) ?? 80) - 1)
+    var line = "\r\(text(at: now).prefix(width))\u{1b}[K"
     _ = line.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) }
   }
 
@@ -70,19 +81,25 @@ public struct Progress: ~Copyable {
   }
 
   private func text(at now: Int64) -> String {
-    Progress.text(label, done: done, total: total, unit: unit, milliseconds: now - began)
+    Progress.text(label, done: done, total: total, unit: unit, remark: remark, milliseconds: now - began)
   }
 
   static func text(
-    _ label: String, done: UInt64, total: UInt64?, unit: Unit = .items, milliseconds: Int64
+    _ label: String, done: UInt64, total: UInt64?, unit: Unit = .items, remark: Remark? = nil, milliseconds: Int64
   ) -> String {
     func text(_ count: UInt64) -> String { unit == .bytes ? SizeArgument.text(count) : "\(count)" }
+    var end = ""
+    switch remark {
+    case .stalled(let words)?: return "\(label) \(text(done))\(total.map { "/" + text($0) } ?? ""), \(words)"
+    case .running(let words)?: end = ", " + words
+    case nil: break
+    }
     let rate = milliseconds > 0 ? UInt64(Double(done) * 1000 / Double(milliseconds)) : 0
-    guard let total, total > 0 else { return "\(label) \(text(done)), \(text(rate))/s" }
-    let part = min(Double(done) / Double(total), 1)
-    let filled = Int(part * 24)
-    let bar = String(repeating: "#", count: filled) + String(repeating: "-", count: 24 - filled)
+    guard let total, total > 0 else { return "\(label) \(text(done)), \(text(rate))/s\(end)" }
+    let width = end.isEmpty ? 24 : 16
+    let filled = Int(min(Double(done) / Double(total), 1) * Double(width))
+    let bar = String(repeating: "#", count: filled) + String(repeating: "-", count: width - filled)
     let left = rate > 0 && done < total ? ", \((total - done) / rate) s left" : ""
-    return "\(label) [\(bar)] \(text(done))/\(text(total)), \(text(rate))/s\(left)"
+    return "\(label) [\(bar)] \(text(done))/\(text(total)), \(text(rate))/s\(left)\(end)"
   }
 }

@@ -1,6 +1,6 @@
 internal import CMalloc
 
-/// Heap settings for a program that keeps all it reads until it ends.
+/// Settings of the allocator for programs that move much data.
 public enum Heap {
   /// Values that are never freed.
   private nonisolated(unsafe) static var kept: [Any] = []
@@ -10,6 +10,13 @@ public enum Heap {
   public static func growsInLargeSteps() {
     mallopt(M_TOP_PAD, 64 << 20)
     mallopt(M_TRIM_THRESHOLD, 1 << 30)
+  }
+
+  /// Makes the allocator keep the memory of large blocks for the next ones. By default it returns some to the system,
+  /// which then has to clear new pages for each block.
+  package static func reusesLargeBuffers() {
+    mallopt(M_MMAP_THRESHOLD, 8 << 20)
+    mallopt(M_TRIM_THRESHOLD, 16 << 20)
   }
 
   /// Keeps a value until the process ends, since the end of a process frees memory faster than destructors do. Call it

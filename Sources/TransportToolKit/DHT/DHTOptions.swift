@@ -14,6 +14,8 @@ public struct DHTOptions: ParsableArguments {
 
   public init() {}
 
+  package var isOnCommandLine: Bool { choice != nil }
+
   /// The addresses of the nodes; empty when no DHT is chosen.
   public func nodes() throws(ToolError) -> [SocketAddress<IPv4Address>] {
     switch try chosen() {

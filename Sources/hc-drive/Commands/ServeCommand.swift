@@ -19,7 +19,7 @@ struct ServeCommand: ParsableCommand {
 
   @Option(
     name: .customLong("listen"),
-    help: ArgumentHelp("Listen for peers here: HOST:PORT or unix:PATH; repeatable.", valueName: "address"))
+    help: ArgumentHelp("Listen for peers here: HOST:PORT, unix:PATH, or dht; repeatable.", valueName: "address"))
   var listen: [ListenAddress] = []
 
   @Option(
@@ -33,11 +33,8 @@ struct ServeCommand: ParsableCommand {
   @Argument(help: "The drives (default: all drives of the store).")
   var drives: [DriveReference] = []
 
-  func validate() throws {
-    if listen.isEmpty { throw ValidationError("--listen is needed: HOST:PORT or unix:PATH") }
-  }
-
   func run() throws {
+    let addresses = try addresses()
     let keys = try keys(in: location.openDrives())
     let store = try location.open()
     let goals = try keys.flatMap { key, text in
@@ -55,11 +52,20 @@ struct ServeCommand: ParsableCommand {
       now: TransportLoop.now)
     Signals.outliveTerminal()
     try NetworkReplication(
-      job: job, keyPair: keyPair, listen: listen.map(\.address), connect: [], dht: dht, allowed: Set(allow.map(\.key)),
+      job: job, keyPair: keyPair, listen: addresses, connect: [],
+      announced: addresses.contains(.dht) ? keys.map(\.0) : [], dht: dht, allowed: Set(allow.map(\.key)),
       isLive: true, timeoutMilliseconds: 30_000, storeDirectory: location.resolve().path
     ) { address in
       Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")
     }.run(termination: Signals.catchTermination()) { readiness.announce() }
+  }
+
+  /// A server that was given a private address must not become public through a DHT in the settings.
+  private func addresses() throws -> [TransportAddress] {
+    let named = listen.map(\.address)
+    if named.isEmpty || dht.isOnCommandLine, !named.contains(.dht), try !dht.nodes().isEmpty { return named + [.dht] }
+    if named.isEmpty { throw ValidationError("--listen is needed, HOST:PORT or unix:PATH, or else --dht") }
+    return named
   }
 
   private func keys(in store: Corestore) throws -> [(Fixed32, String)] {

@@ -16,4 +16,13 @@ struct PeerOptions: ParsableArguments {
     name: .customLong("timeout"),
     help: ArgumentHelp("Give up after this time without data (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
+
+  /// Whether to look for the peers of a drive in the DHT. The nodes of a registry need not have its drives.
+  func searches(for reference: DriveReference) throws -> Bool {
+    switch reference.target {
+    case .name: false
+    case .key: try peers.isEmpty && !dht.nodes().isEmpty
+    case .model: try !dht.nodes().isEmpty
+    }
+  }
 }

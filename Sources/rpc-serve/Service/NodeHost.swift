@@ -25,6 +25,8 @@ final class NodeHost: @unchecked Sendable {
   var onTurn: (() -> Void)?
   var peers: PeerKeeper?
   private var topics: NodeTopics?
+  private var driveTopics: DriveTopics?
+  private let sharesDrives: Bool
   private var loop: TransportLoop?
   private var alarm: Alarm?
   private var isTurnScheduled = false
@@ -42,6 +44,7 @@ final class NodeHost: @unchecked Sendable {
   ) throws {
     guard try RegistryNode.baseKey(in: store) != nil else { throw RegistryNodeError.notInitialized }
     self.directory = directory
+    sharesDrives = settings.sharesDrives
     patience = .milliseconds(store.patienceMilliseconds)
     lock = try NodeLock(directory: directory)
     node = try RegistryNode(store)
@@ -96,6 +99,7 @@ final class NodeHost: @unchecked Sendable {
       signing.note(length: view.length, signedLength: view.signedLength, now: now)
     }
     alarm?.set(driver.nextDeadline)
+    driveTopics?.setNeedsUpdate()
     guard let now = loop?.now, now >= noteTime else { return }
     noteTime = now + 1_000
     node.noteLength()
@@ -137,6 +141,7 @@ final class NodeHost: @unchecked Sendable {
   func join(_ dht: DHTEndpoint, _ peers: PeerKeeper) {
     topics = NodeTopics(dht, keyPair, peers, registry: node.base.key)
     topics?.announce(view: viewKey)
+    if sharesDrives, let loop { driveTopics = DriveTopics(dht, keyPair, driver, on: loop) }
   }
 
   /// The size of the database on disk, in bytes.
