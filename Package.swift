@@ -172,7 +172,7 @@ let package = Package(
       "RegistryHTTP",
       [
         "ExactText", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "HyperDB", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTPMessages",
+        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTPMessages",
       ]),
     library(
       "ToolKit",
@@ -328,7 +328,7 @@ let package = Package(
       name: "ToolsTests",
       dependencies: [
         "TestSupport", "JSON", "ByteCoding", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "AutobaseClassic", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Transport", "Registry", "RegistryNode",
+        "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Transport", "Registry", "RegistryNode",
         "RegistryClient",
       ], path: "Tests/Tools", swiftSettings: settings),
     // The examples of docs/formats, and what comments cite of it.

@@ -1,3 +1,13 @@
+public import ByteCoding
+public import Corestore
+import Hyperbee
+public import Hypercore
+import HypercoreCrypto
+
+/// A drive, or one of its versions.
+///
+/// Use a drive on one thread at a time, like its store.
+///
 /// # Hyperdrive
 ///
 /// A signed, versioned folder of files, named by one key. Two logs hold it: one lists the files, the other has their
@@ -25,16 +35,6 @@
 /// long as a file below it does.
 ///
 /// Source: docs/formats/hyperdrive.md.
-
-public import ByteCoding
-public import Corestore
-import Hyperbee
-public import Hypercore
-import HypercoreCrypto
-
-/// A drive, or one of its versions. The head of this file describes the format.
-///
-/// Use a drive on one thread at a time, like its store.
 public final class Drive {
   /// The log that lists the files. Its key is the drive's, and its length the version.
   public let log: Hypercore

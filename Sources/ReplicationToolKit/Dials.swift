@@ -1,3 +1,4 @@
+import ByteCoding
 package import Transport
 
 /// The attempts of a run that is not live to connect to its peers, one for each.
@@ -7,7 +8,8 @@ package import Transport
 /// only a moment.
 package struct Dials {
   private let named: Set<PeerAddress>
-  private var pending: Set<PeerAddress>
+  private let found: [PeerAddress]
+  private(set) var pending: Set<PeerAddress>
   private var firstConnection: UInt64?
   private var lastFailure: TransportError?
   package private(set) var unreachable: Set<PeerAddress> = []
@@ -18,12 +20,20 @@ package struct Dials {
     /// A peer has sent all that it has, but another one may have a longer log.
     case newerHead
     case nothing
-  }
 
-  private static let graceMilliseconds: UInt64 = 1_000
+    /// How long to wait for a peer that the user did not name.
+    var patienceMilliseconds: UInt64 {
+      switch self {
+      case .blocks: .max
+      case .newerHead: 1_000
+      case .nothing: 0
+      }
+    }
+  }
 
   init(named: [PeerAddress] = [], found: [PeerAddress] = []) {
     self.named = Set(named)
+    self.found = found
     pending = Set(named + found)
   }
 
@@ -45,10 +55,11 @@ package struct Dials {
   func isAwaited(for need: @autoclosure () -> Need, at now: UInt64) -> Bool {
     guard isPending else { return false }
     guard let firstConnection, pending.isDisjoint(with: named) else { return true }
-    return switch need() {
-    case .blocks: true
-    case .newerHead: now < firstConnection + Self.graceMilliseconds
-    case .nothing: false
-    }
+    return now - min(now, firstConnection) < need().patienceMilliseconds
   }
+
+  func isFound(_ key: Fixed32?) -> Bool { found.contains { $0.publicKey == key } }
+
+  /// Notes that a peer has connected, but has then said nothing.
+  mutating func wentSilent(_ key: Fixed32?) { unreachable.formUnion(named.filter { $0.publicKey == key }) }
 }

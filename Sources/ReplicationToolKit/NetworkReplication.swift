@@ -178,9 +178,17 @@ package struct NetworkReplication {
         return makeSession(remote, connection)
       } onFailure: { error in
         guard !job.isOver else { return }
-        if peers.count > 1 { Messages.warning(peer.address == .dht ? "\(peer): \(error)" : "\(error)") }
+        if peers.count > 1 { Messages.warning(Self.text(error, of: peer)) }
         job.dialEnded(peer, error, at: Self.now)
       }
+    }
+  }
+
+  /// The error, with the peer in front unless it names the address already.
+  private static func text(_ error: TransportError, of peer: PeerAddress) -> String {
+    switch error {
+    case .connectFailed where peer.address != .dht, .connectTimeout where peer.address != .dht: "\(error)"
+    default: "\(peer): \(error)"
     }
   }
 

@@ -31,6 +31,8 @@ package final class ReplicationJob: @unchecked Sendable {
   private let isWhole: Bool
   private let policy: DownloadPolicy
   private let timeoutMilliseconds: UInt64
+  /// Whether the run only fetches, and so need not wait until the peers have all that they want.
+  package var isDownload = false
   /// Called once, when the run has ended.
   package var onEnd: (() -> Void)?
   package private(set) var end: End?
@@ -211,14 +213,26 @@ package final class ReplicationJob: @unchecked Sendable {
     look(at: now + 250)
     if dials.isAwaited(for: need, at: now) { return }
     if let loss { return finish(afterLoss: loss) }
-    if connectionCount > 0, isSettled {
-      if isAsking { stopAsking() }
-      if replicator.streams.allSatisfy({ isSatisfied($0, at: now) }) { return finish(.done) }
+    let silent = replicator.streams.filter(\.isAwaitingPeers)
+    if connectionCount > 0, isSettled, silent.allSatisfy({ givesUp(on: $0, at: now) }) {
+      if isAsking { stopAsking(without: silent) }
+      if isDownload || replicator.streams.allSatisfy({ $0.isAwaitingPeers || isSatisfied($0, at: now) }) {
+        return finish(.done)
+      }
       look(at: now + 45)
     }
     guard now >= progress.lastChange + timeoutMilliseconds else { return }
     let waits = status.flatMap(\.waits).first.map { "\($0)" }
-    finish(.timedOut(connectionCount == 0 ? "no peer connected" : waits ?? "the peer went silent"))
+    let name = silent.first?.remotePublicKey.map { KeyIdentifier.encode($0) + " " } ?? ""
+    finish(.timedOut(connectionCount == 0 ? "no peer connected" : waits ?? "the peer \(name)went silent"))
+  }
+
+  /// Whether the run may end without a connected peer that does not answer, since others have.
+  private func givesUp(on stream: ReplicationStream, at now: UInt64) -> Bool {
+    guard replicator.streams.contains(where: { !$0.isAwaitingPeers }) else { return false }
+    let silence = now - min(now, progress.lastChange)
+    guard dials.isFound(stream.remotePublicKey) else { return isDownload && silence >= timeoutMilliseconds }
+    return !isAsking || silence >= min(need.patienceMilliseconds, timeoutMilliseconds)
   }
 
   /// Records the lengths of the peers' logs while they are connected.
@@ -253,23 +267,29 @@ package final class ReplicationJob: @unchecked Sendable {
     return isOpen || isGone ? text : nil
   }
 
-  /// Whether the connected peers can provide nothing more.
+  /// Whether the peers that have answered can provide nothing more.
   private var isSettled: Bool {
-    replicator.streams.allSatisfy { !$0.isAwaitingPeers }
-      && goals.allSatisfy { goal in
-        guard let core = replicator.core(goal.log.discoveryKey) else { return true }
-        return core.status.waits.allSatisfy { wait in
-          switch wait {
-          case .peer, .holder, .frozen: true
-          case .channel, .sync, .upgrade, .upgradeOffer, .blocks, .reorg, .seek, .store: false
-          }
+    goals.allSatisfy { goal in
+      guard let core = replicator.core(goal.log.discoveryKey) else { return true }
+      return core.status.waits.allSatisfy { wait in
+        switch wait {
+        case .peer, .holder, .frozen: true
+        case .channel, .sync, .upgrade, .upgradeOffer, .blocks, .reorg, .seek, .store: false
         }
       }
+    }
   }
 
   /// Tells the peers that this side requests nothing more. They close the channels when they need nothing either.
-  private func stopAsking() {
+  private func stopAsking(without silent: [ReplicationStream]) {
     isAsking = false
+    for stream in silent { dials.wentSilent(stream.remotePublicKey) }
+    let keys = silent.compactMap(\.remotePublicKey) + dials.pending.map(\.publicKey)
+    if let first = keys.min(), need != .nothing {
+      let others = keys.count > 1 ? " and \(keys.count - 1) more" : ""
+      Messages.warning(
+        "the peer \(KeyIdentifier.encode(first))\(others) did not answer in time, and may have newer data")
+    }
     for goal in goals { replicator.core(goal.log.discoveryKey)?.isDownloading = false }
     replicator.flush()
   }

@@ -74,6 +74,7 @@ final class DrivePeers {
     let job = ReplicationJob(
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
       timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), now: TransportLoop.now, byteCount: byteCount)
+    job.isDownload = true
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {
       // The peers only see that this side asks for nothing more.

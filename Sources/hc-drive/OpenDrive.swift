@@ -31,7 +31,7 @@ struct OpenDrive {
     guard try hasPeers || store.has(key: key) else {
       throw ToolError(
         .negative, "the store does not have the drive \(reference.text)",
-        hint: "--peer KEY@ADDRESS fetches it from a peer, and --dht NODES from the peers that announce it")
+        hint: "`hc-drive get` fetches it, with --peer KEY@ADDRESS or --dht NODES")
     }
     text = reference.text
     lock = nil
@@ -47,7 +47,10 @@ struct OpenDrive {
         isNewest = true
         // From now on, the store knows the log of contents, and can be read without peers.
         if drive.log.length > 0 { _ = try drive.contents() }
-      } catch let error as ToolError {
+      } catch var error as ToolError {
+        if error.status == .negative, !searches {
+          error.hints.append("another --peer may have it, or one that --dht NODES finds")
+        }
         guard drive.log.length > 0, error.status == .temporary else { throw error }
         Messages.warning("\(error.message): reading version \(drive.version), which is stored here")
       }
@@ -161,11 +164,14 @@ struct OpenDrive {
       throw ToolError(.negative, "the link \(path) leads out of the drive, to \(link)")
     }
     if path != .root, let link = try drive.file(path)?.entry.link {
+      if let place = try? DrivePath(link, in: path.folder), try !drive.members(of: place).isEmpty {
+        throw ToolError(.negative, "the link \(path) leads to the folder \(place)")
+      }
       throw ToolError(.negative, "the link \(path) leads to \(link), which the drive does not have")
     }
     if try path == .root || !drive.members(of: path).isEmpty {
       throw ToolError(.negative, "\(path) is a folder", hint: "`hc-drive ls \(text) \(path)` lists it")
     }
-    throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(text)` lists all files")
+    throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(text) /` lists all files")
   }
 }

@@ -87,6 +87,7 @@ import Testing
         try made.run(step)
       }
       for folder in try script.list("folders") { try checkFolder(made.drive, folder, name) }
+      for listing in script["ignore"]?.array ?? [] { try checkIgnoring(made.drive, listing, name) }
       for version in script["versions"]?.array ?? [] { try checkVersion(made.drive, version, name) }
       for diff in script["diffs"]?.array ?? [] { try checkDifferences(made.drive, diff, name) }
       for read in script["reads"]?.array ?? [] { try checkRead(made.drive, read, name) }
@@ -111,6 +112,18 @@ import Testing
     let folders = Set(members.filter(\.isFolder).map { String(decoding: $0.name, as: UTF8.self) })
     let omitted = names.filter { !theirs.contains($0) }
     #expect(omitted.allSatisfy { $0.last == "0" && folders.contains(String($0.dropLast())) }, "\(name) \(omitted)")
+    // In a shallow list, the first file of a folder stands for it.
+    let shallow = Set(try expected.list("shallow").compactMap(\.string))
+    for (member, text) in zip(members, names) where text.last != "0" || !folders.contains(String(text.dropLast())) {
+      let first = try #require(files.first { $0.parts[folder.parts.count].elementsEqual(member.name) })
+      #expect(shallow.contains("\(first)"), "\(name) \(first)")
+    }
+  }
+
+  private func checkIgnoring(_ drive: Drive, _ expected: JSON, _ name: String) throws {
+    let ignored = try expected["ignore"]?.array?.compactMap(\.string) ?? [expected.text("ignore")]
+    let files = try drive.files(in: DrivePath(expected.text("folder")), ignoring: ignored.map { try DrivePath($0) })
+    #expect(try files.map { .string("\($0.path)") } == expected.list("list"), "\(name) \(ignored)")
   }
 
   private func checkVersion(_ drive: Drive, _ expected: JSON, _ name: String) throws {

@@ -1,6 +1,10 @@
+import ByteCoding
 import Glibc
+import HypercoreCrypto
+import Protomux
 import TestSupport
 import Testing
+import Transport
 
 /// Drives whose peers are found in a private DHT.
 @Suite(.timeLimit(.minutes(3))) struct DriveByKeyTests {
@@ -99,6 +103,40 @@ import Testing
     #expect(try cat(key).text == "weights")
     #expect(try rpcCall(["--server", server.name, "delete-entry", #"{"name":"me/tiny"}"#]).status == 0)
     try waitForPeers(0, of: key)
+    try server.stop()
+    try node.stop()
+  }
+
+  private final class Silence: ConnectionSession {
+    func handle(_ event: MuxEvent, on connection: Connection) {}
+    func closed(_ reason: TransportError) {}
+  }
+
+  @Test func peerThatConnectsAndSaysNothingIsLeftBehind() async throws {
+    let source = Store()
+    let key = try publish(in: source)
+    let server = try DriveServer(source, "--dht", node.address)
+    let (loop, keyPair, topic) = (TransportLoop(), KeyPair.random(), try discoveryKey(of: KeyIdentifier.decode(key)))
+    let dht = try DHTEndpoint(on: loop, nodes: [#require(DatagramSocket.Address(node.address))], isServing: true)
+    loop.dht = dht
+    let listener = try await Transport.Listener.start(
+      on: loop, addresses: [.tcp(host: "127.0.0.1", port: 0)], keyPair: keyPair
+    ) {
+      _, _ in Silence()
+    }
+    listener.listen(through: dht) { _ in }
+    loop.execute { dht.join(topic, as: keyPair, onPeer: { _ in }) }
+    try waitForPeers(2, of: key)
+    let name = KeyIdentifier.encode(keyPair.publicKey)
+    for result in [
+      try cat(key),
+      try cat(key, "--timeout", "3s", "--peer", "\(name)@\(listener.addresses[0])", "--peer", server.peer),
+    ] {
+      #expect(result.status == 0 && result.text == "weights", "\(result.messages)")
+      #expect(result.messages.contains("\(name) did not answer in time"), "\(result.messages)")
+    }
+    await listener.drain(timeoutMilliseconds: 0)
+    await loop.shutdown()
     try server.stop()
     try node.stop()
   }

@@ -139,4 +139,18 @@ import Testing
     #expect(found.status == 0 && found.output.isEmpty, "\(found.messages)")
     #expect(try store.drive("verify", key, "--store", "new").text == "2 files checked, all valid\n")
   }
+
+  @Test func runningServerNamesAChangedFileAndServesTheOthers() throws {
+    let (store, key) = try published("--in-place")
+    let server = try DriveServer(store)
+    _ = try store.shell("touch -d yesterday source/large")
+    let get = ["get", "--in-place", key, "--store", "copy", "--output", "out", "--peer", server.peer]
+    let part = try store.run("hc-drive", get)
+    #expect(part.status == 1 && part.lines == ["+ /small"], "\(part.messages)")
+    try server.process.wait { _, messages in messages.contains("source/large") }
+    #expect(try store.drive("import", "--in-place", "source", "drive").status == 0)
+    let rest = try store.run("hc-drive", get)
+    #expect(rest.status == 0 && rest.lines == ["+ /large"], "\(rest.messages)")
+    try server.stop()
+  }
 }

@@ -242,4 +242,25 @@ import Testing
     #expect(result.status == 3 && result.messages.contains("--peer must name a node"), "\(result.messages)")
     try server.stop()
   }
+
+  /// Caches of models keep each version as a folder of links.
+  @Test func linksOutOfTheFolderAreNamedOrFollowed() throws {
+    let (store, _) = try published("mkdir ../blobs; echo weights >../blobs/1; ln -s ../blobs/1 model")
+    #expect(try store.drive("import", "source", "drive").messages.contains("the link /model leads out of the drive"))
+    #expect(try store.drive("import", "--dereference", "source", "drive").lines == ["~ /model"])
+    #expect(try store.drive("cat", "drive", "model").text == "weights\n")
+    for (target, status) in [(".", 2), ("nothing", 7), ("../store/secrets/seed", 5), ("../store/secrets", 5)] {
+      _ = try store.shell("ln -sfn \(target) source/link")
+      #expect(try store.drive("import", "--dereference", "source", "drive").status == status, "\(target)")
+    }
+  }
+
+  @Test(arguments: [
+    (".cache", ["- /.cache/a", "- /sub/.cache"]), ("./.cache/", ["- /.cache/a"]), ("*.lock", ["- /sub/b.lock"]),
+    ("sub/*.lock", ["- /sub/b.lock"]), ("/b.lock", []),
+  ])
+  func excludedFilesAreLeftOut(pattern: String, removed: [String]) throws {
+    let (store, _) = try published("mkdir .cache sub; touch .cache/a sub/.cache sub/b.lock c")
+    #expect(try store.drive("import", "--delete", "--exclude", pattern, "source", "drive").lines == removed)
+  }
 }

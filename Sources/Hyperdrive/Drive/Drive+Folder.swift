@@ -36,6 +36,11 @@ extension Drive {
     return members.sorted { $0.name.lexicographicallyPrecedes($1.name) }
   }
 
+  /// The files below a folder, without those that are at or below one of the ignored paths.
+  public func files(in folder: DrivePath = .root, ignoring ignored: [DrivePath]) throws -> [DriveFile] {
+    try files(in: folder).collect().filter { file in !ignored.contains { file.path == $0 || file.path.isBelow($0) } }
+  }
+
   /// A path that differs between two versions.
   public struct Change {
     /// The path.

@@ -42,6 +42,13 @@ extension Drive {
     DriveFiles(try knownBee().range(folder.members), in: self)
   }
 
+  /// The files and links whose paths come after this one.
+  public func files(after path: DrivePath) throws -> DriveFiles {
+    var range = DrivePath.root.members
+    if path != .root { (range.gt, range.gte) = (path.bytes, nil) }
+    return DriveFiles(try knownBee().range(range), in: self)
+  }
+
   /// Where a link leads when it stands in a path.
   public enum LinkBase: Sendable {
     /// From the folder that has the link, as on disks.

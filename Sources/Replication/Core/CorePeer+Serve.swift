@@ -42,6 +42,7 @@ extension CorePeer {
   /// Answers a request for only a block, without intermediate copies.
   private func answer(_ request: RequestMessage, _ block: ProofRequest.Target, _ server: BlockServer) throws {
     guard let value = try server.block(block.index), block.index < replicator.state.length else {
+      try replicator.missed(block.index)
       return try refuse(request)
     }
     servedNodes.removeAll(keepingCapacity: true)

@@ -27,6 +27,21 @@ extension CoreReplicator {
       try noteForeignCommit()
       return local.forgetPages()
     }
+    try announceChanges(to: new, stored: stored)
+  }
+
+  /// Reacts to a block that was announced but cannot be read. Blocks in files outside the store vanish without a commit.
+  func missed(_ index: UInt64) throws {
+    guard try local.contains(index), try log.contentVersion() == state.version else { return }
+    onUnreadableBlock?()
+    guard try !log.has(index) else { return }
+    var new = state
+    new.contiguousLength = log.contiguousLength
+    try announceChanges(to: new, stored: nil)
+  }
+
+  private func announceChanges(to new: LogCondition, stored: [UInt64]?) throws {
+    let old = state
     var drops: [Change] = []
     let isCut = new.fork != old.fork || new.length < old.length
     let cut = isCut ? try self.cut(from: old, to: new) : old.length

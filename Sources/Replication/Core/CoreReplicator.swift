@@ -31,6 +31,7 @@ public final class CoreReplicator {
   }
   /// Called when data from peers has changed the log: it has grown, got blocks, followed a fork, or was frozen.
   public var onChange: (() -> Void)?
+  var onUnreadableBlock: (() -> Void)?
   /// The peers, in the order in which they were added.
   public private(set) var peers: [CorePeer] = []
   /// The blocks exchanged with all peers so far. A received block counts once it is stored, which may be after its

@@ -41,6 +41,8 @@ public final class StoreReplicator {
   public var onStream: ((ReplicationStream) -> Void)?
   /// Called when a peer has opened, rejected or closed a log.
   public var onPeer: ((ReplicationStream, CoreReplicator, CorePeerChange) -> Void)?
+  /// Called when a peer has asked for a block that counted as stored, but whose file outside the store has changed.
+  package var onUnreadableBlock: ((Hypercore) -> Void)?
 
   /// Called when data of a completely downloaded log has arrived. If it is set, the owner stores the data soon, by
   /// ``storeArrivals(with:)`` or ``flush()``: see ``readCompleted()``.
@@ -100,7 +102,7 @@ public final class StoreReplicator {
     if let known = cores[log.discoveryKey] {
       core = known
     } else {
-      core = AttachedCore(CoreReplicator(log, settings: settings.core), ownsSession: false)
+      core = AttachedCore(makeReplicator(log), ownsSession: false)
       cores[log.discoveryKey] = core
     }
     let wasActive = core.isActive
@@ -158,12 +160,18 @@ public final class StoreReplicator {
       // If the store cannot be read, reject the log: the failure is reported where the application reads the store.
       let log = try? store.log(discoveryKey: discoveryKey)
     else { return nil }
-    let replicator = CoreReplicator(log, settings: settings.core)
+    let replicator = makeReplicator(log)
     replicator.downloadPolicy = .none
     replicator.isDownloading = false
     let core = AttachedCore(replicator, ownsSession: true)
     cores[discoveryKey] = core
     return core
+  }
+
+  private func makeReplicator(_ log: Hypercore) -> CoreReplicator {
+    let replicator = CoreReplicator(log, settings: settings.core)
+    replicator.onUnreadableBlock = { [weak self] in self?.onUnreadableBlock?(log) }
+    return replicator
   }
 
   // MARK: Topics

@@ -66,9 +66,13 @@ public struct Progress: ~Copyable {
     }
     nextDrawing = now + 100
     Progress.isDrawn.store(true, ordering: .relaxed)
-    // A line that wraps could not be redrawn.
+    // A line that wraps could not be redrawn. The bar says least, so it goes first.
     let width = max(1, (System.terminalColumns(2) ?? 80) - 1)
-    var line = "\r\(text(at: now).prefix(width))\u{1b}[K"
+    var text = text(at: now)
+    if text.count > width, let start = text.firstIndex(of: "["), let end = text[start...].firstIndex(of: " ") {
+      text.removeSubrange(start...end)
+    }
+    var line = "\r\(text.prefix(width))\u{1b}[K"
     _ = line.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) }
   }
 

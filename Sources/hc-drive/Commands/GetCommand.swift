@@ -47,17 +47,17 @@ struct GetCommand: ParsableCommand {
     }
     let target = try FolderTarget(output ?? ".", creating: !dryRun)
     let largeFiles = try isLeaving ? LargeFiles(files, of: open, in: target, output ?? ".") : nil
-    var hasAsked = false
+    var failure: ToolError?
     // Files that are complete are written even if others are not.
     do { if !dryRun { try open.fetch(files) { largeFiles?.contains($0) != true } } } catch let error as ToolError
-      where error.status == .negative
+      where error.status == .negative || error.status == .temporary
     {
-      hasAsked = true
+      failure = error
     }
     let missing = try files.filter { try $0.content?.isStored() == false }
     let data = Output.standard()
     if deletes {
-      guard dryRun || missing.isEmpty else { throw Self.shortage(missing, of: files, hasAsked: hasAsked) }
+      guard dryRun || missing.isEmpty else { throw Self.shortage(missing, of: files, after: failure) }
       let known = Set(try open.drive.files().collect().map(\.path))
       for path in try target.files() where !known.contains(path) && (place == .root || path.isBelow(place)) {
         if !dryRun { try target.remove(path) }
@@ -74,7 +74,7 @@ struct GetCommand: ParsableCommand {
     try data.flush()
     if !dryRun, !missing.isEmpty {
       try open.warnOfLostFiles()
-      throw Self.shortage(missing, of: files, hasAsked: hasAsked)
+      throw Self.shortage(missing, of: files, after: failure)
     }
     if let first = writer.failures.first {
       throw ToolError(
@@ -91,13 +91,14 @@ struct GetCommand: ParsableCommand {
     if drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
   }
 
-  private static func shortage(_ missing: [DriveFile], of files: [DriveFile], hasAsked: Bool) -> ToolError {
+  private static func shortage(_ missing: [DriveFile], of files: [DriveFile], after failure: ToolError?) -> ToolError {
+    if let failure, failure.status == .temporary { return failure }
     let verb = missing.count == 1 ? "is" : "are"
     let rest = missing.count > 1 ? " and others" : ""
     return ToolError(
       .negative,
       "\(missing.count) of \(fileCount(files.count)) \(verb) not complete here: \(missing[0].path)\(rest)",
-      hint: hasAsked
+      hint: failure != nil
         ? "the peers do not have the rest; another --peer may" : "--peer KEY@ADDRESS fetches the rest from a peer")
   }
 }

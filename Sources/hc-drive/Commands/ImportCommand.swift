@@ -20,6 +20,8 @@ struct ImportCommand: ParsableCommand {
     help: "Read and serve files from 64 MiB on where they are, without a copy in the store.")
   var inPlace = false
 
+  @OptionGroup var choice: FileChoice
+
   @Argument(help: "The folder.", completion: .directory)
   var folder: String
 
@@ -31,7 +33,7 @@ struct ImportCommand: ParsableCommand {
     let open = try dryRun ? OpenDrive(reading: drive) : OpenDrive(writing: drive)
     let table = StampTable(open.drive)
     var progress = Progress("imported", unit: .bytes)
-    let source = try FolderSource(folder, table, leavesFiles: inPlace)
+    let source = try FolderSource(folder, choice, table, leavesFiles: inPlace)
     var mirror = MirrorOptions()
     mirror.removes = deletes
     mirror.fitsDisks = true
@@ -45,9 +47,17 @@ struct ImportCommand: ParsableCommand {
       try open.drive.mirror(source, mirror) { try output.write($0, options) }
     }
     try output.flush()
+    warn(of: source.outwardLinks)
     guard !dryRun else { return }
     try table.note(source.stamps)
     if !options.json { Messages.note("version \(open.drive.version)") }
+  }
+
+  private func warn(of links: [DrivePath]) {
+    guard let first = links.min() else { return }
+    let subject = links.count == 1 ? "the link \(first) leads" : "\(first) and \(links.count - 1) more links lead"
+    Messages.warning("\(subject) out of the drive: readers will not get these contents")
+    Messages.hint("--dereference imports the files that links lead to")
   }
 }
 

@@ -50,6 +50,10 @@ struct ServeCommand: ParsableCommand {
     let job = ReplicationJob(
       store: store, goals: goals, isWhole: false, policy: .none, isLive: true, timeoutMilliseconds: 30_000,
       now: TransportLoop.now)
+    var report = LostFileReport()
+    job.replicator.onUnreadableBlock = {
+      for problem in report.newProblems(of: $0, in: store) { Messages.warning(problem) }
+    }
     Signals.outliveTerminal()
     try NetworkReplication(
       job: job, keyPair: keyPair, listen: addresses, connect: [],

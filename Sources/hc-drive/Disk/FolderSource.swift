@@ -11,6 +11,11 @@ final class FolderSource: MirrorSource {
   private let table: StampTable
   /// Whether large files stay where they are. Then they must be on disk before the store remembers them.
   private let leavesFiles: Bool
+  private let choice: FileChoice
+  /// The folders from the root to the one that is being read, with links resolved.
+  private var openFolders: Set<String> = []
+  /// Links that readers cannot follow, since they lead out of the folder.
+  private(set) var outwardLinks: [DrivePath] = []
   private var files: [DrivePath: SourceFile] = [:]
   /// What the disk said of the files before they were read.
   private(set) var stamps: [DrivePath: FileStamp] = [:]
@@ -31,7 +36,8 @@ final class FolderSource: MirrorSource {
   /// Finds all files and links in a folder. Other things, such as sockets and empty folders, are left out.
   ///
   /// - Throws: ``ToolError`` for a name that a drive cannot have.
-  init(_ path: String, _ table: StampTable, leavesFiles: Bool) throws {
+  init(_ path: String, _ choice: FileChoice, _ table: StampTable, leavesFiles: Bool) throws {
+    self.choice = choice
     self.path = path
     self.leavesFiles = leavesFiles
     self.table = table
@@ -47,11 +53,12 @@ final class FolderSource: MirrorSource {
 
   private func scan(_ folder: DrivePath) throws {
     let place = path + (folder == .root ? "" : folder.description)
-    // Reading the database of an open store would also drop the locks on it.
-    guard !OutputGuard.isStore(place) else {
-      throw ToolError(
-        .refused, "\(place) is a store, whose secret keys would be in the drive", hint: "keep the store elsewhere")
+    try Self.refuseStore(place)
+    let resolved = FullPath.resolve(place) ?? place
+    guard openFolders.insert(resolved).inserted else {
+      throw ToolError(.usage, "\(place) leads to a folder that contains it", hint: "--exclude leaves it out")
     }
+    defer { openFolders.remove(resolved) }
     guard let directory = opendir(place) else { throw ToolError.system("cannot read the folder \(place)", errno) }
     defer { closedir(directory) }
     while let item = readdir(directory) {
@@ -66,18 +73,44 @@ final class FolderSource: MirrorSource {
     }
   }
 
+  /// Reading the database of an open store would also drop the locks on it.
+  private static func refuseStore(_ folder: String) throws(ToolError) {
+    guard OutputGuard.isStore(folder) else { return }
+    throw ToolError(
+      .refused, "\(folder) is a store, whose secret keys would be in the drive", hint: "keep the store elsewhere")
+  }
+
+  /// The status of the file or folder that a link leads to.
+  private func follow(_ link: String) throws(ToolError) -> stat {
+    var status = stat()
+    guard stat(link, &status) == 0, var place = FullPath.resolve(link)?[...] else {
+      throw .system("cannot follow the link \(link)", errno, hint: "--exclude leaves it out")
+    }
+    // The secret keys lie two levels below the folder of a store.
+    for _ in 0..<2 {
+      place = place[..<(place.lastIndex(of: "/") ?? place.startIndex)]
+      try Self.refuseStore(String(place))
+    }
+    return status
+  }
+
   /// What other programs and interrupted downloads leave in folders.
   private static func isLeftOut(_ name: [UInt8]) -> Bool {
     name.elementsEqual(".DS_Store".utf8) || name.starts(with: FolderTarget.partName.utf8)
   }
 
   private func add(_ target: DrivePath, _ place: String) throws {
+    guard !choice.excludes(target) else { return }
     var status = stat()
     guard lstat(place, &status) == 0 else { throw ToolError.system("cannot read \(place)", errno) }
+    if choice.followsLinks, status.st_mode & S_IFMT == S_IFLNK { status = try follow(place) }
     switch status.st_mode & S_IFMT {
     case S_IFDIR: try scan(target)
     case S_IFLNK:
       guard let link = linkText(place) else { throw ToolError.system("cannot read the link \(place)", errno) }
+      if link.hasPrefix("/") || (try? DrivePath(link, in: target.folder, convention: .unix)) == nil {
+        outwardLinks.append(target)
+      }
       files[target] = SourceFile(path: target, link: link, byteCount: nil) { { nil } }
     case S_IFREG:
       let stamp = FileStamp(status)
@@ -104,63 +137,5 @@ final class FolderSource: MirrorSource {
     return BlockFile(
       path: fullPath + target.description, blockByteCount: UInt64(FileReader.largeBlockByteCount),
       stamp: stamp.blockStamp)
-  }
-}
-
-/// Reads a file in blocks for a drive.
-final class FileReader {
-  private let descriptor: Int32
-  private let path: String
-  private let stamp: FileStamp
-  private let blockByteCount: Int
-
-  /// Files from this size on get larger blocks: fewer of them to prove and to ask for.
-  static let largeByteCount = 64 << 20
-  static let largeBlockByteCount = 1 << 20
-
-  convenience init(_ path: String, _ stamp: FileStamp? = nil) throws(ToolError) {
-    try self.init(descriptor: open(path, O_RDONLY | O_CLOEXEC), path, stamp)
-  }
-
-  /// Reads standard input from where it is. It can be a socket, which has no path to open.
-  static func standardInput() throws(ToolError) -> FileReader {
-    try FileReader(descriptor: dup(0), "standard input", nil)
-  }
-
-  private init(descriptor: Int32, _ path: String, _ stamp: FileStamp?) throws(ToolError) {
-    self.descriptor = descriptor
-    guard descriptor >= 0 else { throw .system("cannot read \(path)", errno) }
-    var status = stat()
-    fstat(descriptor, &status)
-    self.path = path
-    self.stamp = stamp ?? FileStamp(status)
-    blockByteCount = status.st_size >= Self.largeByteCount ? Self.largeBlockByteCount : 1 << 16
-  }
-
-  deinit { close(descriptor) }
-
-  /// Waits until the file is on disk, so that a store never remembers more of it than a power failure leaves.
-  func sync() throws(ToolError) {
-    guard fsync(descriptor) != 0, ![EINVAL, EROFS, ENOTSUP].contains(errno) else { return }
-    throw .system("cannot read \(path)", errno)
-  }
-
-  /// Returns the next block; nil at the end.
-  func next() throws(ToolError) -> [UInt8]? {
-    var block = [UInt8](repeating: 0, count: blockByteCount)
-    var count = 0
-    while count < blockByteCount {
-      let got = block.withUnsafeMutableBytes { read(descriptor, $0.baseAddress.map { $0 + count }, $0.count - count) }
-      if got < 0, errno == EINTR { continue }
-      guard got >= 0 else { throw .system("cannot read \(path)", errno) }
-      if got == 0 { break }
-      count += got
-    }
-    if count > 0 { return count == blockByteCount ? block : Array(block[..<count]) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0, FileStamp(status) == stamp || status.st_mode & S_IFMT != S_IFREG else {
-      throw ToolError(.temporary, "\(path) changed while it was read", hint: "run it again")
-    }
-    return nil
   }
 }

@@ -1,0 +1,14 @@
+import ByteCoding
+package import Corestore
+package import Hypercore
+
+/// Names each file outside the store once, when a server finds that it no longer has its blocks.
+package struct LostFileReport {
+  private var told: Set<String> = []
+
+  package init() {}
+
+  package mutating func newProblems(of log: Hypercore, in store: Corestore) -> [String] {
+    ((try? store.outsideFiles(of: log.key)) ?? []).compactMap(\.problem).filter { told.insert($0).inserted }
+  }
+}
