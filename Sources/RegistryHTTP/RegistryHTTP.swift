@@ -10,8 +10,10 @@
 /// | `/entries` | GET | entries, filtered, page by page |
 /// | `/entries/NAME` | GET PUT DELETE | one entry |
 /// | `/entries/NAME/history` | GET | its changes |
+/// | `/drives/KEY` | GET | the files of its drive |
 /// | `/changes` | GET | all changes as they happen, as server-sent events |
 /// | `/status`, `/health`, `/metrics` | GET | the node, for people, load balancers and Prometheus |
+/// | `/peers` | GET | what the other nodes wait for |
 /// | `/graph` | GET | the newest entries of all logs, as a drawing |
 /// | `/calls/METHOD` | POST | any method of the registry |
 ///

@@ -6,8 +6,10 @@ enum Resource: Equatable {
   case entries
   case entry(String)
   case history(String)
+  case drive(String)
   case changes
   case status
+  case peers
   case health
   case metrics
   case graph
@@ -28,6 +30,10 @@ enum Resource: Equatable {
         ? .history(try RequestTarget.decode(name.dropLast(end.count))) : .entry(try RequestTarget.decode(name))
       return
     }
+    if let key = rest(after: "/drives/") {
+      self = .drive(try RequestTarget.decode(key))
+      return
+    }
     if let method = rest(after: "/calls/") {
       self = .call(try RequestTarget.decode(method))
       return
@@ -37,6 +43,7 @@ enum Resource: Equatable {
     case "/entries", "/entries/": self = .entries
     case "/changes": self = .changes
     case "/status": self = .status
+    case "/peers": self = .peers
     case "/health": self = .health
     case "/metrics": self = .metrics
     case "/graph": self = .graph
@@ -45,7 +52,8 @@ enum Resource: Equatable {
   }
 
   static let paths =
-    "/, /entries, /entries/NAME, /entries/NAME/history, /changes, /status, /health, /metrics, /graph, /calls/METHOD"
+    "/, /entries, /entries/NAME, /entries/NAME/history, /drives/KEY, /changes, /status, /peers, /health, "
+    + "/metrics, /graph, /calls/METHOD"
 
   /// The methods that the resource has. `HEAD` comes with `GET`.
   var methods: [String] {
@@ -61,6 +69,7 @@ enum Resource: Equatable {
     switch self {
     case .entries: ["type", "owner", "driveKey", "search", "limit", "after", "reverse", "at"]
     case .history: ["limit", "before"]
+    case .drive: ["limit", "after"]
     case .changes: ["since"]
     default: []
     }

@@ -9,8 +9,10 @@ import RegistryNode
 public struct Router: Sendable {
   private let access: Access
   private let observer: any NodeObserver
+  private let sharesDrives: Bool
 
-  public init(access: Access, observer: any NodeObserver) {
+  public init(access: Access, observer: any NodeObserver, sharesDrives: Bool = false) {
+    self.sharesDrives = sharesDrives
     self.access = access
     self.observer = observer
   }
@@ -48,11 +50,15 @@ public struct Router: Sendable {
       if ["PUT", "DELETE"].contains(request.method) { try need(.write, right, request) }
       return EntryRequests(name: name, request: request, right: right).step
     case .history(let name): return try EntryHistory(name, query).step
+    case .drive(let key):
+      guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
+      return try FileList(key, query).step
     case .changes: return try changes(request, query)
     case .status:
       return .ask(.init(right: right, method: "node-status", value: [])) { result in
         .answering { .json(try result.refusing()) }
       }
+    case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return health
     case .metrics: return metrics
     case .graph: return .draw

@@ -1,4 +1,5 @@
 public import HTTPMessages
+public import JSON
 public import RegistryNode
 
 /// What to do next for a request.
@@ -10,6 +11,8 @@ public enum Step {
   case follow(ChangeFeed)
   /// Answer with a ``NodeGraph``.
   case draw
+  /// Ask the other nodes what they wait for, and answer with what they say.
+  case askPeers(([JSON]) -> HTTPResponse)
 }
 
 extension Step {

@@ -127,6 +127,9 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("json"), help: "Write messages as JSON, one object per line.")
   var json = false
 
+  @Flag(name: .customLong("check"), help: "Only check the options, without opening the store or a socket.")
+  var checksOnly = false
+
   @OptionGroup var readiness: ReadinessOptions
 
   func validate() throws {
@@ -161,6 +164,7 @@ struct RPCServe: ToolCommand {
     let rights = try rights(nodes)
     if nodes.isEmpty, listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if nodes.isEmpty, let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
+    if checksOnly { return }
     for address in addresses { try address.checkPlace() }
     let web = try httpSetup()
     let connectionCount = maximumConnections + (web == nil ? 0 : HTTPServerSettings().connectionCount)

@@ -53,6 +53,7 @@ final class Site {
       case .answer(let response): return response
       case .ask(let call, let next): step = next(try #require(service.respond(to: [call]).first))
       case .follow: return Router.eventStream
+      case .askPeers(let answer): return answer([])
       case .draw: return NodeGraph.response(service.node, names: [service.node.base.key: "<founder>"])
       }
     }

@@ -21,7 +21,10 @@ extension Page {
     function ask(path, fields = {}, signal) {
       const headers = token ? { Authorization: "Bearer " + token, ...fields } : fields;
       return fetch(path, { headers, signal }).then((reply) => {
-        if (reply.status === 401) $("gate").hidden = false;
+        if (reply.status === 401) {
+          $("gate").hidden = false;
+          if (headers.Authorization) $("token").labels[0].textContent = "The server does not know this token";
+        }
         return reply;
       });
     }
@@ -132,19 +135,30 @@ extension Page {
     // MARK: One model
 
     let shownEntry = null;
+    let shownState = "";
+    let listOffset = 0;
 
     async function detail(name) {
       const isNew = shownEntry !== name;
+      // On a phone the model takes the place of the list, which would forget how far it was scrolled.
+      const wasListHidden = !$("finder").offsetParent;
+      if (!wasListHidden) listOffset = scrollY;
       shownEntry = name;
+      if (isNew) shownState = "";
       $("models").classList.toggle("split", name !== null);
       if (name === null) {
         $("entry").hidden = true;
+        if (wasListHidden) scrollTo(0, listOffset);
         return;
       }
       const [entry, past] = await Promise.all([
         get(path(name)).catch((error) => error), get(path(name) + "/history").catch((error) => error),
       ]);
-      if (shownEntry !== name) return;
+      const drive = entry.driveKey && await get("/drives/" + entry.driveKey).catch((error) => error);
+      // Drawing the same again would drop the focus and the selection.
+      const state = JSON.stringify([entry, past.changes, drive, location.hash]);
+      if (shownEntry !== name || state === shownState) return;
+      shownState = state;
       const back = make("a", { href: link({ entry: "" }) }, "Close");
       const parts = [make("div", { className: "bar" }, make("h2", { dir: "auto" }, name), back)];
       if (entry instanceof Error) {
@@ -157,7 +171,7 @@ extension Page {
           Owner: entry.owner && make("a", { href: link({ ...all, owner: entry.owner }) }, entry.owner),
           Description: entry.description,
           Drive: make("span", { className: "key" }, entry.driveKey),
-        }));
+        }), make("h3", {}, "Files"), ...files(drive, entry.driveKey));
       }
       if (!(past instanceof Error)) {
         parts.push(make("h3", {}, "History"), make("ol", {}, ...past.changes.map((change, index) => {
@@ -168,6 +182,22 @@ extension Page {
       $("entry").replaceChildren(...parts);
       $("entry").hidden = false;
       if (isNew) $("entry").focus({ preventScroll: true });
+    }
+
+    function files(drive, key) {
+      const note = (text) => make("p", { className: "soft" }, text);
+      const command = make("p", { className: "key" }, "hc-drive get " + key);
+      if (drive instanceof Error) return [note("Not shown, because " + drive.message + "."), command];
+      const list = make("ul", { className: "files" }, ...drive.files.map((file) => make("li", {},
+        make("span", { dir: "auto" }, file.path.slice(1) + (file.link ? " → " + file.link : "")),
+        make("span", { className: "soft" }, file.size === undefined ? "" : size(file.size)))));
+      if (!drive.files.length) return [note("The drive is empty.")];
+      return drive.next ? [list, note("More files are not shown."), command] : [list, command];
+    }
+
+    function size(bytes) {
+      const step = Math.min(4, Math.floor(Math.log2(bytes || 1) / 10));
+      return Number((bytes / 1024 ** step).toFixed(1)) + " " + ["B", "KiB", "MiB", "GiB", "TiB"][step];
     }
 
     // Titles and values; those without a value are left out.
@@ -191,9 +221,11 @@ extension Page {
 
     // MARK: Nodes
 
+    let drawnLengths = "";
+
     async function nodes() {
       try {
-        const status = await get("/status");
+        const [status, { peers }] = await Promise.all([get("/status"), get("/peers")]);
         const members = status.nodes || [];
         const names = new Map(members.flatMap((node) => [[node.key, node.name], [node.rpcKey, node.name]]));
         const named = (text) => text.replace(/[a-z0-9]{52}/g, (key) => names.get(key) || key.slice(0, 8));
@@ -203,18 +235,23 @@ extension Page {
           ...waiting.map((wait) => make("p", {}, named(wait.text))),
           waiting.length ? null : make("p", { className: "soft" }, "Everything that it has is final and signed.")));
         const logs = new Map((status.logs || []).map((log) => [log.key, log]));
+        const lengths = [...logs.values()].map((log) => log.length + "/" + log.percent).join();
+        if (lengths !== drawnLengths) graph();
+        drawnLengths = lengths;
         $("members").replaceChildren(...members.map((node) => {
           const log = logs.get(node.key);
           const isLocal = log?.role === "local";
           const silence = node.presence === "silent" && node.silence ? " for " + duration(node.silence) : "";
           const state = isLocal ? "this node" : node.presence + silence;
           const owes = waiting.filter((wait) => (wait.from || []).includes(node.key)).map((wait) => wait.reason);
+          const waits = isLocal ? waiting : peers.find((peer) => peer.rpcKey === node.rpcKey)?.waiting;
           return make("li", { className: "card" },
             make("div", { className: "bar" },
               make("h2", {}, node.name || node.key.slice(0, 8)),
               make("span", { className: "state " + (isLocal ? "up" : node.presence) }, state)),
             table({
               Log: log && log.length + " blocks" + (log.percent < 100 ? ", " + log.percent + " % are here" : ""),
+              "Waits for": waits ? waits.map((wait) => named(wait.text)).join("; ") || "nothing" : "not known here",
               Awaited: owes.join(", "),
               "Its log": log?.role === "writer" && log.waits.map(named).join(", "),
               Program: node.software,
@@ -273,10 +310,7 @@ extension Page {
       changed ??= setTimeout(() => {
         changed = null;
         summarise();
-        if (place().get("view") === "nodes") {
-          nodes();
-          return graph();
-        }
+        if (place().get("view") === "nodes") return nodes();
         list(false, true);
         if (shownEntry !== null) detail(shownEntry);
       }, 400);
@@ -327,10 +361,7 @@ extension Page {
       $("nodes").hidden = !isNodes;
       $("to-models").setAttribute("aria-current", isNodes ? "false" : "page");
       $("to-nodes").setAttribute("aria-current", isNodes ? "page" : "false");
-      if (isNodes) {
-        nodes();
-        return graph();
-      }
+      if (isNodes) return nodes();
       for (const name of filters) if (document.activeElement !== $(name)) $(name).value = now.get(name) || "";
       const wanted = filters.map((name) => now.get(name) || "").join("\n");
       if (wanted !== query || !shown.length) list(false); else draw();
@@ -356,7 +387,12 @@ extension Page {
       }
     });
     addEventListener("hashchange", show);
-    setInterval(() => { if (!document.hidden && place().get("view") === "nodes") nodes(); }, 5000);
+    // Votes and signatures change no entry, so no event tells of them.
+    setInterval(() => {
+      if (document.hidden) return;
+      summarise();
+      if (place().get("view") === "nodes") nodes();
+    }, 5000);
     show();
     follow();
 

@@ -72,6 +72,9 @@ extension Page {
     ins { text-decoration: none; color: var(--good); }
     .soft { color: var(--soft); }
     .bar { display: flex; justify-content: space-between; gap: 1rem; align-items: start; }
+    .files { list-style: none; margin: 0; padding: 0; }
+    .files li { display: flex; justify-content: space-between; gap: 1rem; overflow-wrap: anywhere; }
+    .files .soft { white-space: nowrap; }
     #waits { margin-bottom: 1rem; }
     #waits p { margin: .3rem 0 0; overflow-wrap: anywhere; }
     #members { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(20rem, 100%), 1fr)); gap: 1rem; }

@@ -16,7 +16,7 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
   private var waiting: [RegistryCalls.LateCall] = []
 
   init(_ calls: RegistryCalls, access: Access, observer: any NodeObserver, on loop: TransportLoop) {
-    router = Router(access: access, observer: observer)
+    router = Router(access: access, observer: observer, sharesDrives: calls.host.sharesDrives)
     self.calls = calls
     self.loop = loop
     feeds = HTTPFeeds(calls.host, on: loop)
@@ -37,6 +37,7 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
     case .answer(let response): exchange.answer(Router.complete(response))
     case .ask(let call, let next): ask(call) { [self] in take(next($0), exchange) }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
+    case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }
     case .follow(let feed):
       if !feeds.add(feed, exchange) {
         exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients follow the changes"))

@@ -13,6 +13,10 @@ enum TokenFile {
         .refused, "other users can read or change the tokens in \(path)",
         hint: "chmod 600 \(path), and replace the tokens if another user may have read them")
     }
+    guard access(path, R_OK) == 0 else {
+      throw ToolError.system(
+        "cannot open \(path)", errno, hint: "give it to the server's user: chown \(geteuid()) \(path)")
+    }
     let lines = try text(path).split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
     do { return try AccessToken.list(lines) } catch {
       throw ToolError(

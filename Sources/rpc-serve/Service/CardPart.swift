@@ -7,7 +7,7 @@ final class CardPart: ConnectionPart {
   private let onEvent: () -> Void
   private let now: () -> UInt64
   /// Called when the other side does not support the exchange.
-  var onRejection: ((Connection) -> Void)?
+  var onRejection: (() -> Void)?
 
   /// Opens the channel; nil when the connection has no room for another channel.
   ///
@@ -35,7 +35,7 @@ final class CardPart: ConnectionPart {
   func handle(_ event: MuxEvent, on connection: Connection) throws(ProtomuxError) {
     let wasOpen = peer.isOpen
     try peer.handle(event, now: now())
-    if case .closed = event, !wasOpen { onRejection?(connection) }
+    if case .closed = event, !wasOpen { onRejection?() }
     onEvent()
   }
 

@@ -26,7 +26,8 @@ final class NodeHost: @unchecked Sendable {
   var peers: PeerKeeper?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
-  private let sharesDrives: Bool
+  let sharesDrives: Bool
+  private let survey = PeerSurvey()
   private var loop: TransportLoop?
   private var alarm: Alarm?
   private var isTurnScheduled = false
@@ -81,6 +82,10 @@ final class NodeHost: @unchecked Sendable {
       wasRecovering = false
       reporter.notice("My log is complete, and I can write again", event: "recovered")
     }
+    var report = LostFileReport()
+    driver.replicator.onUnreadableBlock = { [unowned self] log in
+      for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
+    }
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }
   }
@@ -124,10 +129,22 @@ final class NodeHost: @unchecked Sendable {
       alarm?.set(driver.nextDeadline)
     }
     guard let cards else { return [replication] }
-    guard isBelieved(peer, on: connection) else { return [replication, cards] }
-    let question = WriterQuestion(peer) { [weak self] in self?.driver.answered($0) }
-    cards.onRejection = { [unowned question] in question.ask(on: $0) }
+    let question = PeerQuestion(peer, on: connection)
+    survey.add(question)
+    if isBelieved(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(question) } }
     return [replication, cards, question]
+  }
+
+  /// Asks a peer that sends no cards which log it writes. Versions of this program from before cards say so in their
+  /// status. Other programs do not have this method.
+  private func askForWriter(_ question: PeerQuestion) {
+    question.ask("status", timeoutMilliseconds: 10_000) { [weak self] answer in
+      if let answer, let status = try? Status(decoding: answer) { self?.driver.answered(status.localKey) }
+    }
+  }
+
+  func askPeers(completion: @escaping ([JSON]) -> Void) {
+    survey.ask(Set(driver.nodes(at: TransportLoop.now).compactMap(\.server)), completion: completion)
   }
 
   /// Whether to trust what a peer says about itself without proof: the operator has listed the peer, or allows it to

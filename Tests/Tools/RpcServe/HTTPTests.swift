@@ -167,4 +167,48 @@ import Transport
     #expect(wrong.messages.contains("tokens:1: a line begins with read, write or admin"))
     #expect(!wrong.messages.contains(Self.token))
   }
+
+  @Test(arguments: [true, false]) func filesAreListedOnlyOfSharedDrives(isShared: Bool) throws {
+    let store = try Store.withRegistry()
+    let server = try server(store, isShared ? ["--drives"] : [])
+    let key = try #require(store.drive("create", "drive").lines.first)
+    _ = try store.shell("echo one | hc-drive put drive a; hc-drive ln drive a b")
+    #expect(try server.get("/drives/\(key)").json["code"] == "NO_SUCH_DRIVE")
+    for drive in [key, Self.drive] {
+      let entry = #"{"driveKey":"\#(drive)","type":"text"}"#
+      #expect(try WebClient(server.web()).send("PUT", "/entries/\(drive)", Self.authorization, entry).status == 201)
+    }
+    #expect(try server.get("/drives/\(Self.drive)").status == 404)
+    let pages = try ["limit=1", "after=/a"].map { try server.get("/drives/\(key)?\($0)") }
+    if isShared {
+      #expect(pages[0].json.text() == #"{"version":3,"files":[{"path":"/a","size":4}],"next":"/a"}"#)
+      #expect(pages[1].json.text() == #"{"version":3,"files":[{"path":"/b","link":"a"}]}"#)
+    } else {
+      #expect(pages.allSatisfy { $0.status == 404 && $0.text.contains("--drives") })
+    }
+    try server.stop()
+  }
+
+  @Test func nodesTellEachOtherWhatTheyWaitFor() throws {
+    let (founder, store) = (try Store.withRegistry(), Store())
+    let first = try server(founder)
+    let base = try #require(founder.run("registry-admin", ["status", "--json"]).records.first?["baseKey"]?.string)
+    #expect(try store.run("registry-admin", ["init", "--bootstrap", base]).status == 0)
+    let second = try server(store, ["--peer", first.name])
+    func answer(at server: Server) throws -> String? {
+      for _ in 0..<200 {
+        if let peer = try server.get("/peers").json["peers"]?.array?.first { return peer["rpcKey"]?.string }
+        usleep(50_000)
+      }
+      return nil
+    }
+    #expect(try answer(at: first) == KeyIdentifier.encode(second.key))
+    #expect(try answer(at: second) == KeyIdentifier.encode(first.key))
+    second.process.signal(SIGSTOP)
+    for _ in 0..<2 { #expect(try first.get("/peers").json["peers"] == []) }
+    second.process.signal(SIGCONT)
+    #expect(try answer(at: first) == KeyIdentifier.encode(second.key))
+    try second.stop()
+    try first.stop()
+  }
 }

@@ -15,6 +15,8 @@ import Testing
       browser,
       [
         "--headless", "--no-sandbox", "--disable-gpu", "--user-data-dir=\(profile.path)", "--enable-logging=stderr",
+        // The browser would call its maker.
+        "--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
         "--virtual-time-budget=3000", "--dump-dom", address,
       ]
     ).run()
@@ -26,14 +28,17 @@ import Testing
   func modelsAndNodesAreShown() throws {
     let browser = try #require(Self.browser)
     let store = try Store.withRegistry()
-    let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north"])
+    let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north", "--drives"])
+    let drive = try #require(store.drive("create", "drive").lines.first)
+    #expect(try store.run("hc-drive", ["put", "drive", "<b>"], input: [1, 2, 3]).status == 0)
     let entry =
-      "{\"name\":\"<img src=x onerror=alert(1)>\",\"driveKey\":\"\(String(repeating: "ab", count: 32))\",\"type\":\"text\"}"
+      "{\"name\":\"<img src=x onerror=alert(1)>\",\"driveKey\":\"\(drive)\",\"type\":\"text\"}"
     #expect(try rpcCall(["--server", server.name, "put-entry", entry]).status == 0)
     let models = try load("http://\(server.web())/#entry=%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E", browser)
     #expect(models.page.contains("1 model"))
     #expect(models.page.contains("<h2 dir=\"auto\">&lt;img src=x onerror=alert(1)&gt;</h2>"))
     #expect(models.page.contains("created</li>"))
+    #expect(models.page.contains("&lt;b&gt;</span><span class=\"soft\">3 B"))
     let nodes = try load("http://\(server.web())/#view=nodes", browser)
     #expect(nodes.page.contains("<h2>north</h2>"))
     #expect(nodes.page.contains("This node waits for nothing"))

@@ -1,0 +1,55 @@
+import CompactEncoding
+import Corestore
+import HTTPMessages
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import JSON
+import Registry
+import RegistryNode
+
+/// Answers `GET /drives/KEY`: the files of an entry's drive, page by page.
+struct FileList: Sendable {
+  private let key: Fixed32
+  private let limit: Int
+  private let after: DrivePath
+
+  init(_ text: String, _ query: Parameters) throws(Refusal) {
+    guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("\(text) is not a key") }
+    guard let after = try? DrivePath(query["after"] ?? "/", convention: .unix) else {
+      throw .badRequest("after is not a path")
+    }
+    (self.key, self.after) = (key, after)
+    limit = Int(min(max(1, try query.number("limit") ?? 100), ListRequest.maximumLimit))
+  }
+
+  static func refusal(_ reason: String) -> Refusal { Refusal(.notFound, "NO_SUCH_DRIVE", reason) }
+
+  var step: Step { .read("files") { try response($0.node) } }
+
+  private func response(_ node: RegistryNode) throws -> HTTPResponse {
+    guard try node.view.get(driveKey: key) != nil else { throw Self.refusal("no entry names this drive") }
+    // Any writer can put the key of a private log into an entry.
+    guard try node.store.has(key: key), try Drive.isDrive(node.store.get(key: key, isReadOnly: true), in: node.store)
+    else { throw Self.refusal("this node does not have the drive") }
+    // An error that left here would make the node wait for blocks, or count as a failure of its store.
+    do { return .json(try page(of: Drive(key: key, in: node.store))) } catch {
+      throw Self.refusal("this node cannot list the drive: \(error)")
+    }
+  }
+
+  private func page(of drive: Drive) throws -> JSON {
+    var files = try drive.files(after: after)
+    var (listed, byteCount) = ([JSON](), 0)
+    while listed.count < limit, byteCount < RegistryView.maximumPageSize, let file = try files.next() {
+      var object = JSONObject([("path", .string("\(file.path)"))])
+      object["link"] = file.entry.link.map { .string($0) }
+      object["size"] = (try? file.content?.byteCount()).map { .integer(Int64(clamping: $0)) }
+      listed.append(.object(object))
+      byteCount += file.path.bytes.count + (file.entry.link?.utf8.count ?? 0)
+    }
+    var page = JSONObject([("version", .integer(Int64(drive.version))), ("files", .array(listed))])
+    if try files.next() != nil { page["next"] = listed.last?["path"] }
+    return .object(page)
+  }
+}
