@@ -78,4 +78,20 @@ import Testing
     #expect(isSafe(try terminal(store, "\(call) 'no\(Self.foreign)'")))
     #expect(try server.call("get-entry", "{\"name\":\"x\"}").text.contains(Self.foreign))
   }
+
+  @Test func tablesFitEightyColumns() throws {
+    let registry = try RegistryStore()
+    let (key, text) = (RegistryStore.entry(0).driveKey, String(repeating: "some words ", count: 30))
+    try registry.append(.putEntry(Entry(name: "owner/model", driveKey: key, type: "text", description: text)))
+    for line in [
+      "hdb-view scan", "hdb-view get owner/model", "hdb-view history", "hdb-view diff 0", "hc-log ls",
+      "registry-admin status", "registry-admin doctor --quick", "ab-linearize status",
+    ] {
+      let shown = try terminal(registry.store, "stty cols 80; \(line)")
+      // A path is never broken, and can have any length.
+      let lines = shown.split(whereSeparator: \.isNewline).filter { !$0.contains(registry.store.folder.path) }
+      #expect(lines.count > 1 && lines.allSatisfy { $0.count <= 80 }, "\(line): \(shown)")
+      if line.hasPrefix("hdb-view") { #expect(shown.contains(KeyIdentifier.encode(key)), "\(line)") }
+    }
+  }
 }

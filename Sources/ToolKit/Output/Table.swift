@@ -36,8 +36,9 @@ public struct Table {
     guard rows.count > (hasHeader ? 1 : 0) else { return }
     // Escaped characters are wider on a terminal.
     let rows = output.isTerminal ? rows.map { $0.map { SafeText.terminal($0) } } : rows
+    let indent = alignments.count == 2 ? 2 + rows.reduce(0) { max($0, $1.first?.count ?? 0) } : 4
     for (number, row) in lines(of: rows, width: output.isTerminal ? Terminal.columns : nil).enumerated() {
-      for line in row {
+      for line in output.isTerminal ? row.flatMap({ Output.wrap($0, width: Terminal.columns, indent: indent) }) : row {
         if hasHeader && number == 0 { try output.title(line) } else { try output.line(line) }
       }
     }

@@ -70,7 +70,8 @@ struct StatusText {
       "\(names(poll.node)) has \(poll.votes.count) of \(poll.voters.count) votes, \(poll.majority) needed")
     for voter in poll.voters {
       let knows = voter.knowledge == .quorum ? "; has seen a majority of the votes" : ""
-      try output.line("  \(names(voter.key)) " + ExplanationText.describe(voter.answer, poll, names) + knows)
+      try output.line(
+        "  \(names(voter.key)) " + ExplanationText.describe(voter.answer, poll, names) + knows, hangingBy: 4)
     }
   }
 

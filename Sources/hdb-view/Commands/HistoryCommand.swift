@@ -25,6 +25,9 @@ struct HistoryCommand: ParsableCommand {
     name: .customLong("collection"), help: ArgumentHelp("Only changes of this collection.", valueName: "name"))
   var collection: String?
 
+  @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last changes, this many.", valueName: "n"))
+  var tail: UInt?
+
   @Argument(help: "Only changes of the record with this primary key: its value, or a JSON object.")
   var name: String?
 
@@ -37,27 +40,39 @@ struct HistoryCommand: ParsableCommand {
     let opened = try OpenView(location, view, peers)
     let state = try opened.current()
     let writer = ChangeWriter(specification, options)
-    var changes = try opened.read {
+    let (database, blocks) = try opened.read {
       let length = try state.length(version.at, specification)
       guard let blocks = range.resolve(length: length) else {
         throw ToolError(.negative, "there is no such block: the view has \(length) blocks")
       }
       let database = state.database(specification, at: length)
       try key?.settle(in: database)
-      return try database.changes(
-        Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)), reverse: order.reverse)
+      return (database, blocks)
     }
-    var left = order.limit ?? Int.max
-    func next() throws -> ChangeIterator.Change? {
-      while left > 0, let change = try changes.next() {
-        if let entry, !change.collection.isExactly(entry.name) { continue }
-        if let key, !key.matches(change) { continue }
-        left -= 1
-        return change
+    func forEachChange(
+      from start: UInt64, reverse: Bool, limit: Int, _ body: (ChangeIterator.Change) throws -> Void
+    ) throws {
+      var changes = try opened.read {
+        try database.changes(Bounds(gte: Int64(start), lt: Int64(blocks.upperBound)), reverse: reverse)
       }
-      return nil
+      var left = limit
+      func next() throws -> ChangeIterator.Change? {
+        while left > 0, let change = try changes.next() {
+          if let entry, !change.collection.isExactly(entry.name) { continue }
+          if let key, !key.matches(change) { continue }
+          left -= 1
+          return change
+        }
+        return nil
+      }
+      try opened.forEach(next, body)
     }
-    try opened.forEach(next) { try writer.write($0) }
+    var start = blocks.lowerBound
+    if let tail {
+      start = blocks.upperBound
+      try forEachChange(from: blocks.lowerBound, reverse: true, limit: Int(clamping: tail)) { start = $0.sequence }
+    }
+    try forEachChange(from: start, reverse: order.reverse, limit: order.limit ?? .max) { try writer.write($0) }
     try writer.flush()
     opened.end()
   }

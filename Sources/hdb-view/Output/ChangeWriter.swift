@@ -27,7 +27,7 @@ final class ChangeWriter {
         "value": value,
       ])
     }
-    try output.line("\(change.sequence) \(kind) \(prefix(change.collection))\(text(value, entry))")
+    try output.line("\(change.sequence) \(kind) \(prefix(change.collection))\(text(value, entry))", hangingBy: 4)
   }
 
   /// Reports that the changes after `length` are no longer valid, because the order of the newest operations has
@@ -46,8 +46,8 @@ final class ChangeWriter {
     if options.json {
       return try output.line(["collection": .string(difference.collection), "before": left, "after": right])
     }
-    if !left.isNull { try output.line("- \(prefix(difference.collection))\(text(left, entry))") }
-    if !right.isNull { try output.line("+ \(prefix(difference.collection))\(text(right, entry))") }
+    if !left.isNull { try output.line("- \(prefix(difference.collection))\(text(left, entry))", hangingBy: 4) }
+    if !right.isNull { try output.line("+ \(prefix(difference.collection))\(text(right, entry))", hangingBy: 4) }
   }
 
   func flush() throws { try output.flush() }

@@ -8,13 +8,19 @@ import ToolKit
 final class RecordWriter {
   private static let pageSize = 500
 
+  private enum Layout {
+    case columns
+    /// A line for each field, where the columns do not fit the terminal.
+    case blocks
+  }
+
   private let options: OutputOptions
   private let types: FieldTypes
   private let structure: String
   private let columns: [String]
   private let output = Output.standard()
   private var page: [[String]] = []
-  private var hasHeader = false
+  private var layout: Layout?
   private(set) var count: UInt64 = 0
 
   init(_ entry: SpecificationEntry, _ specification: Specification, _ options: OutputOptions) {
@@ -58,6 +64,10 @@ final class RecordWriter {
     let header = columns.map { RecordWriter.title($0) }
     var widths = header.map(\.count)
     for row in page { for (i, cell) in row.enumerated() { widths[i] = max(widths[i], cell.count) } }
+    defer { page.removeAll(keepingCapacity: true) }
+    if output.isTerminal, widths.reduce(-2, { $0 + $1 + 2 }) > Terminal.columns { layout = .blocks }
+    if layout == .blocks { return try writeBlocks() }
+    let hasHeader = layout == .columns
     if !hasHeader { page.insert(header, at: 0) }
     for (number, row) in page.enumerated() {
       var line = ""
@@ -66,8 +76,16 @@ final class RecordWriter {
       }
       if number == 0 && !hasHeader { try output.title(line) } else { try output.line(line) }
     }
-    hasHeader = true
-    page.removeAll(keepingCapacity: true)
+    layout = .columns
+  }
+
+  private func writeBlocks() throws(ToolError) {
+    for (number, row) in page.enumerated() {
+      if number > 0 || count > page.count { try output.line() }
+      var table = Table()
+      for (name, cell) in zip(columns, row) { table.add(name, cell) }
+      try table.write(to: output)
+    }
   }
 
   /// Converts `driveKey` to `DRIVE KEY`.
