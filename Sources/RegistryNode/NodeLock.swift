@@ -1,3 +1,4 @@
+import Corestore
 import Glibc
 
 /// The lock that makes a process the node of a store. The kernel releases it when the process ends, even after a
@@ -14,6 +15,7 @@ public final class NodeLock {
     let path = directory + "/" + Self.fileName
     descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw .lock(path: path, code: errno) }
+    StoreOwner.handOver(path)
     guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else {
       let code = errno
       let holder = Self.processID(in: descriptor)

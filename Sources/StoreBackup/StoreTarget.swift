@@ -71,7 +71,11 @@ struct StoreTarget {
       // Move the database last, since other processes look for it to detect a store.
       let names = TemporaryFolder.names(in: work.path)
         .sorted { ($0.hasPrefix("store.db") ? 1 : 0, $1) < ($1.hasPrefix("store.db") ? 1 : 0, $0) }
-      for name in names { try move("\(work.path)/\(name)", to: "\(path)/\(name)") }
+      for name in names {
+        let inner = TemporaryFolder.names(in: "\(work.path)/\(name)").map { "\(name)/\($0)" }
+        try move("\(work.path)/\(name)", to: "\(path)/\(name)")
+        for file in [name] + inner { StoreOwner.handOver("\(path)/\(file)") }
+      }
       var info = stat()
       if stat(path, &info) == 0 { chmod(path, info.st_mode & 0o700) }
       work.remove()

@@ -22,15 +22,27 @@ struct RunCommand: ParsableCommand {
   func run() throws {
     let (path, sync) = try location.resolve()
     let program = Self.sibling("rpc-serve")
-    try Setup(location: location, options: options, bootstrap: bootstrap?.key).perform()
     let arguments =
       ["rpc-serve", "--storage", path, "--sync", sync.rawValue] + (options.json ? ["--json"] : [])
       + Messages.arguments + serverOptions
+    // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
+    try Self.check(program ?? "rpc-serve", arguments)
+    try Setup(location: location, options: options, bootstrap: bootstrap?.key).perform()
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }
     execvp(program ?? "rpc-serve", &words)
     throw ToolError.system(
       "cannot start rpc-serve", errno, hint: "it must be beside registry-admin or on the PATH")
+  }
+
+  /// Lets the server check its options, and report what is wrong with them.
+  private static func check(_ program: String, _ arguments: [String]) throws {
+    let words = ([arguments[0], "--check"] + arguments[1...]).map { (word: String) in strdup(word) } + [nil]
+    defer { for word in words { free(word) } }
+    var (process, status) = (pid_t(), Int32())
+    guard posix_spawnp(&process, program, nil, nil, words, environ) == 0 else { return }
+    while waitpid(process, &status, 0) < 0, errno == EINTR {}
+    if status >> 8 != 0 { throw ExitCode(status >> 8) }
   }
 
   /// The path of a program in the same folder as this one; nil when there is none.

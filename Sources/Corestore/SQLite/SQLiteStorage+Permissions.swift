@@ -14,7 +14,7 @@ extension SQLiteStorage {
   /// Creates an empty file for a database, unless it exists. If that fails, SQLite creates it or reports the error.
   static func makePrivateFile(_ path: String) {
     // Do not open and close the file: that would release the locks of other connections in this process.
-    mknod(path, S_IFREG | 0o600, 0)
+    if mknod(path, S_IFREG | 0o600, 0) == 0 { StoreOwner.handOver(path) }
   }
 
   /// The permissions for files created beside a database.

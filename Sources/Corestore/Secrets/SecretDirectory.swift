@@ -53,13 +53,16 @@ public final class SecretDirectory: SecretStore {
   /// Writes a file atomically, and never replaces an existing one. On return its name is on disk too, even for an
   /// existing file: the process that wrote it may have failed to sync.
   private func keep(_ bytes: [UInt8], as name: String) throws {
+    let isNew = access(path, F_OK) != 0
     try SQLiteStorage.makeDirectory(path, mode: 0o700)
+    if isNew { StoreOwner.handOver(path) }
     let file = path + "/" + name
     if access(file, F_OK) == 0 { return try SQLiteStorage.sync(directory: path) }
     let temporary = "\(file).\(getpid()).\(UInt32.random(in: 0 ... .max))"
     let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw failure("write", temporary, errno) }
     defer { unlink(temporary) }
+    StoreOwner.handOver(temporary)
     var written = write(descriptor, bytes, bytes.count)
     if written == bytes.count && fsync(descriptor) != 0 { written = -1 }
     let error = errno

@@ -13,6 +13,7 @@ final class ChangeNotifier {
   init(directory: String) {
     descriptor = open(
       directory + "/" + Self.fileName, O_RDWR | O_CREAT | O_CLOEXEC, SQLiteStorage.mode(ofStoreIn: directory))
+    StoreOwner.handOver(directory + "/" + Self.fileName)
   }
 
   deinit { if descriptor >= 0 { close(descriptor) } }

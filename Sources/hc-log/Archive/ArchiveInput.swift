@@ -13,6 +13,7 @@ final class ArchiveInput {
   /// Opens the file at `path`; `-` is standard input.
   init(_ path: String) throws(ToolError) {
     try OutputGuard.willRead(path)
+    if path == "-" { Messages.awaitTyping() }
     let descriptor = path == "-" ? 0 : open(path, O_RDONLY | O_CLOEXEC)
     if descriptor < 0 { throw .system("cannot open \(path)", errno) }
     var status = stat()

@@ -96,6 +96,7 @@ struct ReplicateCommand: ParsableCommand {
       readiness.announce()
       try replication.run()
     } else {
+      if live, looksForPeers || !listen.isEmpty { Signals.outliveTerminal() }
       try NetworkReplication(
         job: job, keyPair: keyPair, listen: looksForPeers && live ? [.dht] : listen.map(\.address), connect: connect,
         announced: looksForPeers ? job.goals.map(\.log.key) : [], dht: dht, allowed: Set(allow.map(\.key)),

@@ -10,6 +10,7 @@ final class ArchiveSource {
   init(_ path: String) throws {
     self.path = path == "-" ? "standard input" : path
     try OutputGuard.willRead(path)
+    if path == "-" { Messages.awaitTyping() }
     descriptor = path == "-" ? 0 : open(path, O_RDONLY | O_CLOEXEC)
     if descriptor < 0 { throw ToolError.system("cannot read \(path)", errno) }
   }
