@@ -163,3 +163,4 @@
 /// ``LinearizedView`` describes how to use views.
 ///
 /// Source: docs/formats/autobase-classic.md.
+public enum AutobaseClassicOverview {}

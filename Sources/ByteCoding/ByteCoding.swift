@@ -46,6 +46,7 @@
 /// is a ``Value``, which a ``Codec`` or ``Primitive`` found by name reads and writes.
 ///
 /// Source: docs/formats/hypercore.md §1, docs/formats/databases.md §1.
+public enum ByteCodingOverview {}
 
 /// A value that can be written in the compact encoding.
 public protocol CompactEncodable {

@@ -1,3 +1,5 @@
+internal import CSodium
+
 /// # Hypercore cryptography
 ///
 /// The cryptographic primitives of the stack, built on libsodium, and the two state machines that encrypt a byte
@@ -21,8 +23,7 @@
 /// `H` is BLAKE2b-256 without key and `‖` concatenates.
 ///
 /// Source: docs/formats/hypercore.md §2, §3, §6; docs/formats/wire.md §2, §3, §5, §12.3.
-
-internal import CSodium
+public enum HypercoreCryptoOverview {}
 
 /// Initialising libsodium selects the fastest implementations for this processor. It also works without, but slowly.
 enum Sodium {

@@ -20,6 +20,7 @@
 /// are ignored. The message carries no version.
 ///
 /// Source: docs/formats/databases.md §7.
+public enum HyperdispatchOverview {}
 
 /// Why an operation, a message or a definition was refused. The text is that of the reference implementation where it
 /// has one.

@@ -50,3 +50,4 @@
 /// integers), false, or null (everything else).
 ///
 /// Source: docs/formats/databases.md §4. ``Dialect`` describes the flags and nulls of older releases.
+public enum HyperschemaOverview {}

@@ -1,3 +1,5 @@
+/// The layout of a tuple: the types of its fields and its prefix, if any.
+///
 /// # Index encoder
 ///
 /// Encodes tuples as keys whose bytes sort in the order of the tuples. A key is the concatenation of its fields,
@@ -24,8 +26,6 @@
 /// byte `00` replaced by `01`.
 ///
 /// Source: docs/formats/databases.md §2.
-
-/// The layout of a tuple: the types of its fields and its prefix, if any.
 public struct IndexEncoder: Sendable, Hashable {
   /// The types of the fields, in key order.
   public let types: [IndexType]

@@ -20,3 +20,4 @@
 /// * Keys that are not 32 bytes long, operations with an unknown id, and invalid bytes are ignored and counted. An
 ///   error would stop every node, since all of them apply the same bytes.
 /// Source: docs/formats/databases.md §8, §9. The JavaScript workshop knows only the ids 0 and 1 and stops at others.
+public enum RegistryOverview {}

@@ -1,11 +1,3 @@
-/// # RegistryClient
-///
-/// Calls the methods of a registry that `rpc-serve` serves, with the types of ``Registry``.
-///
-/// ```swift
-/// let registry = try await RegistryClient.connect(to: PeerAddress("KEY@registry.example:7000")!)
-/// for try await entry in registry.entries(ListRequest(owner: "me")) { print(entry.name) }
-/// ```
 public import ByteCoding
 public import HypercoreCrypto
 public import ProtomuxRPC
@@ -16,6 +8,15 @@ public import Transport
 ///
 /// All methods throw an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
 /// `channelClosed`, after which it is unknown whether the call was carried out.
+///
+/// # RegistryClient
+///
+/// Calls the methods of a registry that `rpc-serve` serves, with the types of ``Registry``.
+///
+/// ```swift
+/// let registry = try await RegistryClient.connect(to: PeerAddress("KEY@registry.example:7000")!)
+/// for try await entry in registry.entries(ListRequest(owner: "me")) { print(entry.name) }
+/// ```
 public struct RegistryClient: Sendable {
   /// The connection, for calls of other methods.
   public let connection: RPCClient

@@ -1,3 +1,11 @@
+public import ByteCoding
+public import Corestore
+import Hypercore
+import HypercoreCrypto
+public import Replication
+import Synchronization
+public import Transport
+
 /// # StoreNode
 ///
 /// A store that exchanges its logs with other nodes, for programs that do not want to connect ``StoreReplicator``,
@@ -10,15 +18,6 @@
 ///
 /// The store belongs to the node's event loop. ``StoreNode/run(_:)`` passes it to a function there, and tells the peers of
 /// everything that the function has appended. The node also notices what other processes append to the same store.
-public import ByteCoding
-public import Corestore
-import Hypercore
-public import HypercoreCrypto
-public import Replication
-import Synchronization
-public import Transport
-
-/// A store with its peers.
 public final class StoreNode: Sendable {
   /// The key that peers accept this node by. It belongs to the store, and is the one that `hc-log replicate` uses.
   public let publicKey: Fixed32
@@ -84,6 +83,7 @@ public final class StoreNode: Sendable {
   /// Runs `body` with the store, and tells the peers of new blocks.
   ///
   /// `body` must not wait for anything else, because the connections wait for it. Do not keep the store or its logs.
+  @discardableResult
   public func run<R: Sendable>(_ body: @escaping @Sendable (Corestore) throws -> R) async throws -> R {
     try checkOpen()
     return try await loop.run { [owned] in

@@ -1,3 +1,7 @@
+internal import NIOCore
+package import NIOPosix
+internal import Synchronization
+
 /// # Transport
 ///
 /// TCP, UDP and Unix sockets for the protocol state machines: the only module that touches the network. A connection is a
@@ -29,10 +33,7 @@
 ///
 /// ``RPCServer`` passes all requests that arrived on any connection since the last batch to the service as one batch
 /// and writes their replies together, so that a service can make a batch durable with one fsync.
-
-internal import NIOCore
-package import NIOPosix
-internal import Synchronization
+public enum TransportOverview {}
 
 /// The thread that runs the connections.
 public final class TransportLoop: Sendable {

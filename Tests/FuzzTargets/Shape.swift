@@ -12,7 +12,7 @@ struct Shape: Sendable {
 
   /// A structure of the compact encoding: what is read can be written, is read again from that, and is written to the
   /// same bytes then. `check` looks at the value that was read.
-  init<T: CompactEncodable & CompactDecodable & Equatable>(
+  init<T: CompactEncodable & CompactDecodable & Equatable & SendableMetatype>(
     _ type: T.Type, check: @escaping @Sendable (T) throws -> Void = { _ in }
   ) {
     self.init("\(type)") { bytes in

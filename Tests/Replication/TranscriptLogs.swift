@@ -22,7 +22,7 @@ struct TranscriptLogs {
     let sent: [DataMessage] = try transcript.sent(.data, by: "A", id: id) + transcript.sent(.data, by: "B", id: id)
     let told = sent.compactMap(\.proof.manifest).first
     let pair =
-      try keyPair
+      keyPair
       ?? (try? VectorConventions.keyPair { pair in
         told?.signers.contains { $0.publicKey == pair.publicKey } ?? (Manifest(publicKey: pair.publicKey).key == key)
       })
