@@ -58,7 +58,8 @@ extension Page {
     function link(changes) {
       const next = place();
       for (const [name, value] of Object.entries(changes)) value ? next.set(name, value) : next.delete(name);
-      return "#" + next;
+      // A bare # would make the browser jump to the top.
+      return "#" + (String(next) || "view=models");
     }
     const path = (name) => "/entries/" + encodeURIComponent(name);
 
@@ -102,7 +103,7 @@ extension Page {
         if (entry.name === current) row.setAttribute("aria-current", "true");
         return make("li", { className: fresh.has(entry.name) ? "fresh" : "" }, row);
       }));
-      if (focused !== undefined) focusRow(focused);
+      if (focused !== undefined) focusRow(focused, { preventScroll: true });
       $("none").hidden = shown.length > 0 || Boolean(next);
       $("more").hidden = !next;
       suggest("types", "type");
@@ -110,7 +111,7 @@ extension Page {
     }
 
     const rows = () => [...$("list").querySelectorAll("a")];
-    const focusRow = (name) => rows().find((row) => row.dataset.name === name)?.focus();
+    const focusRow = (name, how) => rows().find((row) => row.dataset.name === name)?.focus(how);
 
     function suggest(id, field) {
       const known = new Set([...$(id).children].map((option) => option.value));
