@@ -23,7 +23,7 @@ struct EntryHistory: Sendable {
 
   init(_ name: String, _ query: Parameters) throws(Refusal) {
     self.name = name
-    limit = Int(min(max(1, try query.number("limit") ?? 100), ListRequest.maximumLimit))
+    limit = try query.limit()
     end = min(try query.number("before") ?? .max, UInt64(Int64.max))
   }
 

@@ -20,7 +20,7 @@ struct FileList: Sendable {
       throw .badRequest("after is not a path")
     }
     (self.key, self.after) = (key, after)
-    limit = Int(min(max(1, try query.number("limit") ?? 100), ListRequest.maximumLimit))
+    limit = try query.limit()
   }
 
   static func refusal(_ reason: String) -> Refusal { Refusal(.notFound, "NO_SUCH_DRIVE", reason) }

@@ -1,5 +1,6 @@
 import ExactText
 import HTTPMessages
+import Registry
 
 /// The parameters of a query, each given at most once.
 struct Parameters {
@@ -28,6 +29,9 @@ struct Parameters {
     guard let number = UInt64(text) else { throw .badRequest("\(name) is a number, not \(text)") }
     return number
   }
+
+  /// How many changes or files a page may have.
+  func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), ListRequest.maximumLimit)) }
 
   /// Whether a parameter is on: `reverse`, `reverse=1` or `reverse=true`.
   func flag(_ name: String) throws(Refusal) -> Bool {

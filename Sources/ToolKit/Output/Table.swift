@@ -37,8 +37,10 @@ public struct Table {
     // Escaped characters are wider on a terminal.
     let rows = output.isTerminal ? rows.map { $0.map { SafeText.terminal($0) } } : rows
     let indent = alignments.count == 2 ? 2 + rows.reduce(0) { max($0, $1.first?.count ?? 0) } : 4
-    for (number, row) in lines(of: rows, width: output.isTerminal ? Terminal.columns : nil).enumerated() {
-      for line in output.isTerminal ? row.flatMap({ Output.wrap($0, width: Terminal.columns, indent: indent) }) : row {
+    let width = output.isTerminal ? Terminal.columns : nil
+    for (number, row) in lines(of: rows, width: width).enumerated() {
+      let wrapped = width.map { width in row.flatMap { Output.wrap($0, width: width, indent: indent) } }
+      for line in wrapped ?? row {
         if hasHeader && number == 0 { try output.title(line) } else { try output.line(line) }
       }
     }
