@@ -36,10 +36,7 @@ extension TransportLoop {
       return loop == nil
     }
     guard isFirst else { return }
-    atexit {
-      guard let dht = TransportLoop.joined.withLock({ $0 })?.dht else { return }
-      waiting { await dht.close() }
-    }
+    atexit { TransportLoop.joined.withLock { $0 }?.dht?.closeBeforeExit() }
   }
 
   /// The loop whose peers hear of the end of the process.

@@ -258,6 +258,18 @@ public final class DHTEndpoint: @unchecked Sendable {
 
   /// Closes all connections, and waits for the peers to take what was sent last, but not for long.
   public func close() async {
+    try? await leaveAll().get()
+    await socket.close()
+    await clientSocket?.close()
+  }
+
+  /// The same for a process that ends: blocks the calling thread, and leaves the sockets to the system.
+  package func closeBeforeExit() {
+    // The event loop cannot wait for itself.
+    if !eventLoop.inEventLoop { try? leaveAll().wait() }
+  }
+
+  private func leaveAll() -> EventLoopFuture<Void> {
     let done = eventLoop.makePromise(of: Void.self)
     eventLoop.execute { [self] in
       guard !isClosing else { return done.succeed() }
@@ -274,9 +286,7 @@ public final class DHTEndpoint: @unchecked Sendable {
       }
       finishClosing()
     }
-    try? await done.futureResult.get()
-    await socket.close()
-    await clientSocket?.close()
+    return done.futureResult
   }
 
   /// Programs that make one call end at once when the server answers, and soon when it does not.

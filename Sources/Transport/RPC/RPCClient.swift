@@ -66,6 +66,23 @@ public final class RPCClient: Sendable {
     return RPCClient(connection, part)
   }
 
+  /// Connects without a task, for which a short-lived process would start three more threads.
+  ///
+  /// - Parameter onEnd: called once, on the event loop, with the reason why there was no connection or why it ended.
+  package static func dial(
+    _ server: PeerAddress, on loop: TransportLoop, keyPair: KeyPair, settings: TransportSettings,
+    onOpen: @escaping @Sendable (RPCClient) -> Void, onEnd: @escaping @Sendable (TransportError) -> Void
+  ) {
+    Connector.dial(
+      server, on: loop, keyPair: keyPair, settings: settings,
+      makeSession: { _, connection in
+        let part = RPCClientPart(connection, identifier: server.publicKey.bytes, secret: nil, ownsConnection: true)
+        part.onClose = onEnd
+        onOpen(RPCClient(connection, part))
+        return ConnectionRouter([part])
+      }, onFailure: onEnd)
+  }
+
   /// Connects to a server and proves both keys.
   ///
   /// - Parameter keyPair: proves who calls.

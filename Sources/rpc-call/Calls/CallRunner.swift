@@ -168,21 +168,14 @@ final class CallRunner {
     transport.handshakeTimeoutMilliseconds = limit
     transport.maximumFrameByteCount = 16 << 20
     let server = settings.servers[rotation.current]
-    let (loop, mailbox, settings, number, batch) = (loop, mailbox, settings, connection, window.unsent)
-    Task.detached { [transport] in
-      do throws(TransportError) {
-        try await RPCClient.connect(on: loop, to: server.peer, keyPair: settings.identity, settings: transport) {
-          client in
-          // After the limit, the runner may already have sent the calls elsewhere.
-          let batch = monotonicMilliseconds() <= now + limit ? batch : CallWindow.Batch(end: 0)
-          mailbox.post(.connected(number, client, sent: batch))
-          CallRunner.send(batch, on: client, number, settings, mailbox)
-        } onClose: {
-          mailbox.post(.disconnected(number, $0))
-        }
-      } catch {
-        mailbox.post(.disconnected(number, error))
-      }
+    let (mailbox, settings, number, batch) = (mailbox, settings, connection, window.unsent)
+    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { client in
+      // After the limit, the runner may already have sent the calls elsewhere.
+      let batch = monotonicMilliseconds() <= now + limit ? batch : CallWindow.Batch(end: 0)
+      mailbox.post(.connected(number, client, sent: batch))
+      CallRunner.send(batch, on: client, number, settings, mailbox)
+    } onEnd: {
+      mailbox.post(.disconnected(number, $0))
     }
   }
 
