@@ -24,7 +24,7 @@ typedef struct hypertools_log_methods {
   sqlite3_int64 end;    /* where the frames of the open transaction end */
   int needsPage;
   int isCommit; /* whether the last frame ends a commit */
-  unsigned char bytes[hypertools_buffer];
+  unsigned char bytes[]; /* without a size, for which Swift would compile code byte by byte */
 } hypertools_log_methods;
 
 /* The methods for the database file, which has the locks. */
@@ -141,9 +141,9 @@ static int hypertools_log_close(sqlite3_file *file) {
 
 static inline void hypertools_own_log(sqlite3 *database, hypertools_files *files) {
   sqlite3_file *file = hypertools_log(database);
-  hypertools_log_methods *own = file ? (hypertools_log_methods *)sqlite3_malloc(sizeof(hypertools_log_methods)) : 0;
+  hypertools_log_methods *own = file ? (hypertools_log_methods *)sqlite3_malloc(sizeof *own + hypertools_buffer) : 0;
   if (!own) return;
-  memset(own, 0, sizeof(hypertools_log_methods) - hypertools_buffer);
+  memset(own, 0, sizeof *own);
   own->system = file->pMethods;
   own->methods = *own->system;
   own->methods.xWrite = hypertools_log_write;

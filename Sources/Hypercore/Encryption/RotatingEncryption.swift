@@ -80,7 +80,7 @@ public struct RotatingEncryption: BlockEncryption {
     switch pad[0] {
     case PadType.plain: return block
     case PadType.encrypted:
-      let id = (0..<4).reduce(UInt32(0)) { $0 | UInt32(pad[4 + $1]) << (8 * UInt32($1)) }
+      let id = UInt32(littleEndian: pad.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 4, as: UInt32.self) })
       guard let key = key(id) else { throw .missingKey(id: id) }
       XSalsa20.apply(to: &block, nonce: nonce(index, pad), key: key.blockKey)
       return block

@@ -8,22 +8,14 @@ struct ExplanationRecord {
   var isKnown = true
 
   func json(_ item: NodeExplanation) -> JSON {
+    let references = item.references.map { reference -> JSON in
+      ["node": node(reference.node), "index": number(reference.index), "indexed": .bool(reference.isIndexed)]
+    }
     var object = JSONObject([
-      ("node", node(item.node)), ("index", .integer(Int64(item.index))), ("indexed", .bool(item.isIndexed)),
-      ("batch", .integer(Int64(clamping: item.batch))),
-      ("valueLength", item.valueLength.map { .integer(Int64($0)) } ?? .null),
-      ("vote", .bool(item.isVote)), ("merge", .bool(item.isMerge)),
-      (
-        "refersTo",
-        .array(
-          item.references.map {
-            [
-              "node": node($0.node), "index": $0.index.map { .integer(Int64($0)) } ?? .null,
-              "indexed": .bool($0.isIndexed),
-            ]
-          })
-      ),
-      ("before", item.before.map(json) ?? .null), ("after", item.after.map(json) ?? .null),
+      ("node", node(item.node)), ("index", number(item.index)), ("indexed", .bool(item.isIndexed)),
+      ("batch", number(item.batch)), ("valueLength", number(item.valueLength)), ("vote", .bool(item.isVote)),
+      ("merge", .bool(item.isMerge)), ("refersTo", .array(references)), ("before", json(item.before)),
+      ("after", json(item.after)),
     ])
     if let decision = item.decision {
       object["decided"] = .array(decision.nodes.map(poll))
@@ -40,7 +32,10 @@ struct ExplanationRecord {
   func node(_ node: Checkout) -> JSON { ["core": key(node.key), "length": .integer(Int64(clamping: node.length))] }
   private func key(_ key: Fixed32) -> JSON { .string(options.text(key)) }
 
-  private func json(_ neighbour: NodeExplanation.Neighbour) -> JSON {
+  private func number(_ value: (some BinaryInteger)?) -> JSON { value.map { .integer(Int64(clamping: $0)) } ?? .null }
+
+  private func json(_ neighbour: NodeExplanation.Neighbour?) -> JSON {
+    guard let neighbour else { return .null }
     let reason =
       switch neighbour.precedence {
       case .dependency: "dependency"
