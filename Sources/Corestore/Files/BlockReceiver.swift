@@ -44,19 +44,11 @@ public struct BlockReceiver {
       }
       written += count
     }
-    let end = off_t(offset) + bytes.count
-    if end % Self.writeBackStep < bytes.count { startWriteBack(before: end) }
+    let end = offset + UInt64(bytes.count)
+    if end % Self.writeBackStep < bytes.count || end == byteCount { Self.writeBack.request(place.file.path) }
     return true
   }
 
-  /// Makes the system write the newest bytes now, and drop those from its cache that it has written. Otherwise the disk
-  /// would rest until the final sync, and a large model would push everything else out of memory.
-  private func startWriteBack(before end: off_t) {
-    let start = max(0, end - Self.writeBackByteCount)
-    posix_fadvise(descriptor, start, end - start, POSIX_FADV_DONTNEED)
-  }
-
-  private static let writeBackStep = 2 << 20
-  /// How far the disk may be behind. Bytes that it writes later stay in the cache.
-  private static let writeBackByteCount = 64 << 20
+  private static let writeBack = WriteBack()
+  private static let writeBackStep: UInt64 = 16 << 20
 }
