@@ -64,6 +64,7 @@ let package = Package(
   targets: [
     .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
     .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(name: "CLeafHash"),
     .systemLibrary(name: "CMalloc"),
     .systemLibrary(name: "CStatx"),
     .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
@@ -78,7 +79,7 @@ let package = Package(
     library("Pipelines"),
 
     // Signed logs.
-    library("HypercoreCrypto", ["ByteCoding", "CSodium"]),
+    library("HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
     library("Hypercore", ["ExactText", "ByteCoding", "HypercoreCrypto"]),
     library("Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore"]),
 

@@ -25,7 +25,7 @@ import Testing
       ["-c", "ls \(build)/C*.build/module.modulemap \(root)/.build/checkouts/*/Sources/*/include/module.modulemap"]
     ).run().lines.filter { !$0.contains("Benchmark") }
     var options = maps.flatMap { ["-Xcc", "-fmodule-map-file=\($0)"] }
-    for module in ["CSodium", "CSQLite", "CZstd", "CStatx", "CMalloc"] {
+    for module in ["CSodium", "CSQLite", "CZstd", "CStatx", "CMalloc", "CLeafHash"] {
       options += ["-I", "\(root)/Sources/\(module)"]
     }
     let target = try JSON(parsing: Command("swift", ["-print-target-info"]).run().text)

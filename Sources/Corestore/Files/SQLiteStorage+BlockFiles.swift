@@ -15,6 +15,7 @@ extension SQLiteStorage {
     /// Blocks that were all there earlier in this download. Without it, each new block would cost a look at every file
     /// before it.
     var arrived: [AreaID: Range<UInt64>] = [:]
+    var reader = BlockReader()
 
     /// Forgets the table, which another connection or a rollback may have changed.
     mutating func forget() { (table, versionWithout, arrived) = (nil, nil, [:]) }
@@ -50,14 +51,15 @@ extension SQLiteStorage {
   /// The block at `index` if a file has it, and it still fits its hash.
   func blockInFile(_ index: UInt64, in area: AreaID) throws -> [UInt8]? {
     guard let table = try fileTable(), let place = try table.place(of: index, in: area),
-      let leaf = try node(2 * index, in: area), leaf.size <= UInt64(Hypercore.maximumBlockSize),
-      let bytes = place.file.bytes(at: place.offset(of: index), count: Int(leaf.size))
+      let leaf = try node(2 * index, in: area), leaf.size <= UInt64(Hypercore.maximumBlockSize)
     else { return nil }
-    guard TreeNode(block: bytes, at: index) == leaf else {
+    switch files.reader.read(leaf, in: place) {
+    case .block(let bytes): return bytes
+    case .missing: return nil
+    case .damaged:
       table.damaged.insert(place.file.path)
       return nil
     }
-    return bytes
   }
 
   func hasBlockInFile(_ index: UInt64, in area: AreaID) throws -> Bool {

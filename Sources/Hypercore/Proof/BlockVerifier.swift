@@ -65,9 +65,13 @@ public final class BlockVerifier {
   /// - Throws: ``MerkleError`` when the proof is invalid, ``MerkleError/contradiction(index:)`` when it is valid but
   ///   another history is stored, or an error of the storage.
   public func add(block index: UInt64, _ value: ArraySlice<UInt8>, siblings: ArraySlice<TreeNode>) throws -> Outcome {
-    guard index < tree.length else { return .waits }
+    try add(HashedBlock(StoredBlock(index: index, bytes: value)), siblings: siblings)
+  }
+
+  package func add(_ hashed: HashedBlock, siblings: ArraySlice<TreeNode>) throws -> Outcome {
+    guard hashed.block.index < tree.length else { return .waits }
     path.removeAll(keepingCapacity: true)
-    var node = TreeNode(block: value, at: index)
+    var node = hashed.leaf
     var siblings = siblings
     var other: TreeNode?
     while true {
@@ -97,7 +101,7 @@ public final class BlockVerifier {
     }
     if let other { throw MerkleError.contradiction(index: other.index) }
     for node in path where known.updateValue(node, forKey: node.index) == nil { newNodes.append(node) }
-    newBlocks.append(StoredBlock(index: index, bytes: value))
+    newBlocks.append(hashed.block)
     return .proven
   }
 

@@ -106,10 +106,11 @@ extension CoreReplicator {
   private func process(_ items: [Gathered], _ nodes: [TreeNode]) throws -> [Outcome] {
     var outcomes: [Outcome] = []
     outcomes.reserveCapacity(items.count)
+    let blocks = items.hashedBlocks()
     var open: [Int] = []
     var isFrozen = false
     for index in items.indices {
-      let result = isFrozen ? .stale : try process(items[index], nodes)
+      let result = isFrozen ? .stale : try process(items[index], blocks[index], nodes)
       if result.isConflict { isFrozen = true }
       if case .waits = result { open.append(index) } else { outcomes.append(Outcome(item: index, result: result)) }
     }
@@ -118,7 +119,7 @@ extension CoreReplicator {
     for _ in 0..<Self.longestWay where !open.isEmpty && !isFrozen {
       var rest: [Int] = []
       for index in open {
-        let result = isFrozen ? .stale : try process(items[index], nodes)
+        let result = isFrozen ? .stale : try process(items[index], blocks[index], nodes)
         if result.isConflict { isFrozen = true }
         if case .waits = result { rest.append(index) } else { outcomes.append(Outcome(item: index, result: result)) }
       }
@@ -129,12 +130,12 @@ extension CoreReplicator {
     return outcomes + open.map { Outcome(item: $0, result: .waits) }
   }
 
-  private func process(_ item: Gathered, _ nodes: [TreeNode]) throws -> Outcome.Result {
+  private func process(_ item: Gathered, _ hashed: HashedBlock?, _ nodes: [TreeNode]) throws -> Outcome.Result {
     do {
-      if let block = item.block {
+      if let block = item.block, let hashed {
         guard item.entry?.fork == verifier.fork else { return .stale }
         let siblings = item.ownNodes?[...] ?? nodes[block.nodes]
-        switch try verifier.add(block: block.index, block.value, siblings: siblings) {
+        switch try verifier.add(hashed, siblings: siblings) {
         case .proven: return .stored
         case .waits: return .waits
         }

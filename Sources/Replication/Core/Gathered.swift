@@ -12,6 +12,15 @@ struct Gathered {
   var ownNodes: [TreeNode]?
 }
 
+extension [Gathered] {
+  /// For each answer its ``Gathered/block``, if it has one.
+  func hashedBlocks() -> [HashedBlock?] {
+    let blocks = compactMap { item in item.block.map { StoredBlock(index: $0.index, bytes: $0.value) } }
+    var hashed = HashedBlock.all(blocks).makeIterator()
+    return map { $0.block == nil ? nil : hashed.next() }
+  }
+}
+
 /// An answer that is not just a block. Such answers are large and rare, so they are allocated separately.
 final class OtherAnswer {
   let proof: Proof
