@@ -8,9 +8,8 @@ extension Hyperbee {
   ///   ``BeeError/invalidBlock(sequence:reason:)`` when one is malformed.
   public func get(_ key: [UInt8]) throws -> Entry? {
     try log.reading {
-      let tree = tree
-      guard let sequence = try live.sequence(of: prefix.isEmpty ? key : prefix + key, in: tree) else { return nil }
-      return Entry(sequence: sequence, key: key, value: try tree.block(at: sequence).value)
+      guard let block = try live.block(of: prefix.isEmpty ? key : prefix + key, in: tree) else { return nil }
+      return Entry(sequence: block.sequence, key: key, value: block.value)
     }
   }
 

@@ -81,6 +81,33 @@ struct Tree {
     try node.keys.search(key) { try block(at: $0).key }
   }
 
+  /// The block that holds `key`, or nil. The nodes on the way stay in the cache.
+  func findThroughCache(_ key: [UInt8]) throws -> Block? {
+    try root().flatMap { root in try find(key, below: root) { try node(at: $0) } }
+  }
+
+  /// The block that holds `key` in the subtree of a node, or nil. The nodes below are not kept.
+  func find(_ key: [UInt8], below top: BTreeNode) throws -> Block? { try find(key, below: top) { try load($0) } }
+
+  private func find(_ key: [UInt8], below top: BTreeNode, child: (NodeAddress) throws -> BTreeNode) throws -> Block? {
+    var node = top
+    var last: Block?
+    for _ in 0..<Tree.maximumHeight {
+      let (isHit, index) = try node.keys.search(key) {
+        let block = try block(at: $0)
+        last = block
+        return block.key
+      }
+      if isHit {
+        let sequence = node.keys.sequence(index)
+        return last?.sequence == sequence ? last : try block(at: sequence)
+      }
+      if node.isLeaf { return nil }
+      node = try child(node.children[index])
+    }
+    throw tooHigh
+  }
+
   /// The number of levels, from the root to the leaves.
   func height() throws -> Int {
     guard var node = try root() else { return 0 }

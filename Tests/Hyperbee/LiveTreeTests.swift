@@ -1,0 +1,84 @@
+import Hyperbee
+import Hypercore
+import TestSupport
+import Testing
+
+/// Which nodes a bee keeps when its tree is larger than its memory, seen by the blocks that it reads.
+@Suite struct LiveTreeTests {
+  private final class CountingLog: AppendableLog {
+    private let log = MemoryLog()
+    private var readCount = 0
+
+    var length: UInt64 { log.length }
+    var fork: UInt64 { log.fork }
+    func snapshot() throws -> any ReadableLog { try log.snapshot() }
+    func append(_ blocks: [[UInt8]]) throws -> UInt64 { try log.append(blocks) }
+    func truncate(to length: UInt64) throws { try log.truncate(to: length) }
+
+    func block(at index: UInt64) throws -> [UInt8] {
+      readCount += 1
+      return try log.block(at: index)
+    }
+
+    func reads(_ body: () throws -> Void) rethrows -> Int {
+      let before = readCount
+      try body()
+      return readCount - before
+    }
+  }
+
+  private static let count = 5_000
+
+  private func key(_ number: Int) -> [UInt8] { [UInt8(number >> 8), UInt8(number & 255)] }
+
+  /// A bee with the even numbers, and memory for its inner nodes and some of its leaves.
+  private func bee(in log: CountingLog) throws -> Hyperbee {
+    let batch = try Hyperbee(log).batch()
+    for number in 0..<Self.count { try batch.put(key(2 * number), key(number)) }
+    try batch.flush()
+    return Hyperbee(log, options: Hyperbee.Options(cachedNodes: 120))
+  }
+
+  private func getAtRandom(_ count: Int, from bee: Hyperbee, _ random: inout SeededGenerator) throws {
+    for _ in 0..<count {
+      let number = Int(random.next() % UInt64(2 * Self.count))
+      #expect(try bee.get(key(number))?.value == (number % 2 == 0 ? key(number / 2) : nil))
+    }
+  }
+
+  /// A leaf and the keys that a search compares in it are about three blocks, and some leaves are in memory.
+  @Test func leavesDoNotPushOutInnerNodes() throws {
+    let log = CountingLog()
+    let bee = try bee(in: log)
+    var random = SeededGenerator(seed: 1)
+    try getAtRandom(4_000, from: bee, &random)
+    let reads = try log.reads { try getAtRandom(4_000, from: bee, &random) }
+    #expect(reads < 3 * 4_000)
+  }
+
+  @Test func keysInDemandNeedOneBlockEach() throws {
+    let log = CountingLog()
+    let bee = try bee(in: log)
+    var random = SeededGenerator(seed: 2)
+    try getAtRandom(4_000, from: bee, &random)
+    let wanted = (0..<16).map { key(600 * $0) }
+    for _ in 0..<200 { for key in wanted { _ = try bee.get(key) } }
+    let reads = try log.reads { for key in wanted { _ = try bee.get(key) } }
+    #expect(reads == wanted.count)
+  }
+
+  /// The nodes of the last puts stay however long the bee has been in use, also if nothing ever looks a key up.
+  @Test func ascendingPutsReadNothing() throws {
+    let log = CountingLog()
+    let bee = Hyperbee(log, options: Hyperbee.Options(cachedNodes: 8))
+    try bee.put(key(0), nil)
+    let reads = try log.reads {
+      for first in stride(from: 1, to: 40_000, by: 10) {
+        let batch = try bee.batch()
+        for number in first..<first + 10 { try batch.put(key(number), nil) }
+        try batch.flush()
+      }
+    }
+    #expect(reads <= 1)
+  }
+}
