@@ -84,6 +84,8 @@ import Testing
     }
     let order = try late.orderHistory()
     #expect(order.systemLength == target)
+    let outline = try late.orderOutline()
+    #expect(outline.systemLength == target && Array(outline.nodes) == order.entries.map(\.node))
     #expect(try late.indexerEpochs(from: target).count == 2)
     try expectEnd(order, of: cluster.bases[0].orderHistory(), leavesOut: 60..<200)
   }
@@ -120,6 +122,7 @@ import Testing
     let order = try cluster.bases[0].orderHistory()
     let first = Checkout(key: log.key, length: log.length - 2)
     #expect(order.gaps == [NodeOrder.Gap(node: first, unstored: first.length)])
+    #expect(try cluster.bases[0].orderOutline().gaps == order.gaps)
     #expect(order.systemLength == 0 && order.position(first) == nil)
     #expect(order.position(Checkout(key: log.key, length: log.length - 3)) == order.entries.count - 1)
   }

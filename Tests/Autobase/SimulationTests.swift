@@ -110,6 +110,9 @@ private struct Simulation {
       let tip = history.entries[history.indexedCount...].map(\.node)
       #expect(tip == base.linearizer.tipNodes.map { Checkout($0) }, "seed \(seed)")
       #expect(try base.openOrder().entries.map(\.node) == tip, "seed \(seed)")
+      let outline = try base.orderOutline()
+      #expect(Array(outline.nodes) == history.entries.map(\.node), "seed \(seed)")
+      #expect(outline.indexedCount == history.indexedCount && outline.count == history.entries.count, "seed \(seed)")
       for reader in base.readers.all {
         let indexed = history.entries[..<history.indexedCount].count { $0.node.key == reader.key }
         #expect(indexed == reader.window.offset, "seed \(seed)")

@@ -42,6 +42,23 @@ import Testing
     #expect(text == "NAME         LENGTH\na\\nfake  12       7\n")
   }
 
+  @Test func longTablesAreWrittenInParts() throws {
+    let filler = String(repeating: "x", count: 100_000)
+    func text(isInParts: Bool) throws -> String {
+      try written { output in
+        var table = Table(("", .right), ("NAME", .left), ("VALUE", .left))
+        if isInParts { table.widen(0, toFit: "100") }
+        for number in 1...100 {
+          table.add("\(number)", number == 1 ? "the widest" : "a", filler)
+          if isInParts { try table.writeIfLarge(to: output) }
+        }
+        try table.write(to: output)
+      }
+    }
+    let isSame = try text(isInParts: true) == text(isInParts: false)
+    #expect(isSame)
+  }
+
   /// What an output writes into a file.
   private func written(_ body: (Output) throws -> Void) throws -> String {
     let folder = TemporaryDirectory()

@@ -9,28 +9,34 @@ extension Autobase {
   /// - Parameter keptBytes: number of bytes to keep of each value.
   /// - Throws: `LogError.blockNotAvailable` if data is missing even for the newest final state.
   public func orderHistory(keptBytes: Int = .max) throws -> OrderHistory {
-    let writers = try writers()
-    let (start, epochs) = try OrderStart(self, writers).find()
-    return try order(of: writers, from: start, epochs, keptBytes)
+    try OrderHistory(wholeOrder(), keptBytes: keptBytes)
   }
+
+  /// The places of ``orderHistory(keptBytes:)`` alone, in a fraction of its memory.
+  package func orderOutline() throws -> OrderOutline { try OrderOutline(wholeOrder()) }
 
   /// The order of only the nodes that are not final yet. Positions count from there.
   ///
   /// - Parameter keptBytes: number of bytes to keep of each value.
   public func openOrder(keptBytes: Int = .max) throws -> OrderHistory {
     let start = try graphStart(at: indexedLength, indexedInfo)
-    return try order(of: writers(), from: start, [IndexerEpoch(indexers: start.indexers)], keptBytes)
+    let input = try order(of: writers(), from: start, [IndexerEpoch(indexers: start.indexers)])
+    return try OrderHistory(input, keptBytes: keptBytes)
   }
 
-  private func order(
-    of writers: [Fixed32], from start: GraphStart, _ epochs: [IndexerEpoch], _ keptBytes: Int
-  ) throws -> OrderHistory {
+  private func wholeOrder() throws -> OrderWalk.Input {
+    let writers = try writers()
+    let (start, epochs) = try OrderStart(self, writers).find()
+    return try order(of: writers, from: start, epochs)
+  }
+
+  private func order(of writers: [Fixed32], from start: GraphStart, _ epochs: [IndexerEpoch]) throws -> OrderWalk.Input
+  {
     // Without a stored record, the final part of a log is unknown. That does not matter for a log without blocks.
     let stored = try writers.filter { try start.lengths[$0] != nil || messages(of: $0).length > 0 }
-    return try OrderHistory(
-      stored, epochs, from: start,
-      length: { [system] in try system.member($0, at: start.systemLength)?.length ?? 0 }, keptBytes: keptBytes
-    ) { try self.messages(of: $0) }
+    return OrderWalk.Input(
+      stored, epochs, from: start, length: { try self.system.member($0, at: start.systemLength)?.length ?? 0 },
+      source: { try self.messages(of: $0) })
   }
 
   /// The bootstrap writer, and all current and former members. After a fast-forward, part of their list may be

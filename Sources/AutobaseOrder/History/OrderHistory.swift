@@ -43,12 +43,8 @@ public final class OrderHistory {
   /// the logs.
   public let systemLength: UInt64
 
-  package private(set) var linearizer = Linearizer(indexers: [])
-  /// The final length of each log in that state. Values are added when they are first needed.
-  private var initialLengths: [Fixed32: UInt64] = [:]
-  private let initialLength: (Fixed32) throws -> UInt64
-  /// The current final length of each log, including the part before this order.
-  private var lengths: [Fixed32: UInt64] = [:]
+  private let walk: OrderWalk
+  package var linearizer: Linearizer { walk.linearizer }
 
   /// Orders logs whose messages are all in memory.
   ///
@@ -58,7 +54,7 @@ public final class OrderHistory {
   ///   - keptBytes: the number of bytes kept of each value.
   public convenience init(_ logs: [WriterMessages], epochs: [IndexerEpoch], keptBytes: Int = .max) throws {
     let (keys, messages) = logs.joined()
-    try self.init(keys, epochs, keptBytes: keptBytes) { GivenMessages(list: messages[$0] ?? []) }
+    try self.init(OrderWalk.Input(keys, epochs) { GivenMessages(list: messages[$0] ?? []) }, keptBytes: keptBytes)
   }
 
   /// Orders logs whose messages are read on demand.
@@ -76,100 +72,41 @@ public final class OrderHistory {
     var lengths: [Fixed32: UInt64] = [:]
     for log in logs { lengths[log.key] = log.length }
     let known = lengths
-    try self.init(logs.map(\.key), epochs, keptBytes: keptBytes) { key in
+    let input = OrderWalk.Input(logs.map(\.key), epochs) { key in
       AskedMessages(key: key, length: known[key] ?? 0, read: message)
     }
+    try self.init(input, keptBytes: keptBytes)
   }
 
-  /// - Parameters:
-  ///   - start: the final state at which the first epoch starts; nil for the beginning of the logs.
-  ///   - length: the final length of a log in that state.
-  package init(
-    _ keys: [Fixed32], _ epochs: [IndexerEpoch], from start: GraphStart? = nil,
-    length: @escaping (Fixed32) throws -> UInt64 = { _ in 0 }, keptBytes: Int = .max,
-    source: (Fixed32) throws -> any MessageSource
-  ) throws {
-    entries = OrderEntries(keptBytes: keptBytes)
-    systemLength = start?.systemLength ?? 0
-    initialLength = length
-    lengths = start?.lengths ?? [:]
-    initialLengths = lengths
-    var heads = start?.heads ?? []
-    for epoch in epochs {
-      indexers = epoch.indexers
-      var start = GraphStart(indexers: indexers, heads: heads)
-      for key in start.writers { start.lengths[key] = try finalLength(key) }
-      linearizer = Linearizer(start)
-      var readers = ReaderSet()
-      func open(_ key: Fixed32) throws -> WriterReader {
-        if let reader = readers[key] { return reader }
-        let source = try source(key)
-        let window = linearizer.open(key, offset: try finalLength(key))
-        let reader = WriterReader(key: key, source: source, window: window)
-        readers.insert(reader)
-        return reader
-      }
-      for key in keys { _ = try open(key) }
-      try order(epoch.end) {
-        try ReaderSet.load(readers.keys, into: linearizer, limit: 4096, known: { readers.keys }, open: open)
-      }
-      heads = epoch.heads
-      gaps = readers.gaps
-    }
-    finish()
-  }
-
-  private func finalLength(_ key: Fixed32) throws -> UInt64 {
-    if let length = lengths[key] { return length }
-    let length = try initialLength(key)
-    lengths[key] = length
-    initialLengths[key] = length
-    return length
-  }
-
-  /// The current final length of a log; 0 when it was not needed yet.
-  package func finalLength(of key: Fixed32) -> UInt64 { lengths[key] ?? 0 }
-
-  /// Loads and orders nodes until there are none left or `end` is final.
-  private func order(_ end: Checkout?, load: () throws -> Int) throws {
-    linearizer.consensus.trace = { [unowned self, consensus = linearizer.consensus] group, merge in
-      decisions.append(group, through: merge, consensus)
-    }
-    defer { linearizer.consensus.trace = nil }
-    while true {
-      let taken = try load()
-      let first = decisions.count
-      if let update = linearizer.update() {
-        var group = 0
-        for (i, node) in update.indexed.enumerated() {
-          while update.groupEnds[group] <= i { group += 1 }
-          entries.append(node, group: first + group)
-          lengths[node.writer.key] = node.length
-          if Checkout(node) == end { return }
-        }
-        for node in update.indexed { node.writer.shift() }
-      }
-      if taken == 0 { return }
-    }
-  }
-
-  private func finish() {
+  package init(_ input: OrderWalk.Input, keptBytes: Int = .max) throws {
+    var entries = OrderEntries(keptBytes: keptBytes)
+    var decisions = OrderDecisions()
+    walk = try OrderWalk(
+      input, decided: { decisions.append($0, through: $1, $2) }, final: { entries.append($0, group: $1) })
     indexedCount = entries.count
-    let consensus = linearizer.consensus
-    for node in linearizer.tipNodes { entries.append(node, group: nil) }
+    for node in walk.linearizer.tipNodes { entries.append(node, group: nil) }
+    self.entries = entries
+    self.decisions = decisions
+    systemLength = input.start?.systemLength ?? 0
+    indexers = input.epochs.last?.indexers ?? []
+    gaps = walk.gaps
+    let consensus = walk.linearizer.consensus
     let tails = consensus.indexerTails()
     let polled = tails + consensus.voted.filter { merge in !tails.contains { $0 === merge } }
     openPolls = polled.map { Poll($0, consensus) }
   }
 
+  /// The current final length of a log; 0 when it was not needed.
+  package func finalLength(of key: Fixed32) -> UInt64 { walk.lengths[key] ?? 0 }
+
   /// The position of a node; nil when it is not in this order.
   public func position(_ node: Checkout) -> Int? { entries.position(node) }
 
   /// Whether a node was final before this order starts.
-  public func isBeforeStart(_ node: Checkout) -> Bool { node.length <= initialLengths[node.key] ?? 0 }
+  public func isBeforeStart(_ node: Checkout) -> Bool { node.length <= walk.initialLengths[node.key] ?? 0 }
 
   /// All writers with nodes in or before this order, or referenced by its nodes, and the indexers.
-  public var writers: Set<Fixed32> { Set(entries.keys).union(indexers).union(initialLengths.keys) }
+  public var writers: Set<Fixed32> { Set(entries.keys).union(indexers).union(walk.initialLengths.keys) }
 
   /// The graph node, as long as it is not final.
   func openNode(_ node: Checkout) -> Node? { linearizer.window(node.key)?.node(node.length) }

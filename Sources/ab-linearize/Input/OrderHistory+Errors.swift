@@ -6,12 +6,15 @@ extension Autobase {
   /// The order of all nodes. Warns when the store does not hold the base from its beginning.
   func drawnHistory(_ keptBytes: Int) throws -> OrderHistory {
     let history = try orderHistory(keptBytes: keptBytes)
-    if history.systemLength > 0 {
-      Messages.warning(
-        "the beginning of the base is not stored here: places are counted from the state at system length "
-          + "\(history.systemLength)")
-    }
+    warnOfLateStart(at: history.systemLength)
     return history
+  }
+
+  func warnOfLateStart(at systemLength: UInt64) {
+    guard systemLength > 0 else { return }
+    Messages.warning(
+      "the beginning of the base is not stored here: places are counted from the state at system length "
+        + "\(systemLength)")
   }
 }
 

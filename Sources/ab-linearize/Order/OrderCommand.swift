@@ -37,8 +37,8 @@ struct OrderCommand: ParsableCommand {
     let opened = log.isEmpty && indexer.isEmpty ? try sources.openBase() : nil
     if let opened, opened.isKept {
       let stored = try StoredOrder(sources, in: opened.store)
-      try write(stored.order, stored)
-      return try LeftOver.report(stored.order.gaps)
+      try write(stored)
+      return try LeftOver.report(stored.gaps)
     }
     let input = try OrderInput(sources, log, in: opened?.store)
     let indexers =
@@ -48,15 +48,15 @@ struct OrderCommand: ParsableCommand {
       try epochs.count == 1
       ? NodeOrder(input.logs, indexers: epochs[0].indexers) : NodeOrder(OrderHistory(input.logs, epochs: epochs))
     indexers.warn()
-    try write(order, input, isUnknown: indexers.isUnknown)
+    try write(CollectedOrder(order: order, input: input), isUnknown: indexers.isUnknown)
     try LeftOver.report(order.gaps, unfinished: input.unfinished)
   }
 
   /// - Parameter isUnknown: whether the indexers are unknown, so that no position may be called final.
-  private func write(_ order: NodeOrder, _ records: any OrderRecords, isUnknown: Bool = false) throws {
-    Heap.keepToTheEnd((order, records))
+  private func write(_ order: any OrderedRecords, isUnknown: Bool = false) throws {
+    Heap.keepToTheEnd(order)
     let output = OrderOutput(
-      input: records, isUnknown: isUnknown, keyText: hex ? { $0.description } : { KeyIdentifier.encode($0) })
-    try text ? output.writeText(order) : output.writeRecords(order, stream)
+      order: order, isUnknown: isUnknown, keyText: hex ? { $0.description } : { KeyIdentifier.encode($0) })
+    try text ? output.writeText() : output.writeRecords(stream)
   }
 }

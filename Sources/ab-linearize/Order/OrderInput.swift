@@ -13,7 +13,7 @@ import ToolKit
 
 /// The logs to order, collected from records of `hc-stream(5)`. Records of different logs may be mixed, but each log
 /// must be in sequence.
-struct OrderInput: OrderRecords {
+struct OrderInput {
   /// The part of a writer's log that was read.
   private struct Log {
     let key: Fixed32

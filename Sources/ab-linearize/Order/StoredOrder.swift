@@ -7,42 +7,79 @@ import RecordStream
 import StoreToolKit
 import ToolKit
 
-/// The order of a base in a store, and the blocks of its nodes.
-struct StoredOrder: OrderRecords {
-  let order: NodeOrder
+/// The order of a base in a store.
+///
+/// The places are found in one transaction. The blocks are read afterwards, a few in each transaction: writing them may
+/// wait for the reader of the output, and a long transaction would keep SQLite from reclaiming its write-ahead log.
+struct StoredOrder: OrderedRecords {
+  /// A writer's log, and its fork when the places were found.
+  private struct Source {
+    let log: any CausalLog
+    let fork: UInt64
+  }
+
+  private static let stepCount = 1024
+  private static let stepByteCount = 4 << 20
+
+  private let logs: OpenLogs
+  private let outline: OrderOutline
+  private let sources: [Fixed32: Source]
   let passed: [StreamRecord]
-  private var records: [Checkout: StreamNode] = [:]
   var others: [Checkout: [StreamRecord]] { [:] }
   var lastOthers: [StreamRecord] { [] }
+  var count: UInt64 { outline.count }
+  var gaps: [NodeOrder.Gap] { outline.gaps }
 
-  /// Reads the whole base in one transaction before anything is written, since writing may wait for the reader of the
-  /// output.
-  init(_ sources: LogSources, in store: Corestore) throws {
-    let logs = try OpenLogs(sources, in: store)
-    var blocks: [Checkout: StreamNode] = [:]
-    (order, passed) = try store.read {
-      let order = NodeOrder(try sources.base.open(store).drawnHistory(.max))
-      var inputs: [Fixed32: any CausalLog] = [:]
-      for log in logs.inputs { inputs[log.key] = log }
-      for item in order.indexed + order.tip {
-        let key = item.node.key
-        if inputs[key] == nil { inputs[key] = try logs.log(key) }
-        guard let log = inputs[key] else { continue }
-        let block = try log.block(at: item.node.length - 1)
-        blocks[item.node] = StreamNode(
-          core: key, seq: item.node.length - 1, fork: log.fork, block: block,
-          heads: item.heads.map { Checkout(key: $0.key, length: $0.length) }, batch: item.batch,
-          value: item.value, optimistic: (try? OplogMessage(decoding: block))?.optimistic ?? false)
+  init(_ options: LogSources, in store: Corestore) throws {
+    let logs = try OpenLogs(options, in: store)
+    self.logs = logs
+    (outline, sources, passed) = try store.read {
+      let base = try options.base.open(store)
+      let outline = try base.orderOutline()
+      base.warnOfLateStart(at: outline.systemLength)
+      var sources: [Fixed32: Source] = [:]
+      for key in outline.writers {
+        guard let log = try logs.inputs.first(where: { $0.key == key }) ?? logs.log(key) else { continue }
+        sources[key] = Source(log: log, fork: log.fork)
       }
       let cores = logs.inputs.map { log in
         var core = StreamCore(core: log.key, length: log.length, fork: log.fork)
         core.manifest = logs.manifest(log.key)?.encoded()
         return StreamRecord.core(core)
       }
-      return (order, cores)
+      return (outline, sources, cores)
     }
-    records = blocks
   }
 
-  func record(_ node: Checkout) -> StreamNode? { records[node] }
+  func forEach(_ body: (OrderPlace) throws -> Void) throws {
+    var nodes = outline.nodes.enumerated().makeIterator()
+    while true {
+      let places: Portion<OrderPlace> = try logs.read {
+        var byteCount = 0
+        return Portion(limit: Self.stepCount) {
+          guard byteCount < Self.stepByteCount, let (index, node) = nodes.next() else { return nil }
+          let record = try record(node)
+          byteCount += record.block.count
+          return OrderPlace(
+            index: UInt64(index), isIndexed: index < outline.indexedCount, node: node, batch: record.batch,
+            value: record.value, record: record)
+        }
+      }
+      if places.isEnd { return }
+      try places.forEach(body)
+    }
+  }
+
+  private func record(_ node: Checkout) throws -> StreamNode {
+    let seq = node.length - 1
+    do {
+      guard let source = sources[node.key] else { throw LogError.blockNotAvailable(index: seq, length: 0) }
+      guard source.log.fork == source.fork else { throw LogTruncated(name: logs.text(node.key)) }
+      let block = try source.log.block(at: seq)
+      return StreamNode(
+        core: node.key, seq: seq, fork: source.fork, block: block, message: try OplogMessage(decoding: block))
+    } catch LogError.blockNotAvailable(_, let length) {
+      throw ClassicError.unavailable(key: node.key, seq: seq, length: length).toolError(logs.text)
+    }
+  }
 }
