@@ -49,7 +49,8 @@ public enum MerkleHash {
 
   /// Hashes the prefix and the block in two steps: copying a long block would cost more than keeping a state.
   private static func longLeaf(_ block: UnsafeRawBufferPointer) -> Fixed32 {
-    withUnsafeTemporaryAllocation(byteCount: crypto_generichash_statebytes(), alignment: 64) { memory in
+    _ = Sodium.ready
+    return withUnsafeTemporaryAllocation(byteCount: crypto_generichash_statebytes(), alignment: 64) { memory in
       guard let base = memory.baseAddress else { preconditionFailure("an allocation has an address") }
       let state = OpaquePointer(base)
       crypto_generichash_init(state, nil, 0, 32)
@@ -67,7 +68,8 @@ public enum MerkleHash {
 extension Blake2b {
   /// The BLAKE2b-256 hash of `bytes`, without a heap allocation.
   public static func hash(_ bytes: UnsafeRawBufferPointer) -> Fixed32 {
-    Fixed32 {
+    _ = Sodium.ready
+    return Fixed32 {
       _ = crypto_generichash(
         $0.octets, 32, bytes.baseAddress?.assumingMemoryBound(to: UInt8.self), UInt64(bytes.count), nil, 0)
     }
