@@ -45,13 +45,23 @@ extension BlockFile {
     return stamp == nil || found == stamp ? .sound : .changed
   }
 
-  /// Reads bytes of the file; nil when it is not the same file any more, or too short.
-  func bytes(at offset: UInt64, count: Int) -> [UInt8]? {
+  /// Reads `count` bytes at each offset, and stops where the file is too short. Reads nothing when it is not the same
+  /// file any more.
+  func pieces(at offsets: [UInt64], count: Int) -> [[UInt8]] {
     // Something that waits for a writer can have taken the name.
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
-    guard descriptor >= 0 else { return nil }
+    guard descriptor >= 0 else { return [] }
     defer { close(descriptor) }
-    guard let found = Stamp(descriptor: descriptor), stamp == nil || found == stamp else { return nil }
+    guard let found = Stamp(descriptor: descriptor), stamp == nil || found == stamp else { return [] }
+    var pieces: [[UInt8]] = []
+    for offset in offsets {
+      guard let piece = Self.read(descriptor, at: offset, count: count) else { break }
+      pieces.append(piece)
+    }
+    return pieces
+  }
+
+  private static func read(_ descriptor: Int32, at offset: UInt64, count: Int) -> [UInt8]? {
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
       while filled < count {
         let got = pread(descriptor, buffer.baseAddress.map { $0 + filled }, count - filled, off_t(offset) + filled)

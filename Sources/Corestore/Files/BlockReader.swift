@@ -49,11 +49,7 @@ struct BlockReader {
 
   /// Stops before a block that is shorter, as the last one of a file is, or that cannot be read.
   private static func load(_ indices: Range<UInt64>, ofSize size: Int, in place: FiledBlocks) -> [Block] {
-    var contents: [[UInt8]] = []
-    for index in indices {
-      guard let bytes = place.file.bytes(at: place.offset(of: index), count: size) else { break }
-      contents.append(bytes)
-    }
+    let contents = place.file.pieces(at: indices.map { place.offset(of: $0) }, count: size)
     let hashed = HashedBlock.all(zip(indices, contents).map { StoredBlock(index: $0, bytes: $1[...]) })
     return zip(hashed, contents).map { ($0.leaf, $1) }
   }
