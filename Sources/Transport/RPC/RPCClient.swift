@@ -56,11 +56,9 @@ public final class RPCClient: Sendable {
     let (connection, router) = try await Connector.connect(
       on: loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: settings
     ) { _, connection in
-      let part = RPCClientPart(
-        connection, identifier: channelIdentifier ?? serverKey.bytes, secret: capabilitySecret, ownsConnection: true)
-      part.onClose = onClose
-      onOpen(RPCClient(connection, part))
-      return ConnectionRouter([part])
+      session(
+        on: connection, identifier: channelIdentifier ?? serverKey.bytes, secret: capabilitySecret, onOpen: onOpen,
+        onClose: onClose)
     }
     guard let part = router.parts.first as? RPCClientPart else { preconditionFailure("a router keeps its parts") }
     return RPCClient(connection, part)
@@ -76,11 +74,18 @@ public final class RPCClient: Sendable {
     Connector.dial(
       server, on: loop, keyPair: keyPair, settings: settings,
       makeSession: { _, connection in
-        let part = RPCClientPart(connection, identifier: server.publicKey.bytes, secret: nil, ownsConnection: true)
-        part.onClose = onEnd
-        onOpen(RPCClient(connection, part))
-        return ConnectionRouter([part])
+        session(on: connection, identifier: server.publicKey.bytes, secret: nil, onOpen: onOpen, onClose: onEnd)
       }, onFailure: onEnd)
+  }
+
+  private static func session(
+    on connection: Connection, identifier: [UInt8], secret: Fixed32?, onOpen: (RPCClient) -> Void,
+    onClose: (@Sendable (TransportError) -> Void)?
+  ) -> ConnectionRouter {
+    let part = RPCClientPart(connection, identifier: identifier, secret: secret, ownsConnection: true)
+    part.onClose = onClose
+    onOpen(RPCClient(connection, part))
+    return ConnectionRouter([part])
   }
 
   /// Connects to a server and proves both keys.
