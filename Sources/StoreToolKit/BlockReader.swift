@@ -42,13 +42,9 @@ public struct BlockReader {
     while next < range.upperBound {
       // Pass the blocks on outside of the transaction, since `body` may wait for the reader of the output.
       let blocks: Portion<[UInt8]> = try store.read {
-        var (index, size) = (next, 0)
-        return Portion(limit: Self.stepCount) {
-          guard index < range.upperBound, size < Self.stepSize else { return nil }
-          let block = try snapshot.block(at: index)
-          size += block.count
-          index += 1
-          return block
+        var indices = (next..<range.upperBound).makeIterator()
+        return Portion(limit: Self.stepCount, byteLimit: Self.stepSize, byteCount: \.count) {
+          try indices.next().map { try snapshot.block(at: $0) }
         }
       }
       do {

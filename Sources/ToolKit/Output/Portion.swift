@@ -16,6 +16,16 @@ public struct Portion<Element> {
     }
   }
 
+  /// The same, but also stops as soon as the elements have `byteLimit` bytes together.
+  package init(limit: Int, byteLimit: Int, byteCount: (Element) -> Int, _ next: () throws -> Element?) {
+    var total = 0
+    self.init(limit: limit) {
+      guard total < byteLimit, let element = try next() else { return nil }
+      total += byteCount(element)
+      return element
+    }
+  }
+
   public var isEnd: Bool { elements.isEmpty && failure == nil }
 
   /// Calls `body` for each element.

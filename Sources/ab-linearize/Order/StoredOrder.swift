@@ -37,9 +37,10 @@ struct StoredOrder: OrderedRecords {
       let base = try options.base.open(store)
       let outline = try base.orderOutline()
       base.warnOfLateStart(at: outline.systemLength)
+      let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
       var sources: [Fixed32: Source] = [:]
       for key in outline.writers {
-        guard let log = try logs.inputs.first(where: { $0.key == key }) ?? logs.log(key) else { continue }
+        guard let log = try inputs[key] ?? logs.log(key) else { continue }
         sources[key] = Source(log: log, fork: log.fork)
       }
       let cores = logs.inputs.map { log in
@@ -55,11 +56,9 @@ struct StoredOrder: OrderedRecords {
     var nodes = outline.nodes.enumerated().makeIterator()
     while true {
       let places: Portion<OrderPlace> = try logs.read {
-        var byteCount = 0
-        return Portion(limit: Self.stepCount) {
-          guard byteCount < Self.stepByteCount, let (index, node) = nodes.next() else { return nil }
+        Portion(limit: Self.stepCount, byteLimit: Self.stepByteCount, byteCount: { $0.record?.block.count ?? 0 }) {
+          guard let (index, node) = nodes.next() else { return nil }
           let record = try record(node)
-          byteCount += record.block.count
           return OrderPlace(
             index: UInt64(index), isIndexed: index < outline.indexedCount, node: node, batch: record.batch,
             value: record.value, record: record)
