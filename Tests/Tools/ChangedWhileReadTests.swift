@@ -21,21 +21,9 @@ import Testing
 
   private static func succeeds(_ result: Command.Result) { #expect(result.status == 0, "\(result.messages)") }
 
-  /// Runs a command, and calls `change` after its first output. The rest of the output is not read until then.
-  private func run(
-    _ store: Store, _ tool: String, _ arguments: [String], _ change: () throws -> Void
-  ) throws
-    -> Command.Result
-  {
-    let process = try store.command(tool, arguments).start()
-    try process.wait { output, _ in !output.isEmpty }
-    try change()
-    return try process.finish()
-  }
-
   @Test(arguments: [["--json"], ["--frames"], []]) func truncatedLogHasNoEndRecord(flags: [String]) throws {
     let store = try Store.withLog((0..<Self.count).map { "record \($0)" })
-    let result = try run(store, "hc-log", ["cat", "events"] + flags) {
+    let result = try store.command("hc-log", ["cat", "events"] + flags).runPausing {
       try Self.succeeds(store.log("truncate", "events", "500"))
     }
     #expect(result.status == 3)
@@ -48,7 +36,7 @@ import Testing
   /// A reader is not affected by appended blocks, or by a truncation after its range.
   @Test func readersSeeOneState() throws {
     let store = try Store.withLog((0..<Self.count).map { "record \($0)" })
-    let result = try run(store, "hc-log", ["cat", "events", "--range", "..16000"]) {
+    let result = try store.command("hc-log", ["cat", "events", "--range", "..16000"]).runPausing {
       try Self.succeeds(store.log("truncate", "events", "18000"))
       try Self.succeeds(store.log("append", "events", input: Array("other\n".utf8)))
     }
@@ -108,7 +96,7 @@ import Testing
 
   @Test(arguments: ["causal", "read"]) func truncatedInputIsDetected(verb: String) throws {
     let store = try Self.inputs()
-    let result = try run(store, "ab-linearize", [verb, "--input", "ann", "--input", "ben"]) {
+    let result = try store.command("ab-linearize", [verb, "--input", "ann", "--input", "ben"]).runPausing {
       for name in ["ann", "ben"] { try Self.succeeds(store.log("truncate", name, "5")) }
       // The log grows again, so no block is missing, but all are different.
       let values = Array((0..<5_000).map { "other \($0)\n" }.joined().utf8)
@@ -127,7 +115,7 @@ import Testing
       try store.run("ab-linearize", ["view"] + inputs + arguments)
     }
     #expect(try view("--local-output", "v", "--status").status == 0)
-    let result = try run(store, "ab-linearize", ["view"] + inputs + ["--output", "v"]) {
+    let result = try store.command("ab-linearize", ["view"] + inputs + ["--output", "v"]).runPausing {
       try Self.succeeds(store.run("ab-linearize", ["append", "--input", "ann", "--clock", "", "x"]))
       try Self.succeeds(view("--local-output", "v", "--status"))
     }

@@ -22,12 +22,8 @@ import Testing
     try registry.node.store.namespace(RegistryNode.namespace).get(name: "local")
   }
 
-  /// Runs the command, and calls `change` after its first output. The rest of the output is not read until then.
   private func order(_ registry: RegistryStore, change: () throws -> Void) throws -> Command.Result {
-    let process = try registry.store.command("ab-linearize", ["order"]).start()
-    try process.wait { output, _ in !output.isEmpty }
-    try change()
-    return try process.finish()
+    try registry.store.command("ab-linearize", ["order"]).runPausing(for: change)
   }
 
   @Test func laterNodesAreLeftOut() throws {
