@@ -1,5 +1,6 @@
 import CompactEncoding
 import RegistryNode
+import StoreToolKit
 import ToolKit
 
 /// Why a replacement is refused, and what to do instead.
@@ -21,9 +22,25 @@ extension RotateCommand {
         ])
     }
     guard plan.evidence.isMeasuredUp(plan.lost), !isLive else { return nil }
+    return living(plan)
+  }
+
+  /// The error when the node to be replaced counts as up. A node that has failed does so for a while, unless this node
+  /// saw its connection end.
+  private func living(_ plan: Plan) -> ToolError {
+    let nodes = plan.evidence.nodes
+    let isLocal = plan.lost == plan.evidence.localKey
+    let silence = isLocal ? 0 : nodes.silence(plan.lost) ?? 0
+    var hints = otherwise(plan)
+    if hints.isEmpty, !isLocal {
+      let settings = CardExchange.Settings()
+      let isByVote = nodes.name(plan.lost) == nil || silence >= settings.silenceMilliseconds
+      let wait = isByVote ? settings.voteMilliseconds : settings.silenceMilliseconds
+      hints.append("if it has only just failed, try again in \(wait / 1000) s")
+    }
+    let age = Age.text(milliseconds: silence)
     return ToolError(
-      .refused, "\(text(plan.lost, plan)) is up: it was heard of just now",
-      hints: otherwise(plan) + ["--live replaces it anyway"])
+      .refused, "\(text(plan.lost, plan)) is up: it was heard of \(age)", hints: hints + ["--live replaces it anyway"])
   }
 
   /// The error when too few indexers that can vote would remain.

@@ -4,6 +4,7 @@ import Corestore
 import Glibc
 import Hypercore
 import HypercoreCrypto
+import JSON
 import Registry
 import RegistryNode
 import TestSupport
@@ -108,6 +109,15 @@ final class ClusterNode {
   }
 }
 
+/// Waits until a condition holds that takes a command to check.
+func eventually(_ what: String, _ isSo: () throws -> Bool) async throws {
+  let end = ContinuousClock.now + .seconds(40)
+  while try !isSo() {
+    guard ContinuousClock.now < end else { throw CommandError("it did not come that \(what)") }
+    try await Task.sleep(for: .milliseconds(50))
+  }
+}
+
 extension Status {
   var indexerCount: Int { (writers ?? []).count { $0.isIndexer } }
 }
@@ -130,8 +140,23 @@ struct Cluster {
     let c = try ClusterNode(bootstrap: base, peers: [a, b])
     try await add(c, at: a)
     let cluster = Cluster(nodes: [a, b, c])
-    for node in cluster.nodes { try await node.wait("three indexers") { $0.indexerCount == 3 } }
+    try await waitUntilFormed(cluster.nodes)
     return cluster
+  }
+
+  /// Waits until all nodes are indexers, are connected to their peers, and have each other's cards.
+  ///
+  /// A node dials each peer after a random wait, so it can become an indexer through one peer before it has reached
+  /// the other. If it is killed then, that peer sees no connection end, and counts it as up for a minute by its vote.
+  static func waitUntilFormed(_ nodes: [ClusterNode]) async throws {
+    for node in nodes {
+      try await node.wait("\(nodes.count) indexers") { $0.indexerCount == nodes.count }
+      try await eventually("\(node.name) has met all others") {
+        let status = try JSON(parsing: node.store.admin("status", "--json").output)
+        return status["peers"]?.array?.allSatisfy { $0["connected"] == true } == true
+          && status["writers"]?.array?.allSatisfy { $0["name"]?.string != nil } == true
+      }
+    }
   }
 
   /// Adds a node as a writer, with a command that changes the store of a running node.

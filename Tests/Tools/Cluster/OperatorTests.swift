@@ -17,7 +17,7 @@ import Testing
       try await admit(name, at: anna)
       try await node.waitForMessage("I have become an indexer to the autobase")
     }
-    for node in [anna, ben, carla] { try await node.wait("three indexers") { $0.indexerCount == 3 } }
+    try await Cluster.waitUntilFormed([anna, ben, carla])
     return [anna, ben, carla]
   }
 
@@ -26,14 +26,6 @@ import Testing
     try await eventually("\(name) is heard of") { try node.store.admin("add-writer", "--dry-run", name).status == 0 }
     let result = try node.store.admin("add-writer", name)
     #expect(result.status == 0 && result.text.contains("(\(name))"), "\(result.messages)")
-  }
-
-  private func eventually(_ what: String, _ isSo: () throws -> Bool) async throws {
-    let end = ContinuousClock.now + .seconds(40)
-    while try !isSo() {
-      guard ContinuousClock.now < end else { throw CommandError("it did not come that \(what)") }
-      try await Task.sleep(for: .milliseconds(50))
-    }
   }
 
   @Test func wrongRotationIsRefused() async throws {
@@ -48,6 +40,7 @@ import Testing
     try await eventually("dora is heard of") { try anna.store.admin("rotate", "--dry-run", "ben", "dora").status == 5 }
     let living = try anna.store.admin("rotate", "--dry-run", "ben", "dora")
     #expect(living.messages.contains("(ben) is up") && living.messages.contains("--live"), "\(living.messages)")
+    #expect(living.messages.contains("if it has only just failed, try again in 10 s"), "\(living.messages)")
     #expect(try anna.store.admin("rotate", "--dry-run", "--live", "ben", "dora").status == 0)
 
     let (lost, silent) = (try await carla.localKey(), KeyIdentifier.encode(try await carla.localKey()))
