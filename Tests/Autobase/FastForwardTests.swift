@@ -1,5 +1,6 @@
 import CompactEncoding
 import Corestore
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
 import JSON
@@ -93,7 +94,7 @@ import Testing
         cluster.bases[1].setFastForwardTarget(cluster.bases[0].system.view.key)
         try cluster.bases[1].fastForward(now: cluster.now)
       }
-      for _ in 0..<6 {
+      for _ in 0..<7 {
         try cluster.settle([next - 1, next])
         cluster.now += 5_000
       }
@@ -117,9 +118,11 @@ import Testing
     #expect(try cluster.bases[3].view("view").length == 160)
   }
 
-  /// The only member has but the last block of the core that the founder names, as after a fast-forward through it. Each new
-  /// node gets past that core, and can lead the next one.
-  @Test func newNodesPassACoreThatNoPeerCanComplete() throws {
+  /// The only member has but one info of the core that the founder names, as after a fast-forward through it. Each new node
+  /// gets past that core, and can lead the next one.
+  ///
+  /// - Parameter distance: how many blocks were signed there after that info.
+  @Test(arguments: [0, 2, 70] as [UInt64]) func newNodesPassACoreThatNoPeerCanComplete(distance: UInt64) throws {
     var cluster = try StoreCluster(2)
     try cluster.bases[0].appendAck()
     try cluster.bases[0].append(cluster.addition(of: 1))
@@ -130,10 +133,12 @@ import Testing
     try cluster.bases[1].append(cluster.removal(of: 0))
     try cluster.settle([0, 1])
     for i in 0..<40 { try cluster.bases[1].append(cluster.value("later \(i)")) }
-    for (key, kept) in [(old, 1), (cluster.bases[0].key, 8)] as [(Fixed32, UInt64)] {
-      let log = try cluster.stores[1].get(key: key)
-      try log.clear(0..<log.length - kept)
-    }
+    let (system, founder) = (try cluster.stores[1].get(key: old), try cluster.stores[1].get(key: cluster.bases[0].key))
+    let bee = Hyperbee(cluster.bases[1].system.view)
+    let kept = try #require(try (1...system.length - distance).last { try SystemView.info(at: $0, bee) != nil })
+    try system.clear(0..<kept - 1)
+    try system.clear(kept..<system.length)
+    try founder.clear(0..<founder.length - 8)
     for next in 2...3 {
       try cluster.add(seed: UInt8(next + 1))
       cluster.bases[next].setFastForwardTarget(old)

@@ -3,8 +3,8 @@ import Hypercore
 
 /// Leads a fast-forward past system cores whose state no peer can complete.
 ///
-/// A member that only passed through an earlier core has few of its blocks, and the others may be lost for good. But the
-/// last block names the indexers of that time, and their newest nodes name later cores.
+/// A member that only passed through an earlier core has few of its blocks, and the others may be lost for good. But any
+/// info among them names the indexers of that time, and their newest nodes name later cores.
 struct Detour {
   /// The cores that were given up.
   private(set) var passed: [Fixed32] = []

@@ -33,8 +33,10 @@ struct FastForward {
   private(set) var length: UInt64 = 0
   private(set) var needs = NeededBlocks()
   private(set) var deadline: UInt64
-  /// Whether the writer's newest block has not come in time.
+  /// Whether the newest block has not come in time: that of the writer or, once the target is known, that of the target.
   private var isLate = false
+  /// Blocks of the target of which any info will do for a detour, since its last block has not come.
+  private(set) var earlierBlocks: [Range<UInt64>] = []
   private(set) var detour = Detour()
   /// As much of the target as a detour needs; empty until its last block is stored.
   private var signpost: (indexers: [Fixed32], replacements: [[UInt8]]) = ([], [])
@@ -75,7 +77,7 @@ struct FastForward {
 
   mutating func step(_ base: Autobase, now: UInt64) -> Outcome {
     let before = (needs.missing, length)
-    needs = NeededBlocks()
+    (needs, earlierBlocks) = (NeededBlocks(), [])
     do {
       let outcome = try gather(base)
       guard outcome == .waits else { return outcome }
@@ -86,9 +88,8 @@ struct FastForward {
     guard now >= deadline else { return .waits }
     if let passed = key {
       guard passed != base.systemKey else { return .failed }
-      detour.pass(passed, indexers: signpost.indexers, replacements: signpost.replacements)
-      (key, length, signpost, isLate) = (nil, 0, ([], []), false)
-      (minimum, isForced) = (Self.defaultMinimum, false)
+      let lacksInfo = length > 0 && needs.missing[passed]?.contains(length - 1) == true
+      if lacksInfo, !isLate { isLate = true } else { pass(passed) }
     } else {
       guard !isLate else { return .failed }
       isLate = true
@@ -97,16 +98,23 @@ struct FastForward {
     return step(base, now: now)
   }
 
+  /// Gives up the target, so that the detour finds the next one.
+  private mutating func pass(_ core: Fixed32) {
+    detour.pass(core, indexers: signpost.indexers, replacements: signpost.replacements)
+    (key, length, signpost, isLate) = (nil, 0, ([], []), false)
+    (minimum, isForced) = (Self.defaultMinimum, false)
+  }
+
   private mutating func gather(_ base: Autobase) throws -> Outcome {
     if key == nil, !detour.passed.isEmpty {
       key = try detour.next(base, isLate: isLate, &needs)
       if key == nil { return needs.isEmpty ? .failed : .waits }
-      needs = NeededBlocks()
+      (needs, isLate) = (NeededBlocks(), false)
     } else if let writer, key == nil {
       let log = LoggedMessages(log: try base.storage.writer(writer), keys: base.keys)
       key = FirstCore.key(in: log, isLate: isLate, &needs)
       if key == nil, !needs.isEmpty { return .waits }
-      needs = NeededBlocks()
+      (needs, isLate) = (NeededBlocks(), false)
     }
     guard let key, key != base.system.view.key || writer == nil else { return .notWorthwhile }
     let expected = isForced ? 1 : min(announcedLength, base.length + minimum)
@@ -119,11 +127,25 @@ struct FastForward {
     let bee = system.bee(at: length)
     let target = length
     let found: SystemInfo?? = try needs.read(key, "the system core") { try SystemView.info(at: target, bee) }
-    guard let found else { return .waits }
+    guard let found else { return isLate ? try passByEarlierInfo(system, key, base) : .waits }
     guard let info = found, info.members > 0 else { return .failed }
     signpost = (info.indexers.map(\.key), system.replacements)
     try gather(info, bee, key, base)
     return needs.isEmpty ? .ready : .waits
+  }
+
+  /// Takes the detour without the target's last block. A member that passed through the target may have heard of a newer
+  /// head than the one whose info it has.
+  private mutating func passByEarlierInfo(_ system: SignedSystem, _ key: Fixed32, _ base: Autobase) throws -> Outcome {
+    let ranges = system.ranges(before: length)
+    guard let info = try system.storedInfo(in: ranges) else {
+      earlierBlocks = ranges
+      return .waits
+    }
+    signpost = (info.indexers.map(\.key), system.replacements)
+    pass(key)
+    needs = NeededBlocks()
+    return try gather(base)
   }
 
   private mutating func gather(

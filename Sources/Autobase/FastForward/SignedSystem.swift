@@ -39,6 +39,30 @@ struct SignedSystem {
 
   func bee(at length: UInt64) -> Hyperbee { Hyperbee(log).at(length) }
 
+  /// The blocks before `length` that name the indexers of this core, in ranges that double in size, the newest range first.
+  /// Earlier blocks of the prologue name indexers that may have been removed since.
+  func ranges(before length: UInt64) -> [Range<UInt64>] {
+    let start = max(core.manifest.prologue?.length ?? 0, 1) - 1
+    var (ranges, end, size): ([Range<UInt64>], UInt64, UInt64) = ([], length, 64)
+    while end > start {
+      ranges.append(end - min(size, end - start)..<end)
+      (end, size) = (end - min(size, end - start), size * 2)
+    }
+    return ranges
+  }
+
+  /// A stored info from the first of the ranges that has one.
+  func storedInfo(in ranges: [Range<UInt64>]) throws -> SystemInfo? {
+    guard let stored = core.signedLog as? Hypercore else { return nil }
+    for range in ranges {
+      // Every node adds an info, so a few blocks are enough.
+      for index in try stored.storedBlockIndexes(in: range, limit: 256).reversed() {
+        if let info = try SystemView.info(at: index + 1, bee(at: index + 1)) { return info }
+      }
+    }
+    return nil
+  }
+
   /// Whether a block is the same in the base's own system core, as far as is known here.
   func shares(_ index: UInt64, with own: View) -> Bool {
     guard let theirs = try? core.signedLog.block(at: index), let ours = try? own.storage.block(at: index) else {

@@ -64,10 +64,12 @@ extension Autobase {
   }
 
   private var fastForwardCores: [WantedCore] {
-    let needs = [fastForwardState.running?.needs].compactMap(\.self) + whereabouts.others.compactMap(\.needs)
+    let running = fastForwardState.running
+    let needs = [running?.needs].compactMap(\.self) + whereabouts.others.compactMap(\.needs)
     return needs.flatMap { $0.missing.sorted { $0.key < $1.key } }.map { key, blocks in
-      WantedCore(
-        key: key, role: .fastForward, download: .head(blocks: blocks.sorted().map { $0..<$0 + 1 }), isActive: true)
+      let earlier = key == running?.key ? running?.earlierBlocks ?? [] : []
+      let ranges = blocks.sorted().map { $0..<$0 + 1 } + earlier
+      return WantedCore(key: key, role: .fastForward, download: .head(blocks: ranges), isActive: true)
     }
   }
 

@@ -40,6 +40,11 @@ extension Hypercore {
     }
   }
 
+  /// The indexes of the stored blocks in a range, ascending, at most `limit`.
+  package func storedBlockIndexes(in range: Range<UInt64>, limit: Int) throws -> [UInt64] {
+    try read("has") { _ in try context.storage.blockIndexes(range, in: mainState.id, limit: limit) }
+  }
+
   /// The position of a byte offset, as far as the stored nodes determine it.
   public func seekResult(bytes: UInt64) throws -> MerkleTree.SeekResult {
     guard bytes <= maximumSafeInteger else { throw SessionError.invalidSeek }
