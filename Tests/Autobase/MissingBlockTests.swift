@@ -31,7 +31,9 @@ import Testing
   }
 
   /// Nodes, the second of which continues from a state that the first has signed, without the blocks of its view.
-  private func cluster(_ count: UInt8) throws -> StoreCluster {
+  ///
+  /// - Parameter indexers: the nodes that the first one adds before.
+  private func cluster(_ count: UInt8, indexers: [Int] = []) throws -> StoreCluster {
     let options = Autobase.Options(isOptimistic: true, downloadsViews: false)
     var cluster = StoreCluster()
     for seed in 1...count {
@@ -42,6 +44,10 @@ import Testing
     }
     let (writer, reader) = (cluster.bases[0], cluster.bases[1])
     for i in 0...40 { try writer.append(cluster.value("\(i)")) }
+    for i in indexers {
+      try writer.append(cluster.addition(of: i))
+      try cluster.settle([0] + indexers)
+    }
     reader.setFastForwardTarget(writer.system.view.key)
     while reader.fastForwardCount == 0 {
       try reader.fastForward(now: 0)
@@ -62,6 +68,37 @@ import Testing
     #expect(try writer.view("view").length == length + 1)
     try cluster.settle([0, 1])
     #expect(reader.fastForwardCount == 1)
+    #expect(try reader.view("view").treeHash == writer.view("view").treeHash)
+  }
+
+  /// The indexers have changed twice, and peers keep the blocks of the view only under its present key. The indexers that
+  /// the node knows stopped on different system cores, so their votes lead nowhere.
+  ///
+  /// - Parameter areEndsLost: whether their newest nodes were lost with them.
+  @Test(arguments: [false, true]) func baseMovesOnWhenNoPeerHasTheBlock(areEndsLost: Bool) throws {
+    var cluster = try cluster(5, indexers: [2])
+    let (writer, reader) = (cluster.bases[0], cluster.bases[1])
+    let old = try writer.view("view").key
+    try writer.append(cluster.value("needs the first block"))
+    try writer.append(cluster.addition(of: 3))
+    try cluster.settle([0, 2, 3])
+    try writer.append(cluster.addition(of: 4))
+    try cluster.settle([0, 3, 4])
+    for i in 0..<20 { try writer.append(cluster.value("later \(i)")) }
+    try cluster.settle([0, 3, 4])
+    try cluster.stores[3].get(key: old).clear(0..<1)
+    for i in [0, 2] where areEndsLost {
+      try cluster.bases[i].appendAck()
+      try cluster.download(3, from: [i])
+      let log = try cluster.stores[3].get(key: #require(cluster.bases[i].local).key)
+      try log.clear(log.length - 1..<log.length)
+    }
+    for _ in 0..<10 {
+      try cluster.settle([3, 1])
+      cluster.now += 5_000
+    }
+    #expect(reader.systemKey == writer.systemKey)
+    #expect(reader.obstacle == nil)
     #expect(try reader.view("view").treeHash == writer.view("view").treeHash)
   }
 

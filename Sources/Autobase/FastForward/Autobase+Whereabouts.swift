@@ -19,8 +19,8 @@ import Hypercore
 ///   own: they will never be heard. An indexer that was never a member there was added after a replacement, and the
 ///   members there hear of that from the one that made it. One that was removed before the two cores separated was added
 ///   again here. To a core that it has left, the base does not return before more is signed there: its members may be gone.
-/// * The base moves to a later core when it waits for nodes that no peer may have any longer: peers that continued from a
-///   signed state have only the nodes after it.
+/// * The base moves to a later core when it waits for nodes or blocks of a view that no peer may have any longer: peers that
+///   continued from a signed state have only the nodes after it, and the blocks of views only under their present keys.
 ///
 /// Nothing is lost: the nodes written on either core are in the writers' logs, and are ordered and applied again.
 extension Autobase {
@@ -56,9 +56,12 @@ extension Autobase {
       let lacksNext = next <= length && (try? messages(of: reader.key).message(next)) == nil
       let gap: Whereabouts.Gap = lacksNext ? .nodes : reader.missing == nil ? .none : .reference
       var missing = NeededBlocks()
-      let core = try? missing.read(reader.key, "the log of a member") { try systemCore(of: reader.key, at: length) }
+      let newest = try? missing.read(reader.key, "the log of a member") { try systemCore(of: reader.key, at: length) }
       if gap == .nodes { unread.merge(missing) }
-      guard let core, let core, core != system.view.key else { continue }
+      // The member may have been lost while it sent its newest nodes.
+      let core =
+        missing.isEmpty ? newest ?? nil : FirstCore.key(inRecentNodesOf: try messages(of: reader.key), &missing)
+      guard let core, core != system.view.key else { continue }
       cores[core] = min(cores[core] ?? .nodes, gap)
     }
     if key != ownLog?.key {
@@ -91,7 +94,8 @@ extension Autobase {
       theirs.count == own.count
       ? own.lexicographicallyPrecedes(theirs) { $0.lexicographicallyPrecedes($1) } : theirs.count > own.count
     // The votes that lead there may be gone, or frozen. With the same replacements, a longer core is a later one.
-    if gap != .none, theirs == own { return other.length >= self.length + FastForward.defaultMinimum }
+    let isStuck = gap != .none || !missingBlocks.isEmpty
+    if isStuck, theirs == own { return other.length >= self.length + FastForward.defaultMinimum }
     if gap == .nodes {
       // Nodes behind a gap cannot show which members are active there. It is enough that no majority is active here.
       if !theirs.starts(with: own) { return isGreater && !hasQuorum(indexedInfo, system.view.key) }

@@ -10,6 +10,7 @@ import ByteCoding
 enum FirstCore {
   /// Number of the newest nodes of which any will do when the newest one does not come.
   private static let olderNodes = 64
+  private static let name = "the log of writer"
 
   /// The key of the core; nil if the nodes that name it are not stored.
   ///
@@ -18,18 +19,21 @@ enum FirstCore {
   ///   - needs: notes the nodes that should be fetched.
   static func key(in messages: LoggedMessages, isLate: Bool, _ needs: inout NeededBlocks) -> Fixed32? {
     let (writer, length) = (messages.log.key, messages.length)
-    let name = "the log of writer"
     guard length > 0 else {
       needs.note(writer, nil, name)
       return nil
     }
     // An invalid node counts as one that names nothing.
     let newest = try? needs.read(writer, name) { try CheckpointState(at: length) { try messages.message($0) } }
-    if let key = newest?.digest?.value { return key }
-    guard isLate else { return nil }
+    if let found = newest?.digest?.value { return found }
+    return isLate ? key(inRecentNodesOf: messages, &needs) : nil
+  }
+
+  /// The core that the newest readable node of a writer names; nil if none of its recent nodes is readable.
+  static func key(inRecentNodesOf messages: LoggedMessages, _ needs: inout NeededBlocks) -> Fixed32? {
     var older = NeededBlocks()
-    for place in (1...length).reversed().prefix(olderNodes) {
-      let found = try? older.read(writer, name) {
+    for place in (0...messages.length).reversed().prefix(olderNodes) where place > 0 {
+      let found = try? older.read(messages.log.key, name) {
         try CheckpointState.digest(at: place) { try messages.message($0) }
       }
       if let key = found??.value { return key }
