@@ -261,6 +261,42 @@ import Testing
     try expectEqual(cluster, [2, 3, 4])
   }
 
+  /// An indexer's log is frozen at all peers, which therefore do not extend the part that a node has. The node cannot order
+  /// the entries that refer to the rest, and does not know why.
+  @Test func logThatNoPeerExtendsDoesNotStopTheBase() throws {
+    var cluster = try StoreCluster(4)
+    try cluster.bases[0].appendAck()
+    for i in 1...2 { try cluster.bases[0].append(cluster.addition(of: i)) }
+    try cluster.settle([0, 1, 2, 3])
+    try cluster.bases[1].append(cluster.value("of two histories"))
+    try cluster.settle([0, 1, 2])
+    for i in [0, 2] { try cluster.stores[i].get(key: #require(cluster.bases[1].local).key).freeze() }
+    for i in 0..<20 { try cluster.bases[0].append(cluster.value("later \(i)")) }
+    for _ in 0..<4 {
+      try cluster.settle([0, 2, 3])
+      cluster.now += 5_000
+    }
+    #expect(cluster.bases[3].fastForwardCount == 1)
+    try expectEqual(cluster, [0, 2, 3])
+  }
+
+  /// In a quiet base, nothing else would start the next attempt.
+  @Test func failedFastForwardIsTriedAgainAfterItsPause() throws {
+    var cluster = try StoreCluster(2)
+    for i in 0..<20 { try cluster.bases[0].append(cluster.value("\(i)")) }
+    try cluster.settle([0, 1])
+    let base = cluster.bases[1]
+    base.noteRemoteLength(of: base.systemKey, base.length + 100)
+    try base.fastForward(now: cluster.now)
+    var attempts = 0
+    while let time = base.fastForwardDeadline, time < cluster.now + 2 * FastForward.pauseMilliseconds {
+      let wasRunning = base.isFastForwarding
+      try base.fastForward(now: time)
+      if base.isFastForwarding, !wasRunning { attempts += 1 }
+    }
+    #expect(attempts == 1)
+  }
+
   /// A log was frozen everywhere while a node was away, so that it can never order the nodes that refer to it. Meanwhile
   /// most indexers were replaced, and only new ones sign the present state.
   @Test func frozenLogDoesNotKeepANodeOnAnOldSystemCore() throws {

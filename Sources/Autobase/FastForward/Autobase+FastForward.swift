@@ -4,8 +4,8 @@ import Hypercore
 /// The progress of a fast-forward, and the reasons to start one.
 struct FastForwardState {
   var running: FastForward?
-  /// Earliest time for the next fast-forward, after one failed.
-  var pausedUntil: UInt64 = 0
+  /// Earliest time for the next fast-forward, after one failed; nil once that time has come.
+  var pausedUntil: UInt64?
   /// Signed lengths of system cores that peers have announced.
   var remoteLengths: [Fixed32: UInt64] = [:]
   /// The system core that the caller wants the base to move to.
@@ -29,7 +29,8 @@ extension Autobase {
   /// When to call ``fastForward(now:)`` even if nothing has happened.
   public var fastForwardDeadline: UInt64? {
     guard options.fastForwards, !isClosed, interruption == nil, !storage.isReadOnly else { return nil }
-    return fastForwardState.running?.deadline ?? whereabouts.deadline(changeCount)
+    return fastForwardState.running?.deadline
+      ?? [fastForwardState.pausedUntil, whereabouts.deadline(changeCount)].compactMap(\.self).min()
   }
 
   /// Reports the length of a system core that a peer claims to have. If it is much longer than the applied state,
@@ -51,7 +52,7 @@ extension Autobase {
   /// Moves the base to the newest signed state of its system core even if that gains nothing, as a repair.
   public func forceFastForward() {
     fastForwardState.isForced = true
-    fastForwardState.pausedUntil = 0
+    fastForwardState.pausedUntil = nil
   }
 
   /// Starts, continues or ends a fast-forward. Call it after everything that may have stored blocks, and at
@@ -88,7 +89,8 @@ extension Autobase {
       fastForwardState.running = FastForward(key: other, minimum: 0, isForced: true, now: now)
       return
     }
-    guard now >= fastForwardState.pausedUntil else { return }
+    guard now >= fastForwardState.pausedUntil ?? 0 else { return }
+    fastForwardState.pausedUntil = nil
     let key = system.view.key
     if fastForwardState.isForced {
       fastForwardState.running = FastForward(key: key, minimum: 0, isForced: true, now: now)

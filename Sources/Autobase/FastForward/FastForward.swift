@@ -16,6 +16,7 @@ import Hypercore
 /// ```
 ///
 /// A frozen log, whose writer signed two histories, gets no more blocks, so the fast-forward does not wait for it.
+/// Peers that have frozen it do not say so: on its own system core, the base waits only one timeout for a longer log.
 ///
 /// After ``timeoutMilliseconds`` without new data, the fast-forward takes a ``Detour`` if there is one, or fails.
 struct FastForward {
@@ -37,6 +38,8 @@ struct FastForward {
   private var isLate = false
   /// Blocks of the target of which any info will do for a detour, since its last block has not come.
   private(set) var earlierBlocks: [Range<UInt64>] = []
+  /// Whether to go on without the indexers' logs that are shorter here than in the target.
+  private var skipsShortLogs = false
   private(set) var detour = Detour()
   /// As much of the target as a detour needs; empty until its last block is stored.
   private var signpost: (indexers: [Fixed32], replacements: [[UInt8]]) = ([], [])
@@ -86,8 +89,12 @@ struct FastForward {
     }
     if (needs.missing, length) != before { deadline = now + Self.timeoutMilliseconds }
     guard now >= deadline else { return .waits }
+    if key == base.systemKey {
+      guard !skipsShortLogs else { return .failed }
+      skipsShortLogs = true
+      return step(base, now: now)
+    }
     if let passed = key {
-      guard passed != base.systemKey else { return .failed }
       let lacksInfo = length > 0 && needs.missing[passed]?.contains(length - 1) == true
       if lacksInfo, !isLate { isLate = true } else { pass(passed) }
     } else {
@@ -166,7 +173,7 @@ struct FastForward {
         continue
       }
       let log = try base.storage.writer(indexer.key)
-      if log.hasConflict { continue }
+      if log.hasConflict || skipsShortLogs && log.manifest != nil && log.length < indexer.length { continue }
       guard log.manifest != nil, log.length >= indexer.length else {
         needs.note(indexer.key, nil, "the log of indexer")
         continue
