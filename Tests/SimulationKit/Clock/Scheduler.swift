@@ -43,6 +43,9 @@ final class Scheduler {
     now = max(now, end)
   }
 
+  /// Drops the remaining events, which refer to parts that refer to the scheduler.
+  func discard() { heap = [] }
+
   private func removeFirst() {
     heap.swapAt(0, heap.count - 1)
     heap.removeLast()

@@ -110,6 +110,9 @@ final class SimulatedNode {
     world.checker.stopped(self)
   }
 
+  /// Drops the process when the world ends. Its connections refer to the other nodes, and theirs to this one.
+  func discard() { (process, inbox) = (nil, []) }
+
   // MARK: Steps
 
   /// Queues work for the next step of the process.

@@ -43,6 +43,11 @@ public final class World {
       settings.dhtNodeCount == 0 ? nil : DatagramNetwork(scheduler, network, SeededGenerator(seed: generator.next()))
   }
 
+  deinit {
+    for node in nodes { node.discard() }
+    scheduler.discard()
+  }
+
   /// The text of the newest events, oldest first.
   public var recentEvents: [String] { trace.recent }
 
