@@ -99,6 +99,9 @@ struct Signatures {
       let late = sources.filter { $0.signedLength <= system.signedLength || $0.state.digest?.value != system.key }
       let needed = Int(clamping: system.manifest.quorum) - (sources.count - late.count)
       if needed > 0 { return .signatures(from: late.map { $0.key }, needed: needed) }
+      // Only the signers with the longest signatures count, so one that is ahead on another core holds up the others.
+      let elsewhere = quorum(of: system)?.sources.filter { $0.state.digest?.value != system.key } ?? []
+      if !elsewhere.isEmpty { return .signatures(from: elsewhere.map { $0.key }, needed: elsewhere.count) }
     }
     if let next = quorum(of: system)?.length, next > indexedLength { return .indexing(length: next) }
     return .nothing
