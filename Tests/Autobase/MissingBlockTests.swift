@@ -102,6 +102,20 @@ import Testing
     #expect(try reader.view("view").treeHash == writer.view("view").treeHash)
   }
 
+  /// The base looks for the system cores of members before their newest nodes have arrived, and then cannot apply anything.
+  @Test func baseThatCannotApplyLooksAtMembersAgain() throws {
+    var cluster = try cluster(3, indexers: [2])
+    let (reader, member) = (cluster.bases[1], cluster.bases[2])
+    for i in 0..<3 { try member.append(cluster.value("later \(i)")) }
+    try cluster.stores[2].get(key: member.view("view").key).clear(0..<1)
+    let log = try cluster.stores[2].get(key: #require(member.local).key)
+    try log.clear(log.length - 1..<log.length)
+    for _ in 0..<5 { try cluster.turn(1, from: [2]) }
+    #expect(reader.obstacle == .missingBlocks(view: "view", indexes: [0]))
+    try reader.fastForward(now: 200_000)
+    #expect(reader.fastForwardDeadline == 200_000 + Whereabouts.pauseMilliseconds)
+  }
+
   @Test func applyWaitsForABlock() throws {
     var cluster = try cluster(2)
     let (writer, reader) = (cluster.bases[0], cluster.bases[1])

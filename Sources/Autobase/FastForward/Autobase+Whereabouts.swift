@@ -41,8 +41,9 @@ extension Autobase {
   /// The system cores that the newest nodes of other members name, and those of this node if it has lost its database: only
   /// its own log may tell of a replacement that it made itself. And the smallest gap before the nodes that name each one.
   ///
-  /// - Parameter unread: notes nodes behind a gap that are not stored. The gap may never close, since peers that continued
-  ///   from a signed state do not have all blocks before it. Also notes the nodes that ``FirstCore`` needs.
+  /// - Parameter unread: notes the newest nodes that are neither ordered nor stored. The base may never get as far, since
+  ///   peers that continued from a signed state do not have all blocks before it. Also notes the nodes that
+  ///   ``FirstCore`` needs.
   private func systemCoresOfOthers(_ unread: inout NeededBlocks) throws -> [Fixed32: Whereabouts.Gap] {
     var cores: [Fixed32: Whereabouts.Gap] = [:]
     for reader in readers.all where !reader.isFrozen {
@@ -57,7 +58,7 @@ extension Autobase {
       let gap: Whereabouts.Gap = lacksNext ? .nodes : reader.missing == nil ? .none : .reference
       var missing = NeededBlocks()
       let newest = try? missing.read(reader.key, "the log of a member") { try systemCore(of: reader.key, at: length) }
-      if gap == .nodes { unread.merge(missing) }
+      if next <= length { unread.merge(missing) }
       // The member may have been lost while it sent its newest nodes.
       let core =
         missing.isEmpty ? newest ?? nil : FirstCore.key(inRecentNodesOf: try messages(of: reader.key), &missing)
