@@ -102,17 +102,22 @@ import Testing
     #expect(try reader.view("view").treeHash == writer.view("view").treeHash)
   }
 
-  /// The base looks for the system cores of members before their newest nodes have arrived, and then cannot apply anything.
-  @Test func baseThatCannotApplyLooksAtMembersAgain() throws {
+  /// The base looks for the system core of a member whose next node refers to a missing one, and whose newest node is on its
+  /// way. That node changes nothing in the base when it arrives, so the base must remember to look again.
+  @Test func baseLooksAgainAtAMemberThatItCannotOrder() throws {
     var cluster = try cluster(3, indexers: [2])
-    let (reader, member) = (cluster.bases[1], cluster.bases[2])
+    let (writer, reader, member) = (cluster.bases[0], cluster.bases[1], cluster.bases[2])
+    let key = try #require(member.local).key
+    try writer.append(cluster.value("referred to"))
+    try cluster.turn(2, from: [0])
     for i in 0..<3 { try member.append(cluster.value("later \(i)")) }
-    try cluster.stores[2].get(key: member.view("view").key).clear(0..<1)
-    let log = try cluster.stores[2].get(key: #require(member.local).key)
-    try log.clear(log.length - 1..<log.length)
+    for log in try [writer.key, key].map({ try cluster.stores[2].get(key: $0) }) {
+      try log.clear(log.length - 1..<log.length)
+    }
     for _ in 0..<5 { try cluster.turn(1, from: [2]) }
-    #expect(reader.obstacle == .missingBlocks(view: "view", indexes: [0]))
+    #expect(reader.readers[key]?.missing?.key == writer.key)
     try reader.fastForward(now: 200_000)
+    #expect(reader.whereabouts.unread.missing[key] != nil)
     #expect(reader.fastForwardDeadline == 200_000 + Whereabouts.pauseMilliseconds)
   }
 
