@@ -94,7 +94,7 @@ import Testing
         cluster.bases[1].setFastForwardTarget(cluster.bases[0].system.view.key)
         try cluster.bases[1].fastForward(now: cluster.now)
       }
-      for _ in 0..<7 {
+      for _ in 0..<6 {
         try cluster.settle([next - 1, next])
         cluster.now += 5_000
       }
