@@ -95,15 +95,16 @@ struct Signatures {
   ///   - indexedLength: number of system blocks that could be signed.
   ///   - isNeeded: whether any view other than the system view lacks signatures.
   func wait(for system: View, indexedLength: UInt64, isNeeded: Bool) -> AutobaseStatus.Wait {
+    let chosen = quorum(of: system)
     if system.signedLength < indexedLength, isNeeded {
       let late = sources.filter { $0.signedLength <= system.signedLength || $0.state.digest?.value != system.key }
       let needed = Int(clamping: system.manifest.quorum) - (sources.count - late.count)
       if needed > 0 { return .signatures(from: late.map { $0.key }, needed: needed) }
       // Only the signers with the longest signatures count, so one that is ahead on another core holds up the others.
-      let elsewhere = quorum(of: system)?.sources.filter { $0.state.digest?.value != system.key } ?? []
+      let elsewhere = chosen?.sources.filter { $0.state.digest?.value != system.key } ?? []
       if !elsewhere.isEmpty { return .signatures(from: elsewhere.map { $0.key }, needed: elsewhere.count) }
     }
-    if let next = quorum(of: system)?.length, next > indexedLength { return .indexing(length: next) }
+    if let next = chosen?.length, next > indexedLength { return .indexing(length: next) }
     return .nothing
   }
 }

@@ -45,8 +45,9 @@ struct SignedSystem {
     let start = max(core.manifest.prologue?.length ?? 0, 1) - 1
     var (ranges, end, size): ([Range<UInt64>], UInt64, UInt64) = ([], length, 64)
     while end > start {
-      ranges.append(end - min(size, end - start)..<end)
-      (end, size) = (end - min(size, end - start), size * 2)
+      let first = end - min(size, end - start)
+      ranges.append(first..<end)
+      (end, size) = (first, size * 2)
     }
     return ranges
   }
