@@ -12,14 +12,17 @@ let settings: [SwiftSetting] = [
   .enableExperimentalFeature("Lifetimes"),
 ]
 
-func library(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-  .target(name: name, dependencies: dependencies, swiftSettings: settings)
+/// A module has the name of its folder.
+func name(_ path: String) -> String { String(path.split(separator: "/").last!) }
+
+func library(_ path: String, _ dependencies: [Target.Dependency] = []) -> Target {
+  .target(name: name(path), dependencies: dependencies, path: "Sources/" + path, swiftSettings: settings)
 }
 
-func tests(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
+func tests(_ path: String, _ dependencies: [Target.Dependency] = []) -> Target {
   .testTarget(
-    name: name + "Tests", dependencies: [.byName(name: name), "TestSupport"] + dependencies,
-    path: "Tests/" + name, swiftSettings: settings)
+    name: name(path) + "Tests", dependencies: [.byName(name: name(path)), "TestSupport"] + dependencies,
+    path: "Tests/" + path, swiftSettings: settings)
 }
 
 func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
@@ -28,7 +31,7 @@ func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     dependencies: [
       "ToolKit", .product(name: "ArgumentParser", package: "swift-argument-parser"),
     ] + dependencies,
-    swiftSettings: settings)
+    path: "Sources/Tools/" + name, swiftSettings: settings)
 }
 
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.
@@ -62,79 +65,81 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-log", from: "1.6.0"),
   ],
   targets: [
-    .systemLibrary(name: "CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
-    .systemLibrary(name: "CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
-    .systemLibrary(name: "CLeafHash"),
-    .systemLibrary(name: "CMalloc"),
-    .systemLibrary(name: "CStatx"),
-    .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
+    .systemLibrary(
+      name: "CSodium", path: "Sources/C/CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
+    .systemLibrary(
+      name: "CSQLite", path: "Sources/C/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(name: "CLeafHash", path: "Sources/C/CLeafHash"),
+    .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
+    .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
+    .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
     // Bytes: pure encodings.
-    library("ExactText"),
-    library("JSON", ["ExactText"]),
-    library("ByteCoding"),
-    library("DynamicCoding", ["ExactText", "JSON", "ByteCoding"]),
-    library("CompactEncoding", ["ByteCoding", "DynamicCoding"]),
-    library("IndexEncoder", ["ExactText", "ByteCoding"]),
-    library("Pipelines"),
+    library("Bytes/ExactText"),
+    library("Bytes/JSON", ["ExactText"]),
+    library("Bytes/ByteCoding"),
+    library("Bytes/DynamicCoding", ["ExactText", "JSON", "ByteCoding"]),
+    library("Bytes/CompactEncoding", ["ByteCoding", "DynamicCoding"]),
+    library("Bytes/IndexEncoder", ["ExactText", "ByteCoding"]),
+    library("Bytes/Pipelines"),
 
     // Signed logs.
-    library("HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
-    library("Hypercore", ["ExactText", "ByteCoding", "HypercoreCrypto"]),
-    library("Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore"]),
+    library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
+    library("Logs/Hypercore", ["ExactText", "ByteCoding", "HypercoreCrypto"]),
+    library("Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore"]),
 
     // Databases on a log.
-    library("Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
-    library("Hyperschema", ["ExactText", "JSON", "CompactEncoding"]),
-    library("Hyperdispatch", ["ExactText", "JSON", "CompactEncoding", "Hyperschema"]),
+    library("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
+    library("Data/Hyperschema", ["ExactText", "JSON", "CompactEncoding"]),
+    library("Data/Hyperdispatch", ["ExactText", "JSON", "CompactEncoding", "Hyperschema"]),
     library(
-      "HyperDB",
+      "Data/HyperDB",
       [
         "ExactText", "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema",
       ]),
 
     library(
-      "SchemaJSON", ["ExactText", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
+      "Data/SchemaJSON", ["ExactText", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
 
     // Folders of files.
     library(
-      "Hyperdrive",
+      "Data/Hyperdrive",
       ["JSON", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
 
     // Many logs, one order.
-    library("AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore"]),
+    library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore"]),
     library(
-      "Autobase",
+      "Order/Autobase",
       [
         "ExactText", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee",
         "AutobaseOrder",
       ]),
 
-    library("AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase"]),
+    library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase"]),
 
     // Logs and stores in one file.
-    library("ZstdFrames", ["Pipelines", "CZstd"]),
+    library("Logs/ZstdFrames", ["Pipelines", "CZstd"]),
     library(
-      "StoreBackup",
+      "Logs/StoreBackup",
       [
         "ExactText", "JSON", "ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "ZstdFrames",
       ]),
     library(
-      "HypercoreArchive", ["ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "ZstdFrames"]),
+      "Logs/HypercoreArchive", ["ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "ZstdFrames"]),
 
     // Orders of nodes as text and pictures.
-    library("GraphDrawing", ["ExactText", "ByteCoding", "Autobase", "AutobaseClassic"]),
+    library("Order/GraphDrawing", ["ExactText", "ByteCoding", "Autobase", "AutobaseClassic"]),
 
     // The wire.
-    library("UDX", ["ByteCoding"]),
-    library("DHTRPC", ["ByteCoding", "HypercoreCrypto"]),
-    library("HyperDHT", ["ByteCoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
-    library("Hyperswarm", ["ByteCoding"]),
-    library("Protomux", ["ByteCoding"]),
-    library("ProtomuxRPC", ["ByteCoding", "Protomux"]),
-    library("Replication", ["ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
+    library("Network/UDX", ["ByteCoding"]),
+    library("Network/DHTRPC", ["ByteCoding", "HypercoreCrypto"]),
+    library("Network/HyperDHT", ["ByteCoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
+    library("Network/Hyperswarm", ["ByteCoding"]),
+    library("Network/Protomux", ["ByteCoding"]),
+    library("Network/ProtomuxRPC", ["ByteCoding", "Protomux"]),
+    library("Network/Replication", ["ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
     library(
-      "Transport",
+      "Network/Transport",
       [
         "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
         "Replication",
@@ -143,12 +148,12 @@ let package = Package(
       ]),
 
     library(
-      "StoreNode", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Replication", "Transport"]),
+      "Network/StoreNode", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Replication", "Transport"]),
 
     // HTTP: messages without sockets, and the sockets.
-    library("HTTPMessages", ["ExactText"]),
+    library("Network/HTTPMessages", ["ExactText"]),
     library(
-      "HTTPTransport",
+      "Network/HTTPTransport",
       [
         "HTTPMessages", "Transport", .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -157,54 +162,55 @@ let package = Package(
 
     // The registry and what the tools share.
     library(
-      "Registry",
+      "Service/Registry",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB",
         "Autobase",
       ]),
     library(
-      "RegistryNode",
+      "Service/RegistryNode",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
-    library("RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry"]),
+    library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry"]),
     library(
-      "RegistryHTTP",
+      "Service/RegistryHTTP",
       [
         "ExactText", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTPMessages",
       ]),
     library(
-      "ToolKit",
+      "Tools/Shared/ToolKit",
       [
         "ExactText", "JSON", "ByteCoding", "CMalloc", "CStatx", "HypercoreCrypto",
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
 
     library(
-      "RecordStream",
+      "Tools/Shared/RecordStream",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "ToolKit",
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
     library(
-      "StoreToolKit",
+      "Tools/Shared/StoreToolKit",
       [
         "ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive",
         "ToolKit", "RecordStream", .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
     library(
-      "ApplyProgram", ["ExactText", "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
-    library("RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit"]),
+      "Tools/Shared/ApplyProgram",
+      ["ExactText", "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
+    library("Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit"]),
     library(
-      "TransportToolKit",
+      "Tools/Shared/TransportToolKit",
       [
         "ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", .product(name: "Logging", package: "swift-log"),
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
     library(
-      "ReplicationToolKit",
+      "Tools/Shared/ReplicationToolKit",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "ToolKit", "StoreToolKit", "TransportToolKit",
@@ -271,25 +277,26 @@ let package = Package(
       name: "every-tool",
       dependencies: [
         "hc-log", "hc-drive", "registry-admin", "ab-linearize", "hdb-view", "rpc-serve", "rpc-call", "dht-node",
-      ], swiftSettings: settings),
+      ], path: "Sources/Tools/Shared/every-tool", swiftSettings: settings),
 
     // Tests.
     .target(
-      name: "TestSupport", dependencies: ["JSON", "CompactEncoding"], path: "Tests/TestSupport", swiftSettings: settings
+      name: "TestSupport", dependencies: ["JSON", "CompactEncoding"], path: "Tests/Support/TestSupport",
+      swiftSettings: settings
     ),
     // Proofs and manifests as the vectors write them.
     .target(
       name: "HypercoreTestSupport",
       dependencies: ["TestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore"],
-      path: "Tests/HypercoreTestSupport", swiftSettings: settings),
+      path: "Tests/Support/HypercoreTestSupport", swiftSettings: settings),
     // A program that answers `ab-linearize`, without its process.
     .target(
       name: "ApplyTestSupport", dependencies: ["JSON", "ByteCoding", "HypercoreCrypto", "ApplyProgram"],
-      path: "Tests/ApplyTestSupport", swiftSettings: settings),
+      path: "Tests/Support/ApplyTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
-    .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/TestDisk", swiftSettings: settings),
-    tests("ExactText"),
-    tests("JSON"),
+    .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
+    tests("Bytes/ExactText"),
+    tests("Bytes/JSON"),
     // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/fuzzing.md.
     .target(
       name: "FuzzTargets",
@@ -298,32 +305,34 @@ let package = Package(
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "ZstdFrames",
         "StoreBackup", "HypercoreArchive", "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit",
         "RecordStream", "ApplyProgram", "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
-      ], path: "Tests/FuzzTargets", swiftSettings: settings),
+      ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
-      name: "FuzzTests", dependencies: ["TestSupport", "FuzzTargets"], path: "Tests/Fuzz", swiftSettings: settings),
+      name: "FuzzTests", dependencies: ["TestSupport", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
+      swiftSettings: settings),
     // A cluster in one process, with a virtual clock, network and disks; see docs/simulation.md.
     .target(
       name: "SimulationKit",
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm",
-      ], path: "Tests/SimulationKit", swiftSettings: settings),
+      ], path: "Tests/Simulation/SimulationKit", swiftSettings: settings),
     .executableTarget(
-      name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulate", swiftSettings: settings),
+      name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulation/simulate", swiftSettings: settings),
     .testTarget(
-      name: "SimulationTests", dependencies: ["SimulationKit"], path: "Tests/Simulation", swiftSettings: settings),
+      name: "SimulationTests", dependencies: ["SimulationKit"], path: "Tests/Simulation/Worlds", swiftSettings: settings
+    ),
     // A server that callers can be tried against.
     .executableTarget(
       name: "rpc-test-server",
       dependencies: ["CompactEncoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry", "RegistryNode"],
-      path: "Tests/TestServer", swiftSettings: settings),
+      path: "Tests/Support/rpc-test-server", swiftSettings: settings),
     .testTarget(
       name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
-      path: "Tests/RPCCall",
+      path: "Tests/Tools/Parts/rpc-call",
       swiftSettings: settings),
     .testTarget(
       name: "DHTNodeToolTests", dependencies: ["ByteCoding", "DHTRPC", "ToolKit", "TransportToolKit", "dht-node"],
-      path: "Tests/DHTNodeTool", swiftSettings: settings),
+      path: "Tests/Tools/Parts/dht-node", swiftSettings: settings),
     // Runs the built tools; the modules make what they work on.
     .testTarget(
       name: "ToolsTests",
@@ -331,7 +340,7 @@ let package = Package(
         "TestSupport", "JSON", "ByteCoding", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Transport", "Registry", "RegistryNode",
         "RegistryClient",
-      ], path: "Tests/Tools", swiftSettings: settings),
+      ], path: "Tests/Tools/Processes", swiftSettings: settings),
     // The examples of docs/formats, and what comments cite of it.
     .testTarget(
       name: "FormatsTests",
@@ -344,75 +353,81 @@ let package = Package(
     .testTarget(
       name: "ReleasedTests", dependencies: ["TestSupport", "JSON"], path: "Tests/Released",
       exclude: ["5c7c3a2"], swiftSettings: settings),
-    tests("HTTPMessages"),
-    tests("HTTPTransport", ["HTTPMessages", "Transport"]),
+    tests("Network/HTTPMessages"),
+    tests("Network/HTTPTransport", ["HTTPMessages", "Transport"]),
     tests(
-      "RegistryHTTP",
+      "Service/RegistryHTTP",
       [
         "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
         "HTTPMessages",
       ]),
-    tests("ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
-    tests("ApplyProgram", ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
-    tests("CompactEncoding", ["JSON"]),
-    tests("Hyperschema", ["JSON", "CompactEncoding"]),
+    tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
-      "Registry",
+      "Tools/Shared/ApplyProgram",
+      ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
+    tests("Bytes/CompactEncoding", ["JSON"]),
+    tests("Data/Hyperschema", ["JSON", "CompactEncoding"]),
+    tests(
+      "Service/Registry",
       [
         "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Hyperschema", "Hyperdispatch", "HyperDB",
         "Autobase",
       ]),
     tests(
-      "RegistryNode",
+      "Service/RegistryNode",
       [
         "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryToolKit", "JSON", "HTTPMessages", "RegistryHTTP",
       ]),
-    tests("Hyperdispatch", ["JSON", "CompactEncoding", "Hyperschema"]),
-    tests("Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
-    tests("GraphDrawing", ["JSON", "CompactEncoding", "HypercoreCrypto", "Autobase", "AutobaseClassic"]),
+    tests("Data/Hyperdispatch", ["JSON", "CompactEncoding", "Hyperschema"]),
+    tests("Logs/Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
+    tests("Order/GraphDrawing", ["JSON", "CompactEncoding", "HypercoreCrypto", "Autobase", "AutobaseClassic"]),
     tests(
-      "Autobase", ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
+      "Order/Autobase",
+      ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
     tests(
-      "AutobaseClassic", ["TestDisk", "JSON", "CompactEncoding", "Hypercore", "Corestore", "Hyperbee", "Autobase"]),
-    tests("IndexEncoder", ["JSON", "CompactEncoding"]),
-    tests("Pipelines"),
-    tests("HyperDB", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Corestore", "Hyperbee", "Hyperschema"]),
+      "Order/AutobaseClassic",
+      ["TestDisk", "JSON", "CompactEncoding", "Hypercore", "Corestore", "Hyperbee", "Autobase"]),
+    tests("Bytes/IndexEncoder", ["JSON", "CompactEncoding"]),
+    tests("Bytes/Pipelines"),
     tests(
-      "Hyperdrive",
+      "Data/HyperDB", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Corestore", "Hyperbee", "Hyperschema"]),
+    tests(
+      "Data/Hyperdrive",
       [
         "HypercoreTestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee",
       ]),
-    tests("Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore"]),
-    tests("HypercoreCrypto", ["JSON", "CompactEncoding"]),
-    tests("UDX", ["JSON", "CompactEncoding"]),
-    tests("Protomux", ["JSON", "CompactEncoding"]),
+    tests("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore"]),
+    tests("Logs/HypercoreCrypto", ["JSON", "CompactEncoding"]),
+    tests("Network/UDX", ["JSON", "CompactEncoding"]),
+    tests("Network/Protomux", ["JSON", "CompactEncoding"]),
     .executableTarget(
-      name: "store-helper", dependencies: ["Hypercore", "Corestore"], path: "Tests/StoreHelper", swiftSettings: settings
+      name: "store-helper", dependencies: ["Hypercore", "Corestore"], path: "Tests/Support/store-helper",
+      swiftSettings: settings
     ),
     tests(
-      "Corestore",
+      "Logs/Corestore",
       [
         "HypercoreTestSupport", "TestDisk", "JSON", "CompactEncoding", "Pipelines", "CSQLite", "HypercoreCrypto",
         "Hypercore", "store-helper",
       ]),
-    tests("HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "ZstdFrames"]),
-    tests("StoreBackup", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
+    tests("Logs/HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "ZstdFrames"]),
+    tests("Logs/StoreBackup", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
     tests(
-      "Transport",
+      "Network/Transport",
       [
         "CompactEncoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC",
         .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
       ]),
-    tests("StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
-    tests("HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
-    tests("Hyperswarm", ["JSON", "ByteCoding", "HypercoreCrypto", "HyperDHT", "SimulationKit"]),
-    tests("ProtomuxRPC", ["JSON", "CompactEncoding", "HypercoreCrypto", "Protomux"]),
-    tests("DHTRPC", ["JSON", "CompactEncoding"]),
+    tests("Network/StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
+    tests("Network/HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
+    tests("Network/Hyperswarm", ["JSON", "ByteCoding", "HypercoreCrypto", "HyperDHT", "SimulationKit"]),
+    tests("Network/ProtomuxRPC", ["JSON", "CompactEncoding", "HypercoreCrypto", "Protomux"]),
+    tests("Network/DHTRPC", ["JSON", "CompactEncoding"]),
     tests(
-      "Replication",
+      "Network/Replication",
       [
         "HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore",
         "AutobaseClassic", "Protomux",

@@ -13,7 +13,7 @@ let package = Package(
   dependencies: [.package(name: "hypertools", path: "../..")],
   targets: [
     .systemLibrary(
-      name: "CLimits", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev", "libsodium-dev", "libzstd-dev"])]),
+      name: "CLimits", path: "CLimits", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev", "libsodium-dev", "libzstd-dev"])]),
     .executableTarget(
       name: "bench",
       dependencies: [
@@ -32,7 +32,7 @@ let package = Package(
         .product(name: "Transport", package: "hypertools"),
         .product(name: "UDX", package: "hypertools"),
       ],
-      swiftSettings: settings),
+      path: "bench", swiftSettings: settings),
   ],
   swiftLanguageModes: [.v6]
 )

@@ -26,7 +26,7 @@ import Testing
     ).run().lines.filter { !$0.contains("Benchmark") }
     var options = maps.flatMap { ["-Xcc", "-fmodule-map-file=\($0)"] }
     for module in ["CSodium", "CSQLite", "CZstd", "CStatx", "CMalloc", "CLeafHash"] {
-      options += ["-I", "\(root)/Sources/\(module)"]
+      options += ["-I", "\(root)/Sources/C/\(module)"]
     }
     let target = try JSON(parsing: Command("swift", ["-print-target-info"]).run().text)
     let triple = try target.at("target").text("triple")

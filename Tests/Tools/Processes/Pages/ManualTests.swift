@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// The root folder of the checkout.
-let checkout = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
+let checkout = #filePath.split(separator: "/").dropLast(5).reduce("") { $0 + "/" + $1 }
 
 /// The names of the files in a folder of the checkout.
 func files(in folder: String) -> [String] {

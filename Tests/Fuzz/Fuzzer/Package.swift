@@ -2,7 +2,7 @@
 import PackageDescription
 
 /// The fuzzers stand in a package of their own: they are built with instrumented code and with libFuzzer's `main`, and
-/// nothing of that may be in the way of the tools. The targets and their rules are in `Tests/FuzzTargets` of the main
+/// nothing of that may be in the way of the tools. The targets and their rules are in `Tests/Fuzz/FuzzTargets` of the main
 /// package; this package only connects it to libFuzzer. See docs/fuzzing.md.
 let settings: [SwiftSetting] = [
   .enableUpcomingFeature("ExistentialAny"),
@@ -13,7 +13,7 @@ let settings: [SwiftSetting] = [
 
 let package = Package(
   name: "fuzz",
-  dependencies: [.package(name: "hypertools", path: "../..")],
+  dependencies: [.package(name: "hypertools", path: "../../..")],
   targets: [
     .target(name: "CAllocations"),
     .executableTarget(
