@@ -34,30 +34,35 @@ func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
     path: "Sources/Tools/" + name, swiftSettings: settings)
 }
 
+/// A program can import every module that its products need, so these bring the former names of merged modules, too.
+func product(_ name: String, _ targets: [String]) -> Product {
+  .library(name: name, targets: targets + ["ExactText", "DynamicCoding"])
+}
+
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.
 let chosenTests = Context.environment["HYPERTOOLS_TESTS"]?.split(separator: ",").map { "\($0)Tests" }
 
 let package = Package(
   name: "hypertools",
   products: [
-    .library(name: "Hypercore", targets: ["Hypercore", "HypercoreCrypto", "CompactEncoding"]),
-    .library(name: "Corestore", targets: ["Corestore"]),
-    .library(name: "HypercoreArchive", targets: ["HypercoreArchive"]),
-    .library(name: "Hyperbee", targets: ["Hyperbee"]),
-    .library(name: "HyperDB", targets: ["HyperDB", "Hyperschema", "Hyperdispatch", "IndexEncoder"]),
-    .library(name: "Hyperdrive", targets: ["Hyperdrive"]),
-    .library(name: "Autobase", targets: ["Autobase", "AutobaseOrder"]),
-    .library(name: "AutobaseClassic", targets: ["AutobaseClassic"]),
-    .library(name: "GraphDrawing", targets: ["GraphDrawing"]),
-    .library(name: "ProtomuxRPC", targets: ["ProtomuxRPC", "Protomux"]),
-    .library(name: "Registry", targets: ["Registry", "JSON"]),
-    .library(name: "RegistryNode", targets: ["RegistryNode"]),
-    .library(name: "RegistryClient", targets: ["RegistryClient", "Registry"]),
-    .library(name: "Replication", targets: ["Replication", "Protomux"]),
-    .library(name: "Transport", targets: ["Transport"]),
-    .library(name: "StoreNode", targets: ["StoreNode"]),
-    .library(name: "UDX", targets: ["UDX"]),
-    .library(name: "FuzzTargets", targets: ["FuzzTargets"]),
+    product("Hypercore", ["Hypercore", "HypercoreCrypto", "CompactEncoding"]),
+    product("Corestore", ["Corestore"]),
+    product("HypercoreArchive", ["HypercoreArchive", "ZstdFrames"]),
+    product("Hyperbee", ["Hyperbee"]),
+    product("HyperDB", ["HyperDB", "Hyperschema", "Hyperdispatch", "IndexEncoder"]),
+    product("Hyperdrive", ["Hyperdrive"]),
+    product("Autobase", ["Autobase", "AutobaseOrder"]),
+    product("AutobaseClassic", ["AutobaseClassic"]),
+    product("GraphDrawing", ["GraphDrawing"]),
+    product("ProtomuxRPC", ["ProtomuxRPC", "Protomux"]),
+    product("Registry", ["Registry", "JSON"]),
+    product("RegistryNode", ["RegistryNode"]),
+    product("RegistryClient", ["RegistryClient", "Registry"]),
+    product("Replication", ["Replication", "Protomux"]),
+    product("Transport", ["Transport"]),
+    product("StoreNode", ["StoreNode"]),
+    product("UDX", ["UDX"]),
+    product("FuzzTargets", ["FuzzTargets", "ZstdFrames", "StoreBackup"]),
   ],
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
@@ -75,31 +80,27 @@ let package = Package(
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
     // Bytes: pure encodings.
-    library("Bytes/ExactText"),
-    library("Bytes/JSON", ["ExactText"]),
+    library("Bytes/JSON", ["ByteCoding"]),
     library("Bytes/ByteCoding"),
-    library("Bytes/DynamicCoding", ["ExactText", "JSON", "ByteCoding"]),
-    library("Bytes/CompactEncoding", ["ByteCoding", "DynamicCoding"]),
-    library("Bytes/IndexEncoder", ["ExactText", "ByteCoding"]),
+    library("Bytes/CompactEncoding", ["ByteCoding", "JSON"]),
+    library("Bytes/IndexEncoder", ["ByteCoding"]),
     library("Bytes/Pipelines"),
 
     // Signed logs.
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
-    library("Logs/Hypercore", ["ExactText", "ByteCoding", "HypercoreCrypto"]),
+    library("Logs/Hypercore", ["ByteCoding", "HypercoreCrypto"]),
     library("Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore"]),
 
     // Databases on a log.
     library("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
-    library("Data/Hyperschema", ["ExactText", "JSON", "CompactEncoding"]),
-    library("Data/Hyperdispatch", ["ExactText", "JSON", "CompactEncoding", "Hyperschema"]),
+    library("Data/Hyperschema", ["ByteCoding", "JSON", "CompactEncoding"]),
+    library("Data/Hyperdispatch", ["ByteCoding", "JSON", "CompactEncoding", "Hyperschema"]),
     library(
       "Data/HyperDB",
-      [
-        "ExactText", "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema",
-      ]),
+      ["ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema"]),
 
     library(
-      "Data/SchemaJSON", ["ExactText", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
+      "Data/SchemaJSON", ["ByteCoding", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
 
     // Folders of files.
     library(
@@ -110,25 +111,23 @@ let package = Package(
     library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore"]),
     library(
       "Order/Autobase",
-      [
-        "ExactText", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee",
-        "AutobaseOrder",
-      ]),
+      ["ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
 
     library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase"]),
 
     // Logs and stores in one file.
-    library("Logs/ZstdFrames", ["Pipelines", "CZstd"]),
     library(
-      "Logs/StoreBackup",
-      [
-        "ExactText", "JSON", "ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "ZstdFrames",
-      ]),
-    library(
-      "Logs/HypercoreArchive", ["ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "ZstdFrames"]),
+      "Logs/HypercoreArchive",
+      ["ByteCoding", "JSON", "Pipelines", "CZstd", "HypercoreCrypto", "Hypercore", "Corestore"]),
+
+    // Modules that were merged into others. Each only passes on the one that has its declarations now.
+    library("Bytes/Former/ExactText", ["ByteCoding"]),
+    library("Bytes/Former/DynamicCoding", ["CompactEncoding"]),
+    library("Logs/Former/ZstdFrames", ["HypercoreArchive"]),
+    library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
 
     // Orders of nodes as text and pictures.
-    library("Order/GraphDrawing", ["ExactText", "ByteCoding", "Autobase", "AutobaseClassic"]),
+    library("Order/GraphDrawing", ["ByteCoding", "Autobase", "AutobaseClassic"]),
 
     // The wire.
     library("Network/UDX", ["ByteCoding"]),
@@ -137,25 +136,23 @@ let package = Package(
     library("Network/Hyperswarm", ["ByteCoding"]),
     library("Network/Protomux", ["ByteCoding"]),
     library("Network/ProtomuxRPC", ["ByteCoding", "Protomux"]),
-    library("Network/Replication", ["ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
+    library("Network/Replication", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
     library(
       "Network/Transport",
       [
         "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
-        "Replication",
-        .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
+        "Replication", .product(name: "NIOCore", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "Logging", package: "swift-log"),
       ]),
 
     library(
       "Network/StoreNode", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Replication", "Transport"]),
 
     // HTTP: messages without sockets, and the sockets.
-    library("Network/HTTPMessages", ["ExactText"]),
     library(
-      "Network/HTTPTransport",
+      "Network/HTTP",
       [
-        "HTTPMessages", "Transport", .product(name: "NIOCore", package: "swift-nio"),
+        "ByteCoding", "Transport", .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
         .product(name: "Logging", package: "swift-log"),
       ]),
@@ -177,13 +174,13 @@ let package = Package(
     library(
       "Service/RegistryHTTP",
       [
-        "ExactText", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTPMessages",
+        "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
+        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTP",
       ]),
     library(
       "Tools/Shared/ToolKit",
       [
-        "ExactText", "JSON", "ByteCoding", "CMalloc", "CStatx", "HypercoreCrypto",
+        "ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto",
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
 
@@ -196,12 +193,12 @@ let package = Package(
     library(
       "Tools/Shared/StoreToolKit",
       [
-        "ExactText", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive",
-        "ToolKit", "RecordStream", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "ToolKit",
+        "RecordStream", .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ]),
     library(
       "Tools/Shared/ApplyProgram",
-      ["ExactText", "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
+      ["ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
     library("Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit"]),
     library(
       "Tools/Shared/TransportToolKit",
@@ -219,58 +216,54 @@ let package = Package(
     tool(
       "hc-log",
       [
-        "ExactText", "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
-        "ZstdFrames", "HypercoreArchive", "Protomux", "Replication", "Transport", "RecordStream", "StoreToolKit",
-        "TransportToolKit", "ReplicationToolKit",
+        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
+        "HypercoreArchive", "Protomux", "Replication", "Transport", "RecordStream", "StoreToolKit", "TransportToolKit",
+        "ReplicationToolKit",
       ]),
     tool(
       "hc-drive",
       [
-        "ExactText", "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport",
-        "Registry", "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit",
+        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport", "Registry",
+        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit",
       ]),
     tool(
       "registry-admin",
       [
-        "ExactText", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
-        "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "StoreBackup", "Registry", "RegistryNode",
+        "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
+        "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "HypercoreArchive", "Registry", "RegistryNode",
         "StoreToolKit", "RegistryToolKit",
       ]),
 
     tool(
       "ab-linearize",
       [
-        "ExactText", "JSON", "ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "AutobaseClassic", "HypercoreArchive", "GraphDrawing", "Registry", "RecordStream", "StoreToolKit",
-        "ApplyProgram",
+        "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
+        "HypercoreArchive", "GraphDrawing", "Registry", "RecordStream", "StoreToolKit", "ApplyProgram",
       ]),
 
     tool(
       "hdb-view",
       [
-        "ExactText", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee",
-        "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport", "Registry",
-        "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
+        "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
+        "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
+        "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
       ]),
     tool(
       "rpc-serve",
       [
-        "ExactText", "JSON", "ByteCoding", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "Protomux", "ProtomuxRPC", "Replication", "Transport", "HTTPMessages", "HTTPTransport", "Registry",
-        "RegistryNode", "RegistryHTTP", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        .product(name: "Logging", package: "swift-log"),
+        "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
+        "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
+        "RegistryToolKit", "TransportToolKit", .product(name: "Logging", package: "swift-log"),
       ]),
     tool(
       "rpc-call",
       [
-        "ExactText", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
+        "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
         "ProtomuxRPC", "Transport", "Registry", "RegistryNode", "TransportToolKit",
       ]),
     tool(
       "dht-node",
-      [
-        "JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit",
-      ]),
+      ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
 
     // `swift build --target every-tool` builds all tools at once.
     .target(
@@ -295,16 +288,16 @@ let package = Package(
       path: "Tests/Support/ApplyTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
     .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
-    tests("Bytes/ExactText"),
+    tests("Bytes/ByteCoding"),
     tests("Bytes/JSON"),
     // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/fuzzing.md.
     .target(
       name: "FuzzTargets",
       dependencies: [
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
-        "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "ZstdFrames",
-        "StoreBackup", "HypercoreArchive", "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit",
-        "RecordStream", "ApplyProgram", "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
+        "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
+        "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
+        "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
@@ -353,13 +346,12 @@ let package = Package(
     .testTarget(
       name: "ReleasedTests", dependencies: ["TestSupport", "JSON"], path: "Tests/Released",
       exclude: ["5c7c3a2"], swiftSettings: settings),
-    tests("Network/HTTPMessages"),
-    tests("Network/HTTPTransport", ["HTTPMessages", "Transport"]),
+    tests("Network/HTTP", ["Transport"]),
     tests(
       "Service/RegistryHTTP",
       [
         "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
-        "HTTPMessages",
+        "HTTP",
       ]),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
@@ -377,7 +369,7 @@ let package = Package(
       "Service/RegistryNode",
       [
         "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
-        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTPMessages", "RegistryHTTP",
+        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
       ]),
     tests("Data/Hyperdispatch", ["JSON", "CompactEncoding", "Hyperschema"]),
     tests("Logs/Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
@@ -412,8 +404,7 @@ let package = Package(
         "HypercoreTestSupport", "TestDisk", "JSON", "CompactEncoding", "Pipelines", "CSQLite", "HypercoreCrypto",
         "Hypercore", "store-helper",
       ]),
-    tests("Logs/HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "ZstdFrames"]),
-    tests("Logs/StoreBackup", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
+    tests("Logs/HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
     tests(
       "Network/Transport",
       [

@@ -1,3 +1,2 @@
 /// The compact encoding, for types known at compile time and for types composed at run time.
 @_exported public import ByteCoding
-@_exported public import DynamicCoding

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 /// A field of a tuple. Texts are compared and sorted by their bytes.
 public enum IndexValue: Sendable, Hashable {

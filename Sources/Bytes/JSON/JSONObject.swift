@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 /// The members of a JSON object, in the order in which they were first set. Names are equal only when their bytes are.
 public struct JSONObject: Sendable {

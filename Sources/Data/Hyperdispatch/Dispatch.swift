@@ -1,5 +1,4 @@
 public import CompactEncoding
-import ExactText
 public import Hyperschema
 
 /// Encodes and decodes the operations of a definition.

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 public import Hyperschema
 
 /// Makes the next version of a dispatch definition, and refuses changes that would break existing messages.

@@ -1,5 +1,4 @@
 public import CompactEncoding
-package import ExactText
 public import JSON
 
 /// A schema that was compiled once and can encode and decode any number of values.

@@ -1,5 +1,4 @@
 package import CompactEncoding
-import ExactText
 import HypercoreCrypto
 package import Hyperschema
 package import JSON

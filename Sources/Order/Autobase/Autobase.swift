@@ -1,6 +1,5 @@
 @_exported public import AutobaseOrder
 public import ByteCoding
-import ExactText
 import HypercoreCrypto
 
 /// One peer's copy of a base: it reads the logs of all writers it knows, orders their nodes, applies them to views,

@@ -1,4 +1,4 @@
-import HTTPMessages
+import HTTP
 import RegistryNode
 
 /// Decides what a request may do.

@@ -1,6 +1,6 @@
 import Autobase
 import CompactEncoding
-import HTTPMessages
+import HTTP
 import HyperDB
 import IndexEncoder
 import JSON

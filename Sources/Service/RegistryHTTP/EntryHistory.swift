@@ -1,5 +1,5 @@
 import CompactEncoding
-import HTTPMessages
+import HTTP
 import HyperDB
 import JSON
 import Registry

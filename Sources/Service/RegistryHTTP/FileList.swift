@@ -1,6 +1,6 @@
 import CompactEncoding
 import Corestore
-import HTTPMessages
+import HTTP
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive

@@ -2,7 +2,7 @@ import Autobase
 public import ByteCoding
 import Corestore
 import GraphDrawing
-public import HTTPMessages
+public import HTTP
 import Hypercore
 import HypercoreCrypto
 public import RegistryNode

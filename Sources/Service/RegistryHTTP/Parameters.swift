@@ -1,5 +1,5 @@
-import ExactText
-import HTTPMessages
+import ByteCoding
+import HTTP
 import Registry
 
 /// The parameters of a query, each given at most once.

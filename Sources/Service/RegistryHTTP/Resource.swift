@@ -1,4 +1,4 @@
-import HTTPMessages
+import HTTP
 
 /// What a path names.
 enum Resource: Equatable {

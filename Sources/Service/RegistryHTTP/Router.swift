@@ -1,5 +1,5 @@
-import ExactText
-public import HTTPMessages
+import ByteCoding
+public import HTTP
 import Hypercore
 import JSON
 import Registry

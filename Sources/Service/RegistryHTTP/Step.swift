@@ -1,4 +1,4 @@
-public import HTTPMessages
+public import HTTP
 public import JSON
 public import RegistryNode
 

@@ -1,5 +1,5 @@
 import Autobase
-import HTTPMessages
+import HTTP
 import Registry
 import RegistryNode
 

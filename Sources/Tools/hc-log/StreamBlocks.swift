@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 import HypercoreCrypto
 import RecordStream
 import ToolKit

@@ -1,5 +1,5 @@
 import ArgumentParser
-import ExactText
+import ByteCoding
 import JSON
 import ToolKit
 

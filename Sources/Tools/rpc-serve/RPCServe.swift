@@ -1,8 +1,7 @@
 import ArgumentParser
 import Autobase
 import ByteCoding
-import ExactText
-import HTTPTransport
+import HTTP
 import RegistryNode
 import StoreToolKit
 import ToolKit

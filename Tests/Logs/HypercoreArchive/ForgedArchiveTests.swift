@@ -3,7 +3,6 @@ import Corestore
 import Hypercore
 import TestSupport
 import Testing
-import ZstdFrames
 
 @testable import HypercoreArchive
 

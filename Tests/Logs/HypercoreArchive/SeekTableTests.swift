@@ -1,5 +1,5 @@
+import HypercoreArchive
 import Testing
-import ZstdFrames
 
 @Suite struct SeekTableTests {
   /// Of the byte that describes the table, five bits must be 0, and two are left for programs to use.

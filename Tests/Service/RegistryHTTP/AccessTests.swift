@@ -1,4 +1,4 @@
-import HTTPMessages
+import HTTP
 import RegistryHTTP
 import RegistryNode
 import Testing

@@ -1,4 +1,4 @@
-import HTTPMessages
+import HTTP
 import JSON
 import RegistryHTTP
 import RegistryNode

@@ -1,7 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
-import HTTPMessages
+import HTTP
 import Hypercore
 import HypercoreCrypto
 import JSON

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 public import Hyperschema
 public import JSON
 

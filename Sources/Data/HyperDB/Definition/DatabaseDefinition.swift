@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 public import JSON
 
 /// The content of a `db.json`.

@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 import Hyperschema
 import IndexEncoder
 import JSON

@@ -1,5 +1,4 @@
 public import CompactEncoding
-import ExactText
 public import Hyperschema
 
 /// A definition compiled together with the schema of its records. Any number of databases can use it.

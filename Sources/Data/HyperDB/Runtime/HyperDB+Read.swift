@@ -1,5 +1,4 @@
 public import CompactEncoding
-import ExactText
 import Hyperbee
 import Hypercore
 public import IndexEncoder

@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 public import JSON
 
 /// Makes the next version of a schema from descriptions of its types, and refuses changes that would break existing

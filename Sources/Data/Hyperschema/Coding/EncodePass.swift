@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 
 /// Checks a value against its type and writes it. A first run only counts, a second one stores the bytes.
 ///

@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 
 /// Looks up types by full name, for the definitions of records and operations.
 package struct TypeTable: Sendable {

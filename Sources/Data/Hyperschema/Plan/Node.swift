@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 
 /// The compiled form of a type, in which indexes into the schema's tables replace all names.
 enum Node: Sendable {

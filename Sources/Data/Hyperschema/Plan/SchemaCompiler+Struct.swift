@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 
 extension SchemaCompiler {
   /// Computes the layout of a struct, after the layouts of its inline structs.

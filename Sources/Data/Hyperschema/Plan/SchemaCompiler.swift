@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 import JSON
 
 /// Resolves the names in a schema and computes the layout of its structs.

@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 
 /// The compiled form of a struct: every field knows its flag bits and its encoding.
 final class StructPlan: Sendable {

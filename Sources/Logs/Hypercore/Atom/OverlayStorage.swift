@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 
 /// The storage of an atom: keeps changes in memory and reads everything else from a base storage.
 ///

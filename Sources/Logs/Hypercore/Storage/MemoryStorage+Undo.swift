@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 
 extension MemoryStorage {
   /// A step that undoes one change, mostly by restoring the old value. An enum instead of closures, because a long

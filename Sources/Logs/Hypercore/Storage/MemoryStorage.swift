@@ -1,5 +1,4 @@
 public import ByteCoding
-import ExactText
 
 /// A storage in memory, with the same transactions as one on disk. For tests, simulations and temporary logs.
 ///

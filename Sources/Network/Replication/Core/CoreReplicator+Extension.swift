@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 import Hypercore
 
 /// Extension messages of the application, and pushed blocks.

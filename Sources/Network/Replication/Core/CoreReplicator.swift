@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 public import Hypercore
 public import HypercoreCrypto
 public import Protomux

@@ -1,5 +1,4 @@
 public import ByteCoding
-import ExactText
 public import Hypercore
 public import HypercoreCrypto
 

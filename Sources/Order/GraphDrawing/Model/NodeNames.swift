@@ -1,6 +1,5 @@
 public import Autobase
 public import ByteCoding
-import ExactText
 
 /// Short names of nodes: `KEY-PREFIX:LENGTH`, with a prefix long enough to distinguish the writers, or `LABEL:LENGTH`
 /// for writers with a label.

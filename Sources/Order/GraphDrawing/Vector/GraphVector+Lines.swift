@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 extension GraphVector {
   var description: String {

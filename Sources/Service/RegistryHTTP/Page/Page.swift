@@ -1,5 +1,5 @@
 import CSodium
-import HTTPMessages
+import HTTP
 import HypercoreCrypto
 
 /// The page at `/`: one text without outside resources, which reads everything else over this interface.

@@ -1,6 +1,5 @@
 public import ByteCoding
 public import Corestore
-import ExactText
 import Hypercore
 import ToolKit
 

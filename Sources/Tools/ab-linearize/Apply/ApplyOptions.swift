@@ -1,6 +1,6 @@
 import ApplyProgram
 import ArgumentParser
-import ExactText
+import ByteCoding
 import ToolKit
 
 /// The options that say how nodes become views: `--apply`, `--view`, `--apply-timeout`, `--check-deterministic`.

@@ -2,7 +2,6 @@ import ApplyProgram
 import Autobase
 import ByteCoding
 import Corestore
-import ExactText
 import Hypercore
 import HypercoreCrypto
 import RecordStream

@@ -2,7 +2,6 @@ import ArgumentParser
 import Autobase
 import ByteCoding
 import Corestore
-import ExactText
 import Hypercore
 import Registry
 import ToolKit

@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 import GraphDrawing
 import HypercoreCrypto
 import ToolKit

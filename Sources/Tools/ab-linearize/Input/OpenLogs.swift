@@ -2,7 +2,6 @@ import Autobase
 import AutobaseClassic
 import ByteCoding
 import Corestore
-import ExactText
 import Hypercore
 import HypercoreArchive
 import RecordStream

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 import Glibc
 import Hyperdrive
 import ToolKit

@@ -1,5 +1,4 @@
 import ByteCoding
-import ExactText
 import Hypercore
 import HypercoreArchive
 import RecordStream

@@ -6,7 +6,6 @@ import HypercoreArchive
 import JSON
 import StoreToolKit
 import ToolKit
-import ZstdFrames
 
 struct ExportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,6 +1,5 @@
 import ArgumentParser
 import CompactEncoding
-import ExactText
 import HyperDB
 import IndexEncoder
 import ToolKit

@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 import HypercoreCrypto
 import Hyperschema
 import JSON

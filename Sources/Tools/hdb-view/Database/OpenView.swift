@@ -1,7 +1,6 @@
 import Autobase
 import CompactEncoding
 import Corestore
-import ExactText
 import HyperDB
 import Hyperbee
 import Hypercore

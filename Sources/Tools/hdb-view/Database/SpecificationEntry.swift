@@ -1,5 +1,4 @@
 import CompactEncoding
-import ExactText
 import HyperDB
 import JSON
 import ToolKit

@@ -1,5 +1,5 @@
 import Glibc
-public import StoreBackup
+public import HypercoreArchive
 public import ToolKit
 
 extension BackupError: ToolErrorConvertible {

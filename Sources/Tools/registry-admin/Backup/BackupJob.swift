@@ -2,9 +2,9 @@ import CompactEncoding
 import Corestore
 import Glibc
 import Hypercore
+import HypercoreArchive
 import JSON
 import RegistryNode
-import StoreBackup
 import StoreToolKit
 import ToolKit
 

@@ -1,6 +1,6 @@
+import ByteCoding
 import Corestore
-import ExactText
-import StoreBackup
+import HypercoreArchive
 import StoreToolKit
 import ToolKit
 

@@ -1,10 +1,10 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import HypercoreArchive
 import HypercoreCrypto
 import JSON
 import RegistryNode
-import StoreBackup
 import StoreToolKit
 import ToolKit
 

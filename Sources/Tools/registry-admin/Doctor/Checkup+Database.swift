@@ -1,5 +1,5 @@
 import Corestore
-import StoreBackup
+import HypercoreArchive
 import StoreToolKit
 import ToolKit
 

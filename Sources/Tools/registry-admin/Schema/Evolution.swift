@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 import HyperDB
 import Hyperdispatch
 import Hyperschema

@@ -1,6 +1,6 @@
 import Corestore
 import Glibc
-import HTTPTransport
+import HTTP
 import HypercoreCrypto
 import Logging
 import ToolKit

@@ -1,6 +1,6 @@
 import ByteCoding
 import Corestore
-import HTTPMessages
+import HTTP
 import RegistryHTTP
 import RegistryNode
 import Transport

@@ -1,5 +1,4 @@
-import HTTPMessages
-import HTTPTransport
+import HTTP
 import RegistryHTTP
 import RegistryNode
 import Transport

@@ -1,6 +1,6 @@
 import Autobase
 import ByteCoding
-import HTTPTransport
+import HTTP
 import Registry
 import RegistryHTTP
 import RegistryNode

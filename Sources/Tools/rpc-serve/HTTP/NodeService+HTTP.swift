@@ -1,5 +1,5 @@
 import Glibc
-import HTTPTransport
+import HTTP
 import Logging
 import RegistryHTTP
 import RegistryNode

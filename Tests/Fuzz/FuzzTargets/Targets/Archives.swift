@@ -4,8 +4,6 @@ import Hypercore
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
-import StoreBackup
-import ZstdFrames
 
 /// An archive in memory.
 private final class ArchiveBytes: ArchiveSource {

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 /// # ApplyProgram
 ///

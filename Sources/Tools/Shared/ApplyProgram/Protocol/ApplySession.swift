@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 /// The state of an `ab-apply(5)` connection on the side of `ab-linearize`: which messages are allowed, and what they
 /// mean.

@@ -1,4 +1,4 @@
-import ExactText
+import ByteCoding
 
 /// Escapes untrusted text, so that it can neither control a terminal nor pose as other output there.
 ///

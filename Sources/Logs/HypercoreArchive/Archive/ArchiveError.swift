@@ -1,0 +1,62 @@
+public import ByteCoding
+internal import HypercoreCrypto
+
+/// Why an archive could not be read or imported.
+public enum ArchiveError: Error, Sendable, Equatable {
+  /// The length and fork of a log, in the store or in the archive.
+  public struct State: Sendable, Equatable {
+    /// The number of blocks.
+    public var length: UInt64
+    /// The number of truncations.
+    public var fork: UInt64
+  }
+
+  /// The file is not an archive.
+  case notAnArchive(detail: String)
+  /// The archive was written by a newer version of this program.
+  case newer(found: UInt64, supported: UInt64)
+  /// The section that begins at byte `offset` is damaged, or its contents do not match the log's signature.
+  case damaged(offset: UInt64, part: String, detail: String)
+  /// The archive ends too early, after `offset` bytes.
+  case truncated(offset: UInt64, part: String)
+  /// The store and the archive contain signed blocks of the same log that contradict each other.
+  case conflict(key: Fixed32, here: State, archived: State)
+  /// The log was truncated either in the store or in the archive, but not in both.
+  case otherFork(key: Fixed32, here: State, archived: State)
+  /// The archive lacks blocks at the end of the log in the store, so it is unclear whether it continues that log.
+  case unclear(key: Fixed32, here: State, archived: State)
+  /// A file cannot be read.
+  case system(path: String, operation: String, code: Int32)
+}
+
+extension ArchiveError: CustomStringConvertible {
+  /// The error as one line of text for people.
+  public var description: String {
+    switch self {
+    case .notAnArchive(let detail): "not an archive of logs: \(detail)"
+    case .newer(let found, let supported):
+      "the archive has version \(found), this program reads up to \(supported)"
+    case .damaged(let offset, let part, let detail):
+      "the archive is damaged from byte \(offset) on, in \(part): \(detail)"
+    case .truncated(let offset, let part): "the archive ends too early, after \(offset) bytes, in \(part)"
+    case .conflict(let key, let here, let archived):
+      "two histories of \(KeyIdentifier.encode(key)) were signed: "
+        + "the \(here.length) blocks here and the \(archived.length) blocks in the archive contradict each other"
+    case .otherFork(let key, let here, let archived):
+      "\(KeyIdentifier.encode(key)) was truncated: here it has \(here.length) blocks of fork \(here.fork), "
+        + "in the archive \(archived.length) blocks of fork \(archived.fork)"
+    case .unclear(let key, let here, let archived):
+      "the archive lacks blocks of \(KeyIdentifier.encode(key)) between the \(here.length) that are here "
+        + "and the \(archived.length) that it has"
+    case .system(let path, let operation, let code): "cannot \(operation) \(path): error \(code)"
+    }
+  }
+
+  init(_ failure: FrameError, in part: String) {
+    switch failure {
+    case .notCompressed: self = .notAnArchive(detail: "\(failure)")
+    case .damaged(let offset, let detail): self = .damaged(offset: offset, part: part, detail: detail)
+    case .truncated(let offset): self = .truncated(offset: offset, part: part)
+    }
+  }
+}

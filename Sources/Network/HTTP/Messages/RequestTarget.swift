@@ -1,0 +1,84 @@
+import ByteCoding
+
+/// The target of a request, split into the segments of its path and the parameters of its query.
+public struct RequestTarget: Sendable, Equatable {
+  /// The path as it was sent, without the query: `/entries/a%2Fb`.
+  public var path: String
+  /// The names and values of the query, decoded.
+  public var parameters: [(name: String, value: String)]
+
+  public static func == (a: RequestTarget, b: RequestTarget) -> Bool {
+    a.path.isExactly(b.path) && a.parameters.count == b.parameters.count
+      && zip(a.parameters, b.parameters).allSatisfy { $0.name.isExactly($1.name) && $0.value.isExactly($1.value) }
+  }
+
+  /// Why a target has no meaning.
+  public struct Failure: Error, Equatable, CustomStringConvertible {
+    public let description: String
+  }
+
+  /// Splits the target of a request. The scheme and the host that requests to proxies have are left out.
+  public init(_ target: String) throws(Failure) {
+    var rest = target[...]
+    if let start = Self.schemes.first(where: { target.hasPrefix($0) }) {
+      rest = rest.dropFirst(start.count).drop { $0 != "/" && $0 != "?" }
+      if rest.first != "/" { rest = "/" + rest }
+    }
+    let bytes = Array(rest.utf8)
+    let end = bytes.firstIndex(of: UInt8(ascii: "?")) ?? bytes.count
+    path = String(decoding: bytes[..<end], as: UTF8.self)
+    parameters = []
+    for part in bytes[min(end + 1, bytes.count)...].split(separator: UInt8(ascii: "&")) {
+      let equals = part.firstIndex(of: UInt8(ascii: "=")) ?? part.endIndex
+      parameters.append(
+        (try Self.decode(part[..<equals], isForm: true), try Self.decode(part[equals...].dropFirst(), isForm: true)))
+    }
+  }
+
+  private static let schemes = ["http://", "https://"]
+
+  /// The text that percent-encoded UTF-8 stands for.
+  ///
+  /// - Parameter isForm: whether a plus sign stands for a space, as in a query.
+  public static func decode(_ text: some Collection<UInt8>, isForm: Bool = false) throws(Failure) -> String {
+    var bytes: [UInt8] = []
+    var iterator = text.makeIterator()
+    while let byte = iterator.next() {
+      switch byte {
+      case UInt8(ascii: "%"):
+        guard let high = iterator.next().flatMap(digit), let low = iterator.next().flatMap(digit) else {
+          throw Failure(description: "two hex digits must follow %; %25 stands for % itself")
+        }
+        bytes.append(high << 4 | low)
+      case UInt8(ascii: "+") where isForm: bytes.append(0x20)
+      default: bytes.append(byte)
+      }
+    }
+    guard let decoded = String(validating: bytes, as: UTF8.self) else {
+      throw Failure(description: "the address is not UTF-8: %C3%A9 stands for é")
+    }
+    return decoded
+  }
+
+  private static func digit(_ byte: UInt8) -> UInt8? {
+    Character(Unicode.Scalar(byte)).hexDigitValue.flatMap { UInt8(exactly: $0) }
+  }
+
+  /// The text as a part of a target: everything but letters, digits and `-._~` is percent-encoded.
+  ///
+  /// - Parameter others: further characters that stay as they are.
+  public static func encode(_ text: String, keeping others: String = "") -> String {
+    let kept = Set("-._~".utf8).union(others.utf8)
+    var encoded: [UInt8] = []
+    for byte in text.utf8 {
+      switch byte {
+      case 0x30...0x39, 0x41...0x5a, 0x61...0x7a: encoded.append(byte)
+      case _ where kept.contains(byte): encoded.append(byte)
+      default:
+        let digits = Array("0123456789ABCDEF".utf8)
+        encoded += [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
+      }
+    }
+    return String(decoding: encoded, as: UTF8.self)
+  }
+}

@@ -1,0 +1,106 @@
+import HTTP
+import Synchronization
+import Testing
+import Transport
+
+/// The limits of connections, with times that a test can wait for.
+@Suite(.timeLimit(.minutes(2))) struct HTTPServerTests {
+  private static let loop = TransportLoop()
+
+  /// Answers with the body of the request, later for `/later`, and never for `/never`.
+  private final class Echo: HTTPService {
+    let held = Mutex<[@Sendable () -> Void]>([])
+
+    func respond(to exchange: HTTPExchange) {
+      nonisolated(unsafe) let exchange = exchange
+      let answer = { @Sendable in exchange.answer(HTTPResponse(.ok, body: exchange.request.body)) }
+      exchange.request.target == "/later" ? held.withLock { $0.append(answer) } : answer()
+    }
+
+    func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
+      HTTPResponse(status, body: Array(code.utf8))
+    }
+
+    /// Answers what was held back, as soon as there is something.
+    func answerLater() async throws {
+      while held.withLock(\.isEmpty) { try await Task.sleep(for: .milliseconds(5)) }
+      let answers = held.withLock { held in
+        defer { held = [] }
+        return held
+      }
+      HTTPServerTests.loop.execute { for answer in answers { answer() } }
+    }
+  }
+
+  private func start(
+    _ echo: Echo = Echo(), _ change: (inout HTTPServerSettings) -> Void
+  ) async throws -> (server: HTTPServer, port: Int) {
+    var settings = HTTPServerSettings()
+    change(&settings)
+    let server = try await HTTPServer.start(
+      on: Self.loop, address: .tcp(host: "127.0.0.1", port: 0), service: echo, settings: settings)
+    guard case .tcp(_, let port) = server.address else { return (server, 0) }
+    return (server, port)
+  }
+
+  @Test func stalledRequestEnds() async throws {
+    let (server, port) = try await start { $0.requestMilliseconds = 50 }
+    let client = try LoopbackSocket(port: port)
+    client.write("POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\nhalf")
+    let answer = try #require(client.readToEnd())
+    #expect(answer.hasPrefix("HTTP/1.1 408 "))
+    #expect(answer.hasSuffix("TIMEOUT"))
+    await server.drain(timeoutMilliseconds: 0)
+  }
+
+  @Test func idleConnectionEnds() async throws {
+    let (server, port) = try await start { $0.idleMilliseconds = 50 }
+    #expect(try LoopbackSocket(port: port).readToEnd() == "")
+    let client = try LoopbackSocket(port: port)
+    client.write("POST / HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+    #expect(client.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
+    await server.drain(timeoutMilliseconds: 0)
+  }
+
+  /// Neither the time limits nor the end of the server cut off an answer.
+  @Test func owedAnswerArrives() async throws {
+    let echo = Echo()
+    let (server, port) = try await start(echo) {
+      $0.requestMilliseconds = 20
+      $0.idleMilliseconds = 20
+      $0.stallMilliseconds = 20
+    }
+    let client = try LoopbackSocket(port: port)
+    client.write("POST /later HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+    // As `nc -N` does.
+    client.endInput()
+    while echo.held.withLock(\.isEmpty) { try await Task.sleep(for: .milliseconds(5)) }
+    async let drained: Void = server.drain(timeoutMilliseconds: 20_000)
+    try await Task.sleep(for: .milliseconds(100))
+    try await echo.answerLater()
+    #expect(client.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
+    await drained
+  }
+
+  @Test func furtherConnectionsAreClosed() async throws {
+    let (server, port) = try await start { $0.connectionCount = 1 }
+    let first = try LoopbackSocket(port: port)
+    first.write("POST / HTTP/1.1\r\nContent-Length: 1\r\n\r\n")
+    #expect(try LoopbackSocket(port: port).readToEnd() == "")
+    first.write("x")
+    first.endInput()
+    #expect(first.readToEnd()?.hasSuffix("x") == true)
+    await server.drain(timeoutMilliseconds: 0)
+  }
+
+  @Test func bodiesOfAllRequestsAreLimited() async throws {
+    let (server, port) = try await start { $0.allBodiesByteCount = 5 }
+    for body in ["12345", "123456", "12345"] {
+      let client = try LoopbackSocket(port: port)
+      client.write("POST / HTTP/1.1\r\nConnection: close\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)")
+      let answer = try #require(client.readToEnd())
+      #expect(answer.hasSuffix(body.utf8.count > 5 ? "BUSY" : body))
+    }
+    await server.drain(timeoutMilliseconds: 0)
+  }
+}
