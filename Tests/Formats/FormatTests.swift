@@ -5,9 +5,6 @@ import Testing
 
 /// The pages of `docs/formats` agree with the modules, and have the sections that comments name.
 @Suite struct FormatTests {
-  /// The folder of the checkout.
-  static let checkout = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
-
   @Test(arguments: files(in: "docs/formats"))
   func examplesMatchTheirBytes(page: String) throws {
     let examples = try load(page).examples
@@ -28,7 +25,7 @@ import Testing
     for file in Self.files(in: "Sources") + Self.files(in: "Tests") where file.hasSuffix(".swift") {
       // The names in this folder are examples of citations.
       guard !#filePath.hasSuffix(file) else { continue }
-      for (name, section) in FormatCitations(try readFile("\(Self.checkout)/\(file)")).found {
+      for (name, section) in FormatCitations(try readFile("\(checkout)/\(file)")).found {
         guard let page = pages["docs/formats/\(name)"] else {
           Issue.record("\(file) cites \(name), which is no page")
           continue
@@ -53,7 +50,7 @@ import Testing
   }
 
   private func load(_ page: String) throws -> FormatPage {
-    try FormatPage(String(decoding: readFile("\(Self.checkout)/\(page)"), as: UTF8.self))
+    try FormatPage(String(decoding: readFile("\(checkout)/\(page)"), as: UTF8.self))
   }
 
   /// Paths of all files below a folder of the checkout.

@@ -7,7 +7,7 @@ import Testing
 /// a decoder. No fuzzer is needed for that.
 @Suite struct CorpusTests {
   /// Where the inputs are kept.
-  private static let folder = #filePath.split(separator: "/").dropLast(2).reduce("") { $0 + "/" + $1 }
+  private static let folder = checkout + "/Tests/Fuzz"
 
   private static let names = FuzzTarget.all.map(\.name)
 

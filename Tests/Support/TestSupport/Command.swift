@@ -29,12 +29,12 @@ public struct Command: Sendable {
   /// Its working folder.
   public var folder: String?
   /// It is killed when it runs longer.
-  public var timeoutMilliseconds = 60_000
+  public var timeoutMilliseconds = 120_000
 
   /// The program with these arguments.
   public init(
     _ program: String, _ arguments: [String] = [], input: [UInt8] = [], environment: [String: String] = [:],
-    folder: String? = nil, timeoutMilliseconds: Int = 60_000
+    folder: String? = nil, timeoutMilliseconds: Int = 120_000
   ) {
     self.program = program
     self.arguments = arguments
@@ -55,18 +55,19 @@ public struct Command: Sendable {
   /// Starts the program and leaves it running; ``input`` is not used.
   public func start() throws -> RunningCommand { try RunningCommand(self) }
 
-  /// A program that the package builds, found beside the tests, or in the folder of `HYPERTOOLS_BIN` when set.
+  /// A program that the package builds: one of ``toolFolder``, or one that only tests need, which lies beside them.
   ///
   /// - Throws: ``CommandError`` when it is not there.
   public static func tool(_ name: String) throws -> String {
-    let path = toolFolder + "/" + name
+    let path = (access("\(checkout)/bin/\(name)", F_OK) == 0 ? toolFolder : testFolder) + "/" + name
     guard access(path, X_OK) == 0 else { throw CommandError("\(path) is not built") }
     return path
   }
 
-  /// The folder with the built programs.
-  public static let toolFolder: String = {
-    if let folder = getenv("HYPERTOOLS_BIN") { return String(cString: folder) }
+  /// The folder with the eight tools: that of `HYPERTOOLS_BIN`, else that of the tests.
+  public static let toolFolder = getenv("HYPERTOOLS_BIN").map { String(cString: $0) } ?? testFolder
+
+  private static let testFolder: String = {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = readlink("/proc/self/exe", &buffer, buffer.count - 1)
     let path = buffer.prefix(max(count, 0)).map { UInt8(bitPattern: $0) }

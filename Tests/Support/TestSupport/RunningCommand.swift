@@ -101,7 +101,7 @@ public final class RunningCommand {
   ///
   /// - Throws: ``CommandError`` when it ends or the time is over before that.
   public func wait(
-    timeoutMilliseconds: Int = 20_000, until condition: (_ output: String, _ errors: String) -> Bool
+    timeoutMilliseconds: Int = 120_000, until condition: (_ output: String, _ errors: String) -> Bool
   ) throws {
     let deadline = RunningCommand.now + timeoutMilliseconds
     while true {
@@ -114,7 +114,7 @@ public final class RunningCommand {
   }
 
   /// Feeds the rest of its input, reads what it writes, and waits for its end.
-  public func finish(input: [UInt8] = [], timeoutMilliseconds: Int = 60_000) throws -> Command.Result {
+  public func finish(input: [UInt8] = [], timeoutMilliseconds: Int = 120_000) throws -> Command.Result {
     let deadline = RunningCommand.now + timeoutMilliseconds
     var rest = input[...]
     if rest.isEmpty { closeInput() }

@@ -12,7 +12,7 @@ public enum Vectors {
   /// The folder the vectors are read from.
   public static let folder: String = {
     if let folder = getenv("HYPERTOOLS_VECTORS") { return String(cString: folder) }
-    return #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 } + "/Vectors"
+    return checkout + "/Tests/Vectors"
   }()
 
   /// The parsed file `name.json`.

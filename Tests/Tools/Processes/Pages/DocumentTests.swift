@@ -9,12 +9,12 @@ import Testing
 
   @Test(arguments: pages)
   func examplesRunAsWritten(page: String) throws {
-    let examples = ManualExamples(document: String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self))
+    let examples = Transcript(document: String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self))
     // The folders that the examples use, with the tools of this build.
     let folder = TemporaryDirectory()
     #expect(symlink(Command.toolFolder, folder.file("bin")) == 0)
     for name in ["examples", "scripts"] { #expect(symlink("\(checkout)/\(name)", folder.file(name)) == 0) }
-    for failure in try examples.failures(in: folder) { Issue.record("\(page): \(failure)") }
+    for failure in try examples.failures(in: folder) { Issue.record("\(page):\(failure)") }
   }
 
   @Test(arguments: pages + files(in: "docs/adr").map { "docs/adr/" + $0 })

@@ -3,9 +3,6 @@ import RegistryNode
 import TestSupport
 import Testing
 
-/// The root folder of the checkout.
-let checkout = #filePath.split(separator: "/").dropLast(5).reduce("") { $0 + "/" + $1 }
-
 /// The names of the files in a folder of the checkout.
 func files(in folder: String) -> [String] {
   guard let directory = opendir("\(checkout)/\(folder)") else { return [] }
@@ -22,9 +19,9 @@ func files(in folder: String) -> [String] {
   @Test(arguments: files(in: "man"))
   func examplesRunAsWritten(page: String) throws {
     let text = String(decoding: try readFile("\(checkout)/man/\(page)"), as: UTF8.self)
-    let examples = ManualExamples(page: text)
-    if page.hasSuffix(".1") { #expect(!examples.examples.isEmpty, "\(page) has no examples") }
-    for failure in try examples.failures() { Issue.record("\(page): \(failure)") }
+    let examples = Transcript(page: text)
+    if page.hasSuffix(".1") { #expect(!examples.steps.isEmpty, "\(page) has no examples") }
+    for failure in try examples.failures() { Issue.record("\(page):\(failure)") }
   }
 
   @Test(arguments: files(in: "bin"))

@@ -1,0 +1,35 @@
+import Glibc
+
+/// How long a test waits for an event. It is far more than any event needs, so that only a fault reaches it.
+public let patience = Duration.seconds(120)
+
+/// Asks again and again until the condition holds.
+///
+/// - Parameter event: what the test waits for, for the error after ``patience``.
+public func eventually(
+  _ event: String, file: String = #fileID, line: Int = #line, _ condition: () throws -> Bool
+) throws {
+  var pauses = Pauses(event: "\(file):\(line): \(event)")
+  while try !condition() { usleep(try pauses.next()) }
+}
+
+/// The same in an asynchronous test, where other tasks must go on meanwhile.
+public func eventually(
+  _ event: String, file: String = #fileID, line: Int = #line, _ condition: () async throws -> Bool
+) async throws {
+  var pauses = Pauses(event: "\(file):\(line): \(event)")
+  while try await !condition() { try await Task.sleep(for: .microseconds(pauses.next())) }
+}
+
+/// Pauses that grow, so that a long wait leaves the processor to the programs that it waits for.
+private struct Pauses {
+  let event: String
+  let end = ContinuousClock.now + patience
+  var microseconds: UInt32 = 1_000
+
+  mutating func next() throws -> UInt32 {
+    guard ContinuousClock.now < end else { throw CommandError("\(event): not within \(patience)") }
+    microseconds = min(microseconds * 5 / 4, 100_000)
+    return microseconds
+  }
+}
