@@ -10,7 +10,7 @@ struct InitCommand: ParsableCommand {
 
   @Option(
     name: .shortAndLong,
-    help: ArgumentHelp("Join the registry with this key instead of creating one.", valueName: "key"))
+    help: ArgumentHelp("The registry's key: join it instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
   func run() throws { try Setup(location: location, options: options, bootstrap: bootstrap?.key).perform() }

@@ -20,7 +20,7 @@ struct RotateCommand: ParsableCommand {
   @Option(
     name: .customLong("seen-within"),
     help: ArgumentHelp(
-      "Without a running node: count a writer as up if it wrote at most this long before the newest entry.",
+      "Without a running node: count a writer as up if it wrote at most this long before the newest log entry.",
       valueName: "time"))
   var window: DurationArgument?
 

@@ -11,7 +11,7 @@ struct RunCommand: ParsableCommand {
 
   @Option(
     name: .shortAndLong,
-    help: ArgumentHelp("Join the registry with this key instead of creating one.", valueName: "key"))
+    help: ArgumentHelp("The registry's key: join it instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
   @Argument(

@@ -22,7 +22,7 @@ struct FollowCommand: ParsableCommand {
 
   @Option(
     name: .customLong("base"),
-    help: ArgumentHelp("The key of the base, to join it.", valueName: "key"))
+    help: ArgumentHelp("The base's key, to join it.", valueName: "key"))
   var base: KeyArgument?
 
   @OptionGroup var encryption: EncryptionOptions
@@ -30,7 +30,7 @@ struct FollowCommand: ParsableCommand {
   @Flag(name: .customLong("init"), help: "Create a base if the namespace has none.")
   var founds = false
 
-  @Flag(name: .customLong("once"), help: "End when all stored nodes are applied.")
+  @Flag(name: .customLong("once"), help: "End when all stored log entries are applied.")
   var once = false
 
   @Flag(name: .customLong("append"), help: "Append the lines of standard input as values.")
@@ -39,7 +39,7 @@ struct FollowCommand: ParsableCommand {
   @Flag(name: .customLong("batch"), help: "With --append: append lines that arrive together as one atomic batch.")
   var batch = false
 
-  @Flag(name: .customLong("optimistic"), help: "Let non-writers append nodes if the program accepts them.")
+  @Flag(name: .customLong("optimistic"), help: "Let non-writers append log entries if the program accepts them.")
   var optimistic = false
 
   @Option(

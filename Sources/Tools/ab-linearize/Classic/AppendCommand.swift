@@ -9,7 +9,7 @@ import ToolKit
 
 struct AppendCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "append", abstract: "Append values to an input, linked to the newest nodes of all inputs.")
+    commandName: "append", abstract: "Append values to an input, linked to the newest log entries of all inputs.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: OutputOptions
@@ -22,7 +22,7 @@ struct AppendCommand: ParsableCommand {
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "Link to these nodes, LOG:LENGTH[,LOG:LENGTH…], instead of the newest; '' to none.", valueName: "clock"))
+      "Link to these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest; '' to none.", valueName: "clock"))
   var clock: ClockArgument?
 
   @Flag(name: .customLong("batch"), help: "Append all values as one batch.")

@@ -4,20 +4,21 @@ import ToolKit
 
 struct CausalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "causal", abstract: "Write the nodes of the inputs from the newest to the oldest.")
+    commandName: "causal", abstract: "Write the log entries of the inputs from the newest to the oldest.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
 
   @Option(
     name: .customLong("clock"),
-    help: ArgumentHelp("Start at these nodes, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.", valueName: "clock"))
+    help: ArgumentHelp(
+      "Start at these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.", valueName: "clock"))
   var clock: ClockArgument?
 
-  @Option(name: .customLong("limit"), help: ArgumentHelp("End after this many nodes.", valueName: "n"))
+  @Option(name: .customLong("limit"), help: ArgumentHelp("End after this many log entries.", valueName: "n"))
   var limit: Int?
 
-  @Flag(name: .customLong("acks"), help: "Also write nodes without a value.")
+  @Flag(name: .customLong("acks"), help: "Also write log entries without a value.")
   var acks = false
 
   func validate() throws {

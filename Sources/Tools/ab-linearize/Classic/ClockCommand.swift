@@ -7,12 +7,12 @@ import ToolKit
 
 struct ClockCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "clock", abstract: "Print how many nodes each input has.")
+    commandName: "clock", abstract: "Print how many log entries each input has.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("latest"), help: "Print what a node appended now would link to.")
+  @Flag(name: .customLong("latest"), help: "Print what a log entry appended now would link to.")
   var latest = false
 
   @Argument(help: "Only these inputs (default: all).")

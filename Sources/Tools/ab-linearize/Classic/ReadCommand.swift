@@ -4,7 +4,7 @@ import ToolKit
 
 struct ReadCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "read", abstract: "Write the nodes of the inputs from the oldest to the newest.")
+    commandName: "read", abstract: "Write the log entries of the inputs from the oldest to the newest.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
@@ -20,7 +20,7 @@ struct ReadCommand: ParsableCommand {
     help: ArgumentHelp("Continue where the last run with this file ended.", valueName: "file"), completion: .file())
   var checkpoint: String?
 
-  @Flag(name: .customLong("resolve"), help: "Also read logs that a node has seen but that are not inputs.")
+  @Flag(name: .customLong("resolve"), help: "Also read logs that a log entry has seen but that are not inputs.")
   var resolve = false
 
   @Flag(name: .customLong("no-wait"), help: "Skip inputs whose next block is missing.")
@@ -31,7 +31,7 @@ struct ReadCommand: ParsableCommand {
     help: ArgumentHelp("How long to wait for a missing block (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  @Flag(name: .customLong("acks"), help: "Also write nodes without a value.")
+  @Flag(name: .customLong("acks"), help: "Also write log entries without a value.")
   var acks = false
 
   func validate() throws {

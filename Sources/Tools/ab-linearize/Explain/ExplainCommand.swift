@@ -7,12 +7,15 @@ import ToolKit
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "Explain the place of a node, and what it waits for.")
+    commandName: "explain", abstract: "Explain the place of a log entry, and what it waits for.")
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: "The nodes: the beginning of the writer's key, a colon, the 1-based length in its log.")
+  @Argument(
+    help: ArgumentHelp(
+      "The log entries: the beginning of the writer's key, a colon, the 1-based length in its log.", valueName: "entry")
+  )
   var node: [String]
 
   func run() throws {

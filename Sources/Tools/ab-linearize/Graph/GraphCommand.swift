@@ -7,7 +7,7 @@ import ToolKit
 
 struct GraphCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "graph", abstract: "Draw the graph of nodes: their references, votes and finality.")
+    commandName: "graph", abstract: "Draw the graph of log entries: their references, votes and finality.")
 
   enum Format: String, CaseIterable, ExpressibleByArgument {
     case text, dot, svg, ndjson
@@ -19,7 +19,7 @@ struct GraphCommand: ParsableCommand {
   @Option(name: .customLong("format"), help: "text, svg, dot (for graphviz) or ndjson (default: text).")
   var format: Format?
 
-  @Option(name: .customLong("around"), help: ArgumentHelp("Show the nodes around this one.", valueName: "node"))
+  @Option(name: .customLong("around"), help: ArgumentHelp("Show the log entries around this one.", valueName: "entry"))
   var around: String?
 
   @Option(name: .customLong("since"), help: ArgumentHelp("Begin at this place in the order.", valueName: "length"))
@@ -28,11 +28,11 @@ struct GraphCommand: ParsableCommand {
   @Option(
     name: .customLong("limit"),
     help: ArgumentHelp(
-      "Show at most this many nodes (default: 200, all as ndjson); with --fold, lines (default: 40).",
+      "Show at most this many log entries (default: 200, all as ndjson); with --fold, lines (default: 40).",
       valueName: "n"))
   var limit: Int?
 
-  @Flag(name: .customLong("fold"), help: "Show the main nodes, and count those between them.")
+  @Flag(name: .customLong("fold"), help: "Show the main log entries, and count those between them.")
   var fold = false
 
   @Flag(name: .customLong("values"), help: "Show the beginning of each value.")

@@ -16,7 +16,7 @@ struct BaseOptions: ParsableArguments {
   @Option(
     name: .customLong("base"),
     help: ArgumentHelp(
-      "The key of the base, if the store has only copies of its logs.", valueName: "key"))
+      "The base's key, if the store has only copies of its logs.", valueName: "key"))
   var base: KeyArgument?
 
   @OptionGroup var encryption: EncryptionOptions

@@ -7,7 +7,7 @@ import ToolKit
 struct EncryptionOptions: ParsableArguments {
   @Option(
     name: .customLong("encryption-key"),
-    help: ArgumentHelp("The file with the key of an encrypted base: 64 hex digits, or 32 bytes.", valueName: "file"),
+    help: ArgumentHelp("The file with the base's encryption key: 64 hex digits, or 32 bytes.", valueName: "file"),
     completion: .file())
   var file: EncryptionKeyArgument?
 

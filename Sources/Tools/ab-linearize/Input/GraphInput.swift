@@ -18,7 +18,7 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "For named or piped logs: a writer whose nodes are votes; repeatable, in order.", valueName: "key"
+      "For named or piped logs: a writer whose log entries are votes; repeatable, in order.", valueName: "key"
     ))
   var indexer: [KeyArgument] = []
 
@@ -28,7 +28,8 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("clock"),
     help: ArgumentHelp(
-      "In the causal order: end at these nodes, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.", valueName: "clock"))
+      "In the causal order: end at these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.",
+      valueName: "clock"))
   var clock: ClockArgument?
 
   private var sources: LogSources { inputs.sources }

@@ -8,13 +8,13 @@ import ToolKit
 
 struct OrderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "order", abstract: "Write the nodes of several logs in their order.")
+    commandName: "order", abstract: "Write the entries of several logs in their order.")
 
   @OptionGroup var sources: LogSources
 
   @Option(
     name: .customLong("indexer"),
-    help: ArgumentHelp("A writer whose nodes are votes; repeatable, in order.", valueName: "key"))
+    help: ArgumentHelp("A writer whose log entries are votes; repeatable, in order.", valueName: "key"))
   var indexer: [KeyArgument] = []
 
   @OptionGroup var stream: StreamOptions

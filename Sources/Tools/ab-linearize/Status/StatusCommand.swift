@@ -18,7 +18,7 @@ struct StatusCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("wait-indexed"),
-    help: "Wait until all nodes, or the first blocks of the view, are indexed and signed.")
+    help: "Wait until all log entries, or the first blocks of the view, are indexed and signed.")
   var waitIndexed = false
 
   @Flag(name: .customLong("wait-synced"), help: "Wait until all known blocks are stored here and ordered.")

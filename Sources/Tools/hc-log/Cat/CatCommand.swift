@@ -15,7 +15,7 @@ struct CatCommand: ParsableCommand {
   @Flag(name: .customLong("json"), help: "Write records of hc-stream(5).")
   var json = false
 
-  @Flag(name: .customLong("oplog"), help: "Decode Autobase messages, and write node records of hc-stream(5).")
+  @Flag(name: .customLong("oplog"), help: "Decode Autobase messages, and write them as log entries, see hc-stream(5).")
   var oplog = false
 
   @OptionGroup var stream: StreamOptions

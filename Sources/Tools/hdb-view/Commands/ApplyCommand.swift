@@ -9,8 +9,8 @@ import ToolKit
 
 struct ApplyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "apply", abstract: "Build the registry's view from ordered nodes.",
-    discussion: "Reads the node records that `ab-linearize order` writes, and applies their operations to a log.")
+    commandName: "apply", abstract: "Build the registry's view from ordered log entries.",
+    discussion: "Reads the log entries that `ab-linearize order` writes, and applies their operations to a log.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

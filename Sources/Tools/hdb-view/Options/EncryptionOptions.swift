@@ -10,13 +10,13 @@ import ToolKit
 struct EncryptionOptions: ParsableArguments {
   @Option(
     name: .customLong("encryption-key"),
-    help: ArgumentHelp("The file with the key of the encrypted base that the view belongs to.", valueName: "file"),
+    help: ArgumentHelp("The file with the encryption key of the base that the view belongs to.", valueName: "file"),
     completion: .file())
   var file: EncryptionKeyArgument?
 
   @Option(
     name: .customLong("base"),
-    help: ArgumentHelp("With --encryption-key: the key of that base.", valueName: "key"))
+    help: ArgumentHelp("With --encryption-key: the base's key.", valueName: "key"))
   var base: KeyArgument?
 
   @Option(
