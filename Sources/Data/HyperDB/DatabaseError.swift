@@ -5,7 +5,7 @@ public enum DatabaseError: Error, Equatable, Sendable {
   case malformed(String)
   /// A collection names a struct that is not in the schema.
   case schemaNotFound(String)
-  /// A key or a record names a field that is not in the struct.
+  /// A key, or a record that is inserted strictly, names a field that is not in the struct.
   case fieldNotFound(String)
   /// A path of an index does not exist.
   case unresolvedPath(String)

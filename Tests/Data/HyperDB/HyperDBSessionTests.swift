@@ -226,11 +226,22 @@ import Testing
     #expect(try new.find("by-a").collect() == [["id": 1, "a": "x", "v": 2]])
   }
 
-  /// A misspelt field would lose its value.
-  @Test func unknownFieldsAreRefused() throws {
+  @Test func unknownMembersAreIgnored() throws {
+    let record: Value = ["name": "a", "driveKey": entry("a")["driveKey"], "type": "t", "colour": "red"]
+    try database.write { try $0.insert(Self.collection, record) }
+    let stored = try #require(try database.get(Self.collection, ["name": "a"]))
+    #expect(stored["type"] == "t" && stored["colour"] == .undefined)
+    // Neither differs from what is stored.
+    try database.insert(Self.collection, record)
+    try database.insert(Self.collection, entry("a"), isStrict: true)
+    #expect(!database.hasUpdates)
+  }
+
+  /// A misspelt member would lose its value.
+  @Test func strictInsertsRefuseUnknownMembers() throws {
     let record: Value = ["name": "a", "colour": "red"]
     #expect(throws: DatabaseError.fieldNotFound("\(Self.collection) has no field colour")) {
-      try database.insert(Self.collection, record)
+      try database.insert(Self.collection, record, isStrict: true)
     }
     #expect(!database.hasUpdates)
   }

@@ -29,15 +29,14 @@ final class CollectionPlan: Sendable {
 
   /// The values of a record's fields, in the order of its struct.
   ///
-  /// - Throws: ``DatabaseError/fieldNotFound(_:)`` when the record has a field that the struct lacks: its value would be
-  ///   lost.
+  /// - Throws: ``DatabaseError/fieldNotFound(_:)`` when `isStrict` and the record has a member that the struct lacks.
   @inline(__always)
-  func arrange(_ record: Value) throws -> [Value] {
+  func arrange(_ record: Value, isStrict: Bool) throws -> [Value] {
     guard case .object(let object) = record else {
       throw DatabaseError.invalidQuery("a record of \(name) is an object, not \(record.kind)")
     }
     var values = object.layout === layout ? object.values : layout.names.map { object[$0] }
-    if object.layout !== layout, values.count(where: \.isPresent) < object.values.count(where: \.isPresent) {
+    if isStrict, object.layout !== layout, values.count(where: \.isPresent) < object.values.count(where: \.isPresent) {
       for (field, value) in zip(object.layout.names, object.values)
       where value.isPresent && layout.position(of: field) == nil {
         throw DatabaseError.fieldNotFound("\(name) has no field \(field)")

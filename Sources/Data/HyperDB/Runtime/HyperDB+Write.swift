@@ -5,17 +5,30 @@ import Hypercore
 extension HyperDB {
   /// Inserts a record, or replaces the one with the same key. ``flush()`` writes it.
   ///
+  /// Members that the collection's struct lacks are not stored, as in the reference implementation: so a program can write
+  /// a newer record with an older schema. ``insert(_:_:isStrict:)`` can refuse them.
+  ///
   /// - Throws: ``DatabaseError/unknownCollection(_:)``, an `EncodingError` or `IndexError` when the record does not fit
   ///   its struct or keys, and errors of the bee.
   public func insert(_ collection: String, _ record: Value) throws {
-    try bee.log.reading { try put(collection, record) }
+    try insert(collection, record, isStrict: false)
   }
 
-  private func put(_ collection: String, _ record: Value) throws {
+  /// Inserts a record as ``insert(_:_:)`` does, and can refuse one that would lose a value, such as that of a misspelt
+  /// member.
+  ///
+  /// - Parameter isStrict: whether to refuse members that the collection's struct lacks, instead of ignoring them. The
+  ///   members of nested structs are not checked.
+  /// - Throws: ``DatabaseError/fieldNotFound(_:)`` for such a member, and the errors of ``insert(_:_:)``.
+  public func insert(_ collection: String, _ record: Value, isStrict: Bool) throws {
+    try bee.log.reading { try put(collection, record, isStrict) }
+  }
+
+  private func put(_ collection: String, _ record: Value, _ isStrict: Bool) throws {
     let view = try changeable()
     guard let position = schema.collection(collection) else { throw DatabaseError.unknownCollection(collection) }
     let plan = schema.collections[position]
-    let values = try plan.arrange(record)
+    let values = try plan.arrange(record, isStrict: isStrict)
     let key = try plan.key.encode(values)
     let value = try plan.encode(values)
     let previous = try view.get(key)?.value

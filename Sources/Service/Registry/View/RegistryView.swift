@@ -50,7 +50,7 @@ public final class RegistryView {
   /// Inserts an entry, or replaces the one with the same name, in a transaction of its own. An unchanged entry appends
   /// nothing.
   public func put(_ entry: Entry) throws {
-    try database.insert(Self.entries, entry.value)
+    try database.insert(Self.entries, entry.value, isStrict: true)
     try database.flush()
   }
 
