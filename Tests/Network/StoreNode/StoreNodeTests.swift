@@ -8,14 +8,6 @@ import Testing
 import Transport
 
 @Suite struct StoreNodeTests {
-  private func eventually(_ what: String, _ isTrue: () async throws -> Bool) async throws {
-    for _ in 0..<4_000 {
-      if try await isTrue() { return }
-      try await Task.sleep(for: .milliseconds(5))
-    }
-    Issue.record("not reached: \(what)")
-  }
-
   /// Starts a node that listens, and has a log with one block.
   private func writer(
     in folder: TemporaryDirectory, allowed: Set<Fixed32>? = nil

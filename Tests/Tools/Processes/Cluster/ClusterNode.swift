@@ -109,15 +109,6 @@ final class ClusterNode {
   }
 }
 
-/// Waits until a condition holds that takes a command to check.
-func eventually(_ what: String, _ isSo: () throws -> Bool) async throws {
-  let end = ContinuousClock.now + .seconds(40)
-  while try !isSo() {
-    guard ContinuousClock.now < end else { throw CommandError("it did not come that \(what)") }
-    try await Task.sleep(for: .milliseconds(50))
-  }
-}
-
 extension Status {
   var indexerCount: Int { (writers ?? []).count { $0.isIndexer } }
 }
@@ -151,7 +142,7 @@ struct Cluster {
   static func waitUntilFormed(_ nodes: [ClusterNode]) async throws {
     for node in nodes {
       try await node.wait("\(nodes.count) indexers") { $0.indexerCount == nodes.count }
-      try await eventually("\(node.name) has met all others") {
+      try eventually("\(node.name) has met all others") {
         let status = try JSON(parsing: node.store.admin("status", "--json").output)
         return status["peers"]?.array?.allSatisfy { $0["connected"] == true } == true
           && status["writers"]?.array?.allSatisfy { $0["name"]?.string != nil } == true

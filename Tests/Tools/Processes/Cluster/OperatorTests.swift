@@ -14,7 +14,7 @@ import Testing
     let ben = try ClusterNode(bootstrap: base, peers: [anna], options: ["--name", "ben"])
     let carla = try ClusterNode(bootstrap: base, peers: [anna, ben], options: ["--name", "carla"])
     for (node, name) in [(ben, "ben"), (carla, "carla")] {
-      try await admit(name, at: anna)
+      try admit(name, at: anna)
       try await node.waitForMessage("I have become an indexer to the autobase")
     }
     try await Cluster.waitUntilFormed([anna, ben, carla])
@@ -22,8 +22,8 @@ import Testing
   }
 
   /// Adds a node by its name, as soon as the name is known.
-  private func admit(_ name: String, at node: ClusterNode) async throws {
-    try await eventually("\(name) is heard of") { try node.store.admin("add-writer", "--dry-run", name).status == 0 }
+  private func admit(_ name: String, at node: ClusterNode) throws {
+    try eventually("\(name) is heard of") { try node.store.admin("add-writer", "--dry-run", name).status == 0 }
     let result = try node.store.admin("add-writer", name)
     #expect(result.status == 0 && result.text.contains("(\(name))"), "\(result.messages)")
   }
@@ -33,11 +33,11 @@ import Testing
     let (anna, ben, carla) = (nodes[0], nodes[1], nodes[2])
     let dora = try ClusterNode(
       bootstrap: try await anna.status().baseKey, peers: [anna, ben], options: ["--name", "dora"])
-    try await eventually("all is well") { try ben.store.admin("status", "--check").status == 0 }
+    try eventually("all is well") { try ben.store.admin("status", "--check").status == 0 }
     #expect(try anna.store.admin("doctor", "--quick").text.contains("ok    members   all 3 are up"))
 
     // A node that is online is replaced only with --live.
-    try await eventually("dora is heard of") { try anna.store.admin("rotate", "--dry-run", "ben", "dora").status == 5 }
+    try eventually("dora is heard of") { try anna.store.admin("rotate", "--dry-run", "ben", "dora").status == 5 }
     let living = try anna.store.admin("rotate", "--dry-run", "ben", "dora")
     #expect(living.messages.contains("(ben) is up") && living.messages.contains("--live"), "\(living.messages)")
     #expect(living.messages.contains("if it has only just failed, try again in 10 s"), "\(living.messages)")
@@ -80,7 +80,7 @@ import Testing
         return indexers.count == 3 && !indexers.contains(lost)
       }
     }
-    try await eventually("all is well again") { try ben.store.admin("status", "--check").status == 0 }
+    try eventually("all is well again") { try ben.store.admin("status", "--check").status == 0 }
 
     // The replaced node has written before, so it would count as an indexer at once. It may replace another node only
     // after it has been started.
@@ -107,7 +107,7 @@ import Testing
     let base = try await anna.status().baseKey
     let twins = try (0..<2).map { _ in try ClusterNode(bootstrap: base, peers: [anna], options: ["--name", "twin"]) }
     func dry() throws -> String { try anna.store.admin("add-writer", "--dry-run", "twin").messages }
-    try await eventually("both are heard of") { try dry().contains("2 nodes are called twin") }
+    try eventually("both are heard of") { try dry().contains("2 nodes are called twin") }
     #expect(try anna.store.admin("add-writer", "twin").status == 2)
     #expect(try anna.store.admin("add-writer", "nobody").messages.contains("no node is called nobody"))
     // The key works. After that, the name is no longer ambiguous.
