@@ -46,6 +46,7 @@ import Testing
     }
   }
 
+  /// Blocks are taken under any head that the writer signed (docs/adr/0013-blocks-under-an-older-head.md).
   @Test(arguments: liveSeeds) func blocksAreFetchedUnderAnOlderHead(seed: UInt64) throws {
     let world = try World(seed: seed)
     let (network, ahead, behind) = (world.network, world.ahead, world.behind)
@@ -173,7 +174,8 @@ import Testing
     }
   }
 
-  /// The only peer with the blocks has none of the earlier ones, and proves its blocks only under an older head.
+  /// The only peer with the blocks has none of the earlier ones, and proves its blocks only under an older head: the
+  /// others ask it for that head.
   @Test(arguments: liveSeeds) func partialCopiesProveTheirBlocksUnderAnOlderHead(seed: UInt64) throws {
     let network = TestNetwork(seed: seed)
     let size = [8, 40, 300].randomElement(using: &network.random) ?? 8

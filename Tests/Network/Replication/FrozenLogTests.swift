@@ -49,6 +49,8 @@ import Testing
     for (index, block) in testBlocks(0..<40).enumerated() { #expect(try log.get(UInt64(index)) == block) }
   }
 
+  /// A node has the head of a log with two histories, but not its last blocks. Peers that have frozen the log go on
+  /// sending them.
   @Test func blocksOfTheOwnHistoryStillArrive() throws {
     for noticesTheSecond in [true, false] {
       let (first, second) = try histories()

@@ -300,7 +300,8 @@ let liveSeeds: Range<UInt64> = 0..<(getenv("HYPERTOOLS_LONG") == nil ? 6 : 300)
     }
   }
 
-  /// Two histories of the same length look the same in all messages that peers send unasked.
+  /// Two histories of the same length look the same in all messages that peers send unasked, so a writer asks each peer
+  /// for a proof when they meet.
   @Test(arguments: liveSeeds) func conflictingHistoriesOfOneLengthAreDetected(seed: UInt64) throws {
     let network = TestNetwork(seed: seed)
     let writer = network.add(try TestNode(testKeyPair(7)))

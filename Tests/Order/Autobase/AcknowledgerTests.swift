@@ -26,6 +26,7 @@ import Testing
   }
 
   /// An indexer whose vote is missing answers before the interval is over, and no indexer answers without a reason.
+  /// One that cannot vote yet, since it must fetch blocks of views first, does not try again with every block.
   @Test func neededAnswersDoNotWait() throws {
     var generator = SeededGenerator(seed: 5)
     for _ in 0..<100 {

@@ -80,8 +80,8 @@ private struct Crowd {
 }
 
 @Suite struct LivenessTests {
-  /// All entries of a burst become final without further writes. With only the votes that the rules ask for, some of
-  /// these seeds would stop before that.
+  /// All entries of a burst become final without further writes. When indexers vote at the same moment, the rules may
+  /// ask none of them for another vote, as with some of these seeds: one votes all the same after a while.
   @Test func burstsBecomeFinal() throws {
     for seed: UInt64 in 0..<32 {
       var crowd = try Crowd(seed: seed, indexers: 3)

@@ -127,6 +127,7 @@ import Testing
     return (before, member.node.base.local?.length ?? 0)
   }
 
+  /// Until the node has received the end of its log, it writes nothing, and its status says why.
   @Test func nodeWaitsWithoutPeers() throws {
     do { try RegistryNode(Corestore(directory: path)).base.append([1]) }
     loseDatabase()
