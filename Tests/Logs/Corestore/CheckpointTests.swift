@@ -65,7 +65,7 @@ import Testing
     }
     #expect(longest > 300)
     // Without readers the log restarts soon.
-    while storage.database.walIndex?.length ?? 0 > 100 { try write(1) }
+    while storage.database.walIndex?.length ?? 0 > 100, log.length < 2000 { try write(1) }
     #expect(log.length < 2000)
     #expect(try reader.get(name: "log").length == log.length)
     #expect(try store.health().problems.isEmpty)

@@ -32,7 +32,7 @@ import Testing
     // The first job blocks the thread until all others wait, so that they share a transaction.
     let gate = Gate()
     async let first: UInt64 = queue.run { store in
-      gate.wait()
+      try gate.wait()
       return try store.get(name: "log").append([[0]])
     }
     let failures = await withTaskGroup(of: Int.self) { group in
@@ -69,7 +69,7 @@ import Testing
     #expect(rename(directory.path + "/store", directory.path + "/elsewhere") == 0)
     let gate = Gate()
     let runs = Counter()
-    queue.submit({ _ in gate.wait() }, done: { _ in })
+    queue.submit({ _ in try gate.wait() }, done: { _ in })
     let failures = await withTaskGroup(of: Bool.self) { group in
       for _ in 0..<20 {
         group.addTask {
@@ -121,6 +121,6 @@ import Testing
   private final class Gate: Sendable {
     private let isOpen = Mutex(false)
     func open() { isOpen.withLock { $0 = true } }
-    func wait() { while !isOpen.withLock({ $0 }) { usleep(1000) } }
+    func wait() throws { try eventually("the gate opens") { isOpen.withLock { $0 } } }
   }
 }

@@ -176,13 +176,18 @@ import Testing
 
   @Test func readOnlyFolderCanBeRead() throws {
     try prepare()
-    guard Command.isRoot else { return }
-    // All users can read the store, but only root can write it.
-    for path in ["", "/store.db", "/notify"] { chmod(directory.path + path, path.isEmpty ? 0o755 : 0o644) }
+    // Root may write anything, so its helper becomes another user.
+    let user = Command.isRoot ? "65534" : "0"
+    func setRights(folder: mode_t, files: mode_t) {
+      chmod(directory.path, folder)
+      for name in ["store.db", "notify"] { chmod(directory.file(name), files) }
+    }
+    setRights(folder: 0o555, files: 0o444)
     let helper = try Command.tool("store-helper")
-    let reader = try Command(helper, ["open", directory.path, "read", "65534"]).run()
+    let reader = try Command(helper, ["open", directory.path, "read", user]).run()
     #expect(reader.text == "length 200\n", "\(reader.text)")
-    let writer = try Command(helper, ["open", directory.path, "write", "65534"]).run()
+    let writer = try Command(helper, ["open", directory.path, "write", user]).run()
+    setRights(folder: 0o755, files: 0o644)
     #expect(writer.text.hasPrefix("error localIO: "), "\(writer.text)")
     #expect(writer.text.contains(directory.path))
     #expect(try Corestore(directory: directory.path).get(name: "log").length == 200)

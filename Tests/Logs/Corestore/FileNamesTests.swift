@@ -51,7 +51,7 @@ import Testing
     let store = try Corestore(directory: path)
     let log = try store.get(name: "log")
     // Wait until a check of the folder alone is enough.
-    while !FileStamp(path)!.isSettled(at: now) { usleep(10_000) }
+    try eventually("the folder is old enough") { FileStamp(path)!.isSettled(at: now) }
     for _ in 0..<3 { try log.append([[1]]) }
     let undo = try move(.log)
     expectUnavailable { try log.append([[2]]) }
@@ -70,16 +70,18 @@ import Testing
   @Test func movedParentFolderIsDetected() throws {
     let store = try Corestore(directory: path + "/deep/store")
     let log = try store.get(name: "log")
-    while !FileStamp(path + "/deep/store")!.isSettled(at: now) { usleep(10_000) }
+    try eventually("the folder is old enough") { FileStamp(path + "/deep/store")!.isSettled(at: now) }
     try log.append([[1]])
     let undo = try move(.folder)
     var written = 0
     do {
-      while written < 100_000 {
-        try log.append([[1]])
-        written += 1
+      try eventually("the move is noticed") {
+        for _ in 0..<10 {
+          try log.append([[1]])
+          written += 1
+        }
+        return false
       }
-      Issue.record("it was never noticed")
     } catch { #expect(error is StoreUnavailable, "\(error)") }
     undo()
     // Nothing was lost: all blocks are in the moved folder.

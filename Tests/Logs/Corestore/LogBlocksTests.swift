@@ -25,17 +25,17 @@ private actor Reader {
   }
 }
 
-@Suite struct LogBlocksTests {
+@Suite(.timeLimit(.minutes(5))) struct LogBlocksTests {
   @Test func blocksOfOtherProcessesArrive() async throws {
     let folder = TemporaryDirectory()
     let reader = try Reader(Corestore(directory: folder.file("store")))
     try await reader.append("one")
     async let end: Void = reader.follow(until: "four")
-    while await reader.seen.isEmpty { await Task.yield() }
+    try await eventually("the first block") { await !reader.seen.isEmpty }
     // Opened again, the store is another one, as in another process.
     let other = try Corestore(directory: folder.file("store")).get(name: "events")
     for text in ["two", "three"] { try other.append([Array(text.utf8)]) }
-    while await reader.seen.count < 3 { try await Task.sleep(for: .milliseconds(1)) }
+    try await eventually("the blocks of the other process") { await reader.seen.count >= 3 }
     try await reader.append("four")
     try await end
     #expect(await reader.seen == ["one", "two", "three", "four"])
@@ -54,7 +54,7 @@ private actor Reader {
     let reader = try Reader(Corestore.inMemory())
     for text in ["one", "two"] { try await reader.append(text) }
     let end = Task { try await reader.follow(until: "three") }
-    while await reader.seen.count < 2 { await Task.yield() }
+    try await eventually("both blocks") { await reader.seen.count >= 2 }
     try await reader.truncate(to: 1)
     await #expect(throws: LogBlocks.Truncated.self) { try await end.value }
   }

@@ -101,7 +101,7 @@ import Testing
     #expect(try restored.get(name: "log").isWritable)
     #expect(try restored.health().openSecrets.isEmpty)
     // Not in the archive without them.
-    let plain = try Command("zstd", ["-dc"], input: backup(store).bytes).run()
+    let plain = try Command("sh", ["-c", "zstd -dc"], input: backup(store).bytes).run()
     #expect(plain.status != 0 || !plain.output.contains(seed))
   }
 
@@ -177,7 +177,8 @@ import Testing
     for bytes in [[], Array("hello".utf8), [UInt8](repeating: 0, count: 5000)] as [[UInt8]] {
       #expect(throws: BackupError.self) { _ = try reader(bytes) }
     }
-    let tar = try Command("sh", ["-c", "tar cf - -C / etc/hostname | zstd -c"]).run()
+    try directory.write("other", [1])
+    let tar = try Command("sh", ["-c", "tar cf - other | zstd -c"], folder: directory.path).run()
     if tar.status == 0, !tar.output.isEmpty {
       #expect(throws: BackupError.self) { _ = try reader(tar.output) }
     }

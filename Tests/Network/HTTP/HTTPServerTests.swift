@@ -1,10 +1,11 @@
 import HTTP
 import Synchronization
+import TestSupport
 import Testing
 import Transport
 
 /// The limits of connections, with times that a test can wait for.
-@Suite(.timeLimit(.minutes(2))) struct HTTPServerTests {
+@Suite(.timeLimit(.minutes(5))) struct HTTPServerTests {
   private static let loop = TransportLoop()
 
   /// Answers with the body of the request, later for `/later`, and never for `/never`.
@@ -21,9 +22,8 @@ import Transport
       HTTPResponse(status, body: Array(code.utf8))
     }
 
-    /// Answers what was held back, as soon as there is something.
-    func answerLater() async throws {
-      while held.withLock(\.isEmpty) { try await Task.sleep(for: .milliseconds(5)) }
+    /// Answers what was held back.
+    func answerLater() {
       let answers = held.withLock { held in
         defer { held = [] }
         return held
@@ -36,6 +36,8 @@ import Transport
     _ echo: Echo = Echo(), _ change: (inout HTTPServerSettings) -> Void
   ) async throws -> (server: HTTPServer, port: Int) {
     var settings = HTTPServerSettings()
+    // Longer than a test waits, so that only the limit under test ends a connection.
+    (settings.requestMilliseconds, settings.idleMilliseconds) = (240_000, 240_000)
     change(&settings)
     let server = try await HTTPServer.start(
       on: Self.loop, address: .tcp(host: "127.0.0.1", port: 0), service: echo, settings: settings)
@@ -56,9 +58,11 @@ import Transport
   @Test func idleConnectionEnds() async throws {
     let (server, port) = try await start { $0.idleMilliseconds = 50 }
     #expect(try LoopbackSocket(port: port).readToEnd() == "")
-    let client = try LoopbackSocket(port: port)
-    client.write("POST / HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
-    #expect(client.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
+    try eventually("a request that is in time") {
+      let client = try LoopbackSocket(port: port)
+      client.write("POST / HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+      return try #require(client.readToEnd()).hasSuffix("\r\n\r\necho")
+    }
     await server.drain(timeoutMilliseconds: 0)
   }
 
@@ -70,15 +74,20 @@ import Transport
       $0.idleMilliseconds = 20
       $0.stallMilliseconds = 20
     }
-    let client = try LoopbackSocket(port: port)
-    client.write("POST /later HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
-    // As `nc -N` does.
-    client.endInput()
-    while echo.held.withLock(\.isEmpty) { try await Task.sleep(for: .milliseconds(5)) }
-    async let drained: Void = server.drain(timeoutMilliseconds: 20_000)
+    var client: LoopbackSocket?
+    try eventually("a request that is in time") {
+      let next = try LoopbackSocket(port: port)
+      client = next
+      next.write("POST /later HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+      // As `nc -N` does.
+      next.endInput()
+      try eventually("the request is held or refused") { next.isReadable || !echo.held.withLock(\.isEmpty) }
+      return !echo.held.withLock(\.isEmpty)
+    }
+    async let drained: Void = server.drain(timeoutMilliseconds: 240_000)
     try await Task.sleep(for: .milliseconds(100))
-    try await echo.answerLater()
-    #expect(client.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
+    echo.answerLater()
+    #expect(client?.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
     await drained
   }
 

@@ -5,7 +5,7 @@ import TestSupport
 final class LoopbackSocket {
   private let descriptor: Int32
 
-  init(port: Int) throws { descriptor = try connectToLoopback(port: port, timeoutSeconds: 20) }
+  init(port: Int) throws { descriptor = try connectToLoopback(port: port, timeoutSeconds: 120) }
 
   deinit { close(descriptor) }
 
@@ -16,6 +16,12 @@ final class LoopbackSocket {
 
   /// Says that no more input follows.
   func endInput() { shutdown(descriptor, Int32(SHUT_WR)) }
+
+  /// Whether the server has answered or closed.
+  var isReadable: Bool {
+    var item = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    return poll(&item, 1, 0) > 0
+  }
 
   /// Everything until the server closes; nil when it does not.
   func readToEnd() -> String? {

@@ -16,13 +16,15 @@ import Transport
       loop.execute {
         let now = loop.now
         let late = now + 20
-        let second = Alarm(on: loop) { rings.times.append($0) }
-        let first = Alarm(on: loop) { _ in second.set(late) }
         let last = Alarm(on: loop) { _ in end.resume(returning: late) }
+        let second = Alarm(on: loop) {
+          rings.times.append($0)
+          last.set(max($0, late) + 20)
+        }
+        let first = Alarm(on: loop) { _ in second.set(late) }
         rings.alarms = [first, second, last]
         first.set(now)
         second.set(now)
-        last.set(late + 20)
       }
     }
     #expect(rings.times.count == 1 && rings.times.allSatisfy { $0 >= late })

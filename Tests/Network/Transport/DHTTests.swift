@@ -4,6 +4,7 @@ import Glibc
 import HyperDHT
 import HypercoreCrypto
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
@@ -44,7 +45,7 @@ final class LoneDHTNode: Sendable {
 }
 
 /// Connections to servers of which only the key is known.
-@Suite struct DHTTests {
+@Suite(.timeLimit(.minutes(5))) struct DHTTests {
   /// A server that is found by its key, on a loop of its own.
   private struct KeyServer {
     let server: TestServer
@@ -71,7 +72,7 @@ final class LoneDHTNode: Sendable {
   }
 
   private func client(
-    of key: Fixed32, on loop: TransportLoop, settings: TransportSettings = TransportSettings(),
+    of key: Fixed32, on loop: TransportLoop, settings: TransportSettings = .patient,
     onClose: (@Sendable (TransportError) -> Void)? = nil
   ) async throws -> RPCClient {
     var generator = SystemRandomNumberGenerator()
@@ -114,11 +115,7 @@ final class LoneDHTNode: Sendable {
       try await group.waitForAll()
     }
     await loop.shutdown()
-    for _ in 0..<1000 {
-      if await server.server.server.connectionCount() == 0 { break }
-      try await Task.sleep(for: .milliseconds(2))
-    }
-    #expect(await server.server.server.connectionCount() == 0)
+    try await server.server.waitUntilAllHaveLeft()
     await server.server.stop()
     await node.stop()
   }
@@ -135,9 +132,13 @@ final class LoneDHTNode: Sendable {
       #expect(reason == .closedByPeer)
       break
     }
-    // It has taken its announcement back.
-    let error = await #expect(throws: TransportError.self) { try await self.client(of: first.key, on: loop) }
-    #expect(error?.dhtFailure == .notAnnounced)
+    // A server takes its announcement back, but waits only a moment for the DHT.
+    try await eventually("a farewell that is in time") {
+      let error = await #expect(throws: TransportError.self) { try await self.client(of: first.key, on: loop) }
+      if error?.dhtFailure == .notAnnounced { return true }
+      try await KeyServer(node, keyPair: first.server.keyPair).server.stop()
+      return false
+    }
 
     let second = try await KeyServer(node, keyPair: first.server.keyPair)
     let again = try await self.client(of: first.key, on: loop)
@@ -173,7 +174,9 @@ final class LoneDHTNode: Sendable {
     let loop = try loop(node)
     let client = try await client(of: server.key, on: loop)
     let (sizes, feed) = AsyncStream.makeStream(of: Int?.self)
-    client.call("one-by-one", batch: (0..<6).map { [$0] }) { feed.yield(try? $1.get().count) }
+    client.call("one-by-one", batch: (0..<6).map { [$0] }, timeoutMilliseconds: longTime) {
+      feed.yield(try? $1.get().count)
+    }
     for await size in sizes.prefix(6) { #expect(size == 1 + (1 << 20)) }
     await loop.shutdown()
     await server.server.stop()

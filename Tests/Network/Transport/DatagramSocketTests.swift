@@ -4,7 +4,7 @@ import Testing
 
 @testable import Transport
 
-@Suite struct DatagramSocketTests {
+@Suite(.timeLimit(.minutes(5))) struct DatagramSocketTests {
   private static let anywhere = DatagramSocket.Address(host: IPv4Address(bits: 0x7f00_0001), port: 0)
 
   /// A datagram that the system refuses would end a channel, and must not end the socket.

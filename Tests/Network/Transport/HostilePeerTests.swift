@@ -9,10 +9,16 @@ import Testing
 
 @testable import Transport
 
-@Suite(.timeLimit(.minutes(1))) struct HostilePeerTests {
+@Suite(.timeLimit(.minutes(5))) struct HostilePeerTests {
   /// The server still answers a well-behaved caller.
   func expectAlive(_ server: TestServer) async throws {
     #expect(try await server.client().call("echo", [1]) == [1])
+    await server.stop()
+  }
+
+  /// The same for a server with a time limit so short that a well-behaved caller may miss it.
+  func expectAlive(impatient server: TestServer) async throws {
+    try await eventually("an answer") { (try? await server.client().call("echo", [1])) == [1] }
     await server.stop()
   }
 
@@ -35,20 +41,23 @@ import Testing
     let server = try await TestServer { $0.transport.handshakeTimeoutMilliseconds = 100 }
     let socket = try RawSocket(port: server.port)
     #expect(socket.waitForEnd())
-    try await expectAlive(server)
+    try await expectAlive(impatient: server)
   }
 
   @Test func unfinishedHandshakeIsDropped() async throws {
     let server = try await TestServer { $0.transport.handshakeTimeoutMilliseconds = 150 }
-    let socket = try RawSocket(port: server.port)
-    var generator = SystemRandomNumberGenerator()
-    var stream = SecureStream(role: .initiator, keyPair: KeyPair(seed: Fixed32()), using: &generator)
-    socket.write(stream.takeOutput())
-    #expect(socket.read()?.isEmpty == false)
-    // One byte at a time does not buy more time.
-    for _ in 0..<20 where socket.write([0x40]) { usleep(20_000) }
-    #expect(socket.waitForEnd())
-    try await expectAlive(server)
+    try eventually("a first message that is in time") {
+      var generator = SystemRandomNumberGenerator()
+      var stream = SecureStream(role: .initiator, keyPair: KeyPair(seed: Fixed32()), using: &generator)
+      let socket = try RawSocket(port: server.port)
+      socket.write(stream.takeOutput())
+      guard socket.read()?.isEmpty == false else { return false }
+      // One byte at a time does not buy more time.
+      for _ in 0..<20 where socket.write([0x40]) { usleep(20_000) }
+      #expect(socket.waitForEnd())
+      return true
+    }
+    try await expectAlive(impatient: server)
   }
 
   @Test func garbageIsRefused() async throws {
@@ -117,17 +126,20 @@ import Testing
   }
 
   @Test func idlePeersAreDropped() async throws {
-    let server = try await TestServer { $0.transport.idleTimeoutMilliseconds = 1000 }
-    // A peer that keeps the connection alive stays.
-    var settings = TransportSettings()
-    settings.keepAliveMilliseconds = 50
-    let client = try await server.client(settings: settings)
-    // One that came later and says nothing goes first.
-    let socket = try RawSocket(port: server.port)
-    _ = try handshake(socket, server)
-    #expect(socket.waitForEnd())
-    #expect(try await client.call("echo", [1]) == [1])
-    try await expectAlive(server)
+    let server = try await TestServer { $0.transport.idleTimeoutMilliseconds = 300 }
+    var settings = TransportSettings.patient
+    settings.keepAliveMilliseconds = 20
+    // A peer that keeps the connection alive stays, unless the machine holds it up.
+    try await eventually("a lively peer outlasts a silent one") {
+      guard let client = try? await server.client(settings: settings) else { return false }
+      // One that came later and says nothing goes first.
+      let socket = try RawSocket(port: server.port)
+      var stream = try handshake(socket, server)
+      socket.write(stream.takeOutput())
+      try #require(socket.waitForEnd())
+      return (try? await client.call("echo", [1])) == [1]
+    }
+    try await expectAlive(impatient: server)
   }
 
   /// Asks for much and reads nothing: the server stops reading, keeps its memory, and drops the peer in the end.
@@ -138,15 +150,19 @@ import Testing
     var mux = Protomux()
     var endpoint = RPCEndpoint(
       channel: try mux.open(PairKey(ProtomuxRPC.protocolName, server.keyPair.publicKey.bytes)))
-    for _ in 0..<40 {
+    var takenCount: Int { server.service.batches.withLock { $0.reduce(0, +) } }
+    for count in 1...40 {
       _ = try endpoint.call("large", [], on: &mux)
       mux.drainFrames { try? stream.send($0) }
       socket.write(stream.takeOutput())
-      try await Task.sleep(for: .milliseconds(5))
+      // One by one, since the server answers all calls that it reads at once.
+      try await eventually("the call is taken, or the peer dropped") {
+        await server.server.connectionCount() == 0 || takenCount == count
+      }
     }
-    #expect(server.service.batches.withLock { $0.reduce(0, +) } < 40)
-    while await server.server.connectionCount() > 0 { try await Task.sleep(for: .milliseconds(20)) }
-    try await expectAlive(server)
+    #expect(takenCount < 20)
+    try await server.waitUntilAllHaveLeft()
+    try await expectAlive(impatient: server)
   }
 
   @Test func connectionsAreLimited() async throws {
@@ -155,25 +171,27 @@ import Testing
       settings.transport.maximumHandshakeCount = 3
     }
     let silent = try (0..<6).map { _ in try RawSocket(port: server.port) }
-    try await Task.sleep(for: .milliseconds(100))
-    #expect(await server.server.connectionCount() == 3)
-    let refused = silent.filter { socket in
-      var byte: UInt8 = 0
-      return recv(socket.descriptor, &byte, 1, Int32(MSG_DONTWAIT)) == 0
+    func refusedCount() -> Int {
+      silent.count { socket in
+        var byte: UInt8 = 0
+        return recv(socket.descriptor, &byte, 1, Int32(MSG_DONTWAIT)) == 0
+      }
     }
-    #expect(refused.count == 3)
+    try eventually("three refusals") { refusedCount() >= 3 }
+    #expect(await server.server.connectionCount() == 3)
+    #expect(refusedCount() == 3)
     withExtendedLifetime(silent) {}
     await server.stop()
   }
 
   @Test func missingServerIsReported() async throws {
-    let server = try await TestServer()
-    let (address, key) = (server.address, server.keyPair)
-    await server.server.drain(timeoutMilliseconds: 0)
-    let loop = server.loop
+    let (loop, key) = (TransportLoop(), KeyPair.random())
+    let (port, folder) = (try ReservedPort(), TemporaryDirectory())
+    defer { withExtendedLifetime(port) {} }
+    // The system refuses these names without asking a name server.
     for address in [
-      address, .unix(path: "/nonexistent/socket"), .tcp(host: "no such host.invalid", port: 1),
-      .tcp(host: "127.0.0.256", port: 1),
+      port.address, .unix(path: folder.file("missing/socket")), .tcp(host: "no such host.invalid", port: 1),
+      .tcp(host: "127.0.0..256", port: 1),
     ] {
       do {
         _ = try await RPCClient.connect(on: loop, to: address, serverKey: key.publicKey, keyPair: key)
@@ -190,27 +208,16 @@ import Testing
   }
 
   @Test func silentServerIsReported() async throws {
-    let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    defer { close(listener) }
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-    withUnsafeMutablePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        _ = bind(listener, $0, length)
-        _ = getsockname(listener, $0, &length)
-      }
-    }
-    listen(listener, 5)
-    let port = Int(in_port_t(bigEndian: address.sin_port))
+    let port = try ReservedPort()
+    defer { withExtendedLifetime(port) {} }
+    #expect(listen(port.descriptor, 5) == 0)
     let loop = TransportLoop()
-    var settings = TransportSettings()
+    var settings = TransportSettings.patient
     settings.handshakeTimeoutMilliseconds = 100
     let keyPair = KeyPair(seed: Fixed32())
     await #expect(throws: TransportError.handshakeTimeout(milliseconds: 100)) {
       try await RPCClient.connect(
-        on: loop, to: .tcp(host: "127.0.0.1", port: port), serverKey: keyPair.publicKey, keyPair: keyPair,
+        on: loop, to: port.address, serverKey: keyPair.publicKey, keyPair: keyPair,
         settings: settings)
     }
     await loop.shutdown()

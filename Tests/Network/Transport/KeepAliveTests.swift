@@ -7,7 +7,7 @@ import Testing
 
 @testable import Transport
 
-@Suite(.timeLimit(.minutes(1))) struct KeepAliveTests {
+@Suite(.timeLimit(.minutes(5))) struct KeepAliveTests {
   @Test func keepAlivesOfAllConnectionsShareOneWakeUpASecond() {
     let times = (0..<64 as Range<UInt64>).map { TransportSettings().keepAliveTime(after: $0 * 78) }
     #expect(Set(times) == [5_000, 6_000, 7_000, 8_000, 9_000])

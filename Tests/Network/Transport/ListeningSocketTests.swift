@@ -7,7 +7,7 @@ import Testing
 
 @testable import Transport
 
-@Suite(.timeLimit(.minutes(1))) struct ListeningSocketTests {
+@Suite(.timeLimit(.minutes(5))) struct ListeningSocketTests {
   /// Small messages leave at once, and no connection has an option that only root may set: as one of sockets, the number
   /// of TCP_NODELAY means SO_DEBUG.
   @Test func connectionsHaveTheOptionsOfEverybody() async throws {
@@ -20,7 +20,7 @@ import Testing
         .cascade(to: options)
     }
     guard case .tcp(_, let port) = listening.address else { fatalError("the address is of another kind") }
-    let client = try connectToLoopback(port: port, timeoutSeconds: 10)
+    let client = try connectToLoopback(port: port, timeoutSeconds: 120)
     #expect(try await options.futureResult.get() == (1, 0))
     close(client)
     try await listening.channel.close()

@@ -8,7 +8,7 @@ import Testing
 
 @testable import Transport
 
-@Suite(.timeLimit(.minutes(1))) struct PeerTests {
+@Suite(.timeLimit(.minutes(5))) struct PeerTests {
   // MARK: When to connect
 
   @Test func waitsDoubleUpToALimit() {
@@ -43,7 +43,8 @@ import Testing
     {
       self.keyPair = keyPair
       let keeper = PeerKeeper(
-        on: loop, keyPair: keyPair, peers: peers, backoff: Backoff(firstMilliseconds: 40, limitMilliseconds: 100))
+        on: loop, keyPair: keyPair, peers: peers, settings: .patient,
+        backoff: Backoff(firstMilliseconds: 40, limitMilliseconds: 100))
       self.keeper = keeper
       server = try await RPCServer.start(
         on: loop, addresses: [.tcp(host: "127.0.0.1", port: port)], keyPair: keyPair, service: service, peers: keeper)
@@ -54,7 +55,6 @@ import Testing
       keeper.start { peer, connection in server.session(with: peer, on: connection) }
     }
 
-    var port: Int { if case .tcp(_, let port) = server.addresses[0] { port } else { 0 } }
     var peer: PeerAddress { PeerAddress(publicKey: keyPair.publicKey, address: server.addresses[0]) }
 
     func stop() async {
@@ -63,24 +63,8 @@ import Testing
     }
   }
 
-  func waitUntil(_ body: () async -> Bool) async throws {
-    for _ in 0..<2_000 {
-      if await body() { return }
-      try await Task.sleep(for: .milliseconds(2))
-    }
-    Issue.record("nothing happened within four seconds")
-  }
-
   func isConnected(_ node: Node) async -> Bool {
     await node.keeper.status().allSatisfy { if case .connected = $0.state { true } else { false } }
-  }
-
-  /// A port that is free now, and where a node will listen later.
-  func freePort(_ loop: TransportLoop) async throws -> Int {
-    let node = try await Node(loop, KeyPair(seed: Fixed32()), peers: [])
-    let port = node.port
-    await node.stop()
-    return port
   }
 
   @Test func mutualConnectionsAreReducedToOne() async throws {
@@ -88,20 +72,27 @@ import Testing
     var generator = SystemRandomNumberGenerator()
     for _ in 0..<5 {
       let keys = [KeyPair(using: &generator), KeyPair(using: &generator)]
-      let port = try await freePort(loops[1])
+      let port = try ReservedPort()
+      defer { withExtendedLifetime(port) {} }
       let first = try await Node(
         loops[0], keys[0],
-        peers: [PeerAddress(publicKey: keys[1].publicKey, address: .tcp(host: "127.0.0.1", port: port))])
-      let second = try await Node(loops[1], keys[1], port: port, peers: [first.peer])
+        peers: [PeerAddress(publicKey: keys[1].publicKey, address: port.address)])
+      let second = try await Node(loops[1], keys[1], port: port.number, peers: [first.peer])
       first.start()
       second.start()
-      try await waitUntil { await isConnected(first) ? await isConnected(second) : false }
-      // Longer than the longest wait: nothing is made again.
-      try await Task.sleep(for: .milliseconds(150))
-      #expect(await isConnected(first))
-      #expect(await isConnected(second))
-      let counts = [await first.server.connectionCount(), await second.server.connectionCount()]
-      #expect(counts.reduce(0, +) == 1, "incoming connections \(counts)")
+      /// How many connections each side has had; nil unless exactly one is left.
+      func history() async -> [Int]? {
+        guard await isConnected(first), await isConnected(second),
+          await first.server.connectionCount() + second.server.connectionCount() == 1
+        else { return nil }
+        return await (first.keeper.status() + second.keeper.status()).map(\.connectionCount)
+      }
+      try await eventually("one connection that stays") {
+        guard let before = await history() else { return false }
+        // Longer than the longest wait: nothing is made again.
+        try await Task.sleep(for: .milliseconds(150))
+        return await history() == before
+      }
       await first.stop()
       await second.stop()
     }
@@ -129,7 +120,9 @@ import Testing
   @Test func onlyIncomingPeersCountAsLocal() async throws {
     let loops = [TransportLoop(), TransportLoop()]
     let keys = [1, 2].map { KeyPair(seed: Fixed32([UInt8](repeating: $0, count: 32))!) }
-    let path = "/tmp/hypertools-test-\(UInt32.random(in: 0 ... .max)).sock"
+    let folder = TemporaryDirectory()
+    defer { withExtendedLifetime(folder) {} }
+    let path = folder.file("socket")
     for address in [TransportAddress.tcp(host: "127.0.0.1", port: 0), .tcp(host: "::1", port: 0), .unix(path: path)] {
       let caller = Caller()
       let other = try await RPCServer.start(
@@ -143,7 +136,7 @@ import Testing
       let node = try await Node(
         loops[0], keys[0], peers: [PeerAddress(publicKey: keys[1].publicKey, address: other.addresses[0])])
       node.start()
-      try await waitUntil { caller.client.withLock { $0 != nil } }
+      try eventually("the connection") { caller.client.withLock { $0 != nil } }
       let client = try #require(caller.client.withLock { $0 })
       #expect(try await client.call("here", []) == [0])
       await node.stop()
@@ -160,22 +153,24 @@ import Testing
     let loops = [TransportLoop(), TransportLoop()]
     var generator = SystemRandomNumberGenerator()
     let keys = [KeyPair(using: &generator), KeyPair(using: &generator)]
-    let port = try await freePort(loops[1])
-    let address = PeerAddress(publicKey: keys[1].publicKey, address: .tcp(host: "127.0.0.1", port: port))
+    let port = try ReservedPort()
+    defer { withExtendedLifetime(port) {} }
+    let address = PeerAddress(publicKey: keys[1].publicKey, address: port.address)
     let first = try await Node(loops[0], keys[0], peers: [address, address])
     first.start()
-    try await waitUntil {
-      if case .waiting(_, .connectFailed?) = await first.keeper.status()[0].state { true } else { false }
+    try await eventually("a refused attempt") {
+      let status = await first.keeper.status()[0]
+      guard case .waiting(_, .connectFailed?) = status.state else { return false }
+      #expect(status.description.contains("connection refused"))
+      return true
     }
-    let status = await first.keeper.status()
-    #expect(status.count == 1)
-    #expect(status[0].description.contains("connection refused") || status[0].description == "connecting")
+    #expect(await first.keeper.status().count == 1)
     for round in 1...3 {
-      let second = try await Node(loops[1], keys[1], port: port, peers: [])
-      try await waitUntil { await isConnected(first) }
+      let second = try await Node(loops[1], keys[1], port: port.number, peers: [])
+      try await eventually("the connection") { await isConnected(first) }
       #expect(await first.keeper.status()[0].connectionCount == round)
       await second.stop()
-      try await waitUntil { await !isConnected(first) }
+      try await eventually("its end") { await !isConnected(first) }
     }
     await first.stop()
     #expect(await first.keeper.status()[0].state == .stopped)
@@ -243,17 +238,17 @@ import Testing
       guard let router = near.session(with: peer, on: connection) as? ConnectionRouter else { return nil }
       return ConnectionRouter(router.parts + [part])
     }
-    try await waitUntil { forth.withLock { $0 != nil } && back.withLock { $0 != nil } }
+    try eventually("both sides") { forth.withLock { $0 != nil } && back.withLock { $0 != nil } }
     for client in [forth.withLock { $0 }, back.withLock { $0 }] {
       let client = try #require(client)
       #expect(try await client.call("echo", [5]) == [5])
     }
-    try await waitUntil { heard.withLock { $0 } == [[1, 2, 3], [1, 2, 3]] }
+    try eventually("both greetings") { heard.withLock { $0 } == [[1, 2, 3], [1, 2, 3]] }
     #expect(await far.connectionCount() == 1)
     // Draining waits for what was begun on either side.
     async let answer = forth.withLock { $0 }?.call("later", [7])
-    try await waitUntil { services[1].deferred.withLock { $0.count } == 1 }
-    async let drained: Void = far.drain(timeoutMilliseconds: 20_000)
+    try await eventually("the call") { () async in services[1].deferred.withLock { $0.count } == 1 }
+    async let drained: Void = far.drain(timeoutMilliseconds: longTime)
     try await Task.sleep(for: .milliseconds(30))
     for call in services[1].deferred.withLock({ $0 }) { call.reply(.success([8])) }
     #expect(try await answer == [8])

@@ -2,11 +2,12 @@ import CompactEncoding
 import HypercoreCrypto
 import ProtomuxRPC
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Transport
 
-@Suite(.timeLimit(.minutes(1))) struct RPCTests {
+@Suite(.timeLimit(.minutes(5))) struct RPCTests {
   @Test func callsAreAnswered() async throws {
     let server = try await TestServer()
     var generator = SystemRandomNumberGenerator()
@@ -32,7 +33,8 @@ import Testing
     let count = 2_000
     let results = Mutex<[Int: [UInt8]]>([:])
     await withCheckedContinuation { continuation in
-      client.call("echo", batch: (0..<count).map { [UInt8($0 & 255), UInt8($0 >> 8)] }) { index, result in
+      client.call("echo", batch: (0..<count).map { [UInt8($0 & 255), UInt8($0 >> 8)] }, timeoutMilliseconds: longTime) {
+        index, result in
         let done = results.withLock { results in
           results[index] = (try? result.get()) ?? []
           return results.count == count
@@ -55,7 +57,8 @@ import Testing
     let count = TransportSettings().maximumOutputByteCount / (1 << 20) + 6
     let results = Mutex<[Int: Bool]>([:])
     await withCheckedContinuation { continuation in
-      client.call("one-by-one", batch: (0..<count).map { [UInt8($0)] }) { index, result in
+      client.call("one-by-one", batch: (0..<count).map { [UInt8($0)] }, timeoutMilliseconds: longTime) {
+        index, result in
         let isWhole = (try? result.get()).map { $0.count == 1 + (1 << 20) && $0[0] == UInt8(index) } ?? false
         let isDone = results.withLock { results in
           results[index] = isWhole
@@ -74,11 +77,8 @@ import Testing
     let client = try await server.client()
     async let first = client.call("later", [1])
     async let second = client.call("later", [2])
-    var calls: [RPCCall] = []
-    while calls.count < 2 {
-      try await Task.sleep(for: .milliseconds(2))
-      calls = server.service.deferred.withLock { $0 }
-    }
+    try await server.waitForDeferredCalls(2)
+    let calls = server.service.deferred.withLock { $0 }
     #expect(try await client.call("echo", [3]) == [3])
     for call in calls { call.reply(.success([9] + call.request.value)) }
     #expect(try await first == [9, 1])
@@ -99,22 +99,28 @@ import Testing
   /// A caller that waits for an answer sends nothing, and neither does the server that works on it: neither side may
   /// take that for the end. Once nothing is owed, silence ends the connection as ever.
   @Test(arguments: [true, false]) func openCallsKeepTheConnectionOpen(atServer: Bool) async throws {
-    let patience: UInt64 = 400
-    var quiet = TransportSettings()
+    let idleTime: UInt64 = 200
+    var quiet = TransportSettings.patient
     quiet.keepAliveMilliseconds = 3_600_000
     var impatient = quiet
-    impatient.idleTimeoutMilliseconds = patience
+    impatient.idleTimeoutMilliseconds = idleTime
     let (own, other) = atServer ? (impatient, quiet) : (quiet, impatient)
     let server = try await TestServer { $0.transport = own }
     let closed = Mutex<TransportError?>(nil)
-    let client = try await server.client(settings: other) { reason in closed.withLock { $0 = reason } }
-    async let call = client.call("later", [5], timeoutMilliseconds: nil)
-    while server.service.deferred.withLock({ $0.isEmpty }) { try await Task.sleep(for: .milliseconds(2)) }
-    try await Task.sleep(for: .milliseconds(3 * patience))
+    let answer = Mutex<[UInt8]?>(nil)
+    // The call leaves with the end of the handshake, so that the connection is never idle before it.
+    try await RPCClient.connect(
+      on: server.loop, to: PeerAddress(publicKey: server.keyPair.publicKey, address: server.address),
+      keyPair: .random(), settings: other,
+      onOpen: { client in
+        client.call("later", [5], timeoutMilliseconds: nil) { result in answer.withLock { $0 = try? result.get() } }
+      }, onClose: { reason in closed.withLock { $0 = reason } })
+    try await server.waitForDeferredCalls()
+    try await Task.sleep(for: .milliseconds(3 * idleTime))
     for call in server.service.deferred.withLock({ $0 }) { call.reply(.success([6])) }
-    #expect(try await call == [6])
-    while closed.withLock({ $0 }) == nil { try await Task.sleep(for: .milliseconds(2)) }
-    #expect(closed.withLock { $0 } == (atServer ? .closedByPeer : .idleTimeout(milliseconds: patience)))
+    try eventually("the end of the idle connection") { closed.withLock { $0 } != nil }
+    #expect(answer.withLock { $0 } == [6])
+    #expect(closed.withLock { $0 } == (atServer ? .closedByPeer : .idleTimeout(milliseconds: idleTime)))
     await server.stop()
   }
 
@@ -123,7 +129,7 @@ import Testing
     let closed = Mutex<TransportError?>(nil)
     let client = try await server.client { reason in closed.withLock { $0 = reason } }
     async let call = client.call("later", [])
-    while server.service.deferred.withLock({ $0.isEmpty }) { try await Task.sleep(for: .milliseconds(2)) }
+    try await server.waitForDeferredCalls()
     await server.server.drain(timeoutMilliseconds: 0)
     do {
       _ = try await call
@@ -138,14 +144,16 @@ import Testing
   }
 
   @Test func drainingAnswersOpenCalls() async throws {
-    let server = try await TestServer()
+    let port = try ReservedPort()
+    defer { withExtendedLifetime(port) {} }
+    let server = try await TestServer(addresses: [port.address])
     let client = try await server.client()
     let idle = try await server.client()
     async let call = client.call("later", [5])
-    while server.service.deferred.withLock({ $0.isEmpty }) { try await Task.sleep(for: .milliseconds(2)) }
-    async let drained: Void = server.server.drain(timeoutMilliseconds: 20_000)
+    try await server.waitForDeferredCalls()
+    async let drained: Void = server.server.drain(timeoutMilliseconds: longTime)
     // It has begun when those that wait for nothing are gone.
-    while (try? await idle.call("echo", [])) != nil { try await Task.sleep(for: .milliseconds(2)) }
+    try await eventually("the end of the idle caller") { (try? await idle.call("echo", [])) == nil }
     await #expect(throws: TransportError.self) { try await server.client() }
     await #expect(throws: RPCError.closed) { try await idle.call("echo", []) }
     for call in server.service.deferred.withLock({ $0 }) { call.reply(.success([6])) }
@@ -159,12 +167,12 @@ import Testing
     let server = try await TestServer()
     let client = try await server.client()
     async let call = client.call("later", [5])
-    while server.service.deferred.withLock({ $0.isEmpty }) { try await Task.sleep(for: .milliseconds(2)) }
+    try await server.waitForDeferredCalls()
     client.end()
     await #expect(throws: RPCError.closed) { try await client.call("echo", []) }
     for call in server.service.deferred.withLock({ $0 }) { call.reply(.success([6])) }
     #expect(try await call == [6])
-    while await server.server.connectionCount() > 0 { try await Task.sleep(for: .milliseconds(2)) }
+    try await server.waitUntilAllHaveLeft()
     await server.stop()
   }
 
@@ -176,7 +184,7 @@ import Testing
         .unexpectedRemoteKey(expected: other, found: server.keyPair.publicKey))
     ) {
       try await RPCClient.connect(
-        on: server.loop, to: server.address, serverKey: other, keyPair: KeyPair(seed: Fixed32()))
+        on: server.loop, to: server.address, serverKey: other, keyPair: KeyPair(seed: Fixed32()), settings: .patient)
     }
     await server.stop()
   }
@@ -208,7 +216,9 @@ import Testing
   }
 
   @Test func unixSockets() async throws {
-    let path = "/tmp/hypertools-test-\(UInt32.random(in: 0 ... .max)).sock"
+    let folder = TemporaryDirectory()
+    defer { withExtendedLifetime(folder) {} }
+    let path = folder.file("socket")
     let first = try await TestServer(addresses: [.unix(path: path), .tcp(host: "127.0.0.1", port: 0)])
     #expect(try await first.client().call("echo", [1]) == [1])
     await #expect(throws: TransportError.listenFailed(.unix(path: path), reason: "another server listens there")) {

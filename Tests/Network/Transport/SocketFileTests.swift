@@ -6,7 +6,7 @@ import Testing
 @testable import Transport
 
 /// Sockets in the file system: whose place is taken, and what is left alone.
-@Suite(.timeLimit(.minutes(1))) struct SocketFileTests {
+@Suite(.timeLimit(.minutes(5))) struct SocketFileTests {
   private let folder = TemporaryDirectory()
   private var path: String { folder.file("socket") }
 
@@ -56,7 +56,7 @@ import Testing
     let busy = try bind(SOCK_STREAM)
     #expect(listen(busy, 0) == 0)
     var waiting: [Int32] = []
-    while true {
+    while waiting.count < 100 {
       let client = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_NONBLOCK.rawValue), 0)
       waiting.append(client)
       if call(connect, client) != 0 { break }

@@ -41,6 +41,28 @@ final class TestService: RPCService {
   }
 }
 
+/// A time limit that is not meant to be reached. It is longer than a test waits, so it never ends what a test expects to
+/// end for another reason.
+let longTime: UInt64 = 240_000
+
+extension TransportSettings {
+  /// Settings with which a slow machine ends no connection.
+  static var patient: TransportSettings {
+    var settings = TransportSettings()
+    settings.connectTimeoutMilliseconds = longTime
+    settings.handshakeTimeoutMilliseconds = longTime
+    settings.idleTimeoutMilliseconds = longTime
+    return settings
+  }
+}
+
+extension RPCClient {
+  /// A call that a slow machine does not end.
+  func call(_ method: String, _ value: [UInt8]) async throws(RPCError) -> [UInt8] {
+    try await call(method, value, timeoutMilliseconds: longTime)
+  }
+}
+
 /// A server on a port of this machine, and what is needed to talk to it.
 struct TestServer {
   let loop = TransportLoop()
@@ -55,6 +77,7 @@ struct TestServer {
     var generator = SystemRandomNumberGenerator()
     self.keyPair = keyPair ?? KeyPair(using: &generator)
     var settings = RPCServerSettings(publicKey: self.keyPair.publicKey)
+    settings.transport = .patient
     change(&settings)
     server = try await RPCServer.start(
       on: loop, addresses: addresses, keyPair: self.keyPair, service: service, settings: settings)
@@ -65,13 +88,22 @@ struct TestServer {
   var port: Int { if case .tcp(_, let port) = address { port } else { 0 } }
 
   func client(
-    keyPair: KeyPair? = nil, secret: Fixed32? = nil, settings: TransportSettings = TransportSettings(),
+    keyPair: KeyPair? = nil, secret: Fixed32? = nil, settings: TransportSettings = .patient,
     onClose: (@Sendable (TransportError) -> Void)? = nil
   ) async throws -> RPCClient {
     var generator = SystemRandomNumberGenerator()
     return try await RPCClient.connect(
       on: loop, to: address, serverKey: self.keyPair.publicKey, keyPair: keyPair ?? KeyPair(using: &generator),
       settings: settings, capabilitySecret: secret, onClose: onClose)
+  }
+
+  /// Waits until so many calls of `later` have arrived.
+  func waitForDeferredCalls(_ count: Int = 1) async throws {
+    try await eventually("\(count) deferred calls") { () async in service.deferred.withLock { $0.count } >= count }
+  }
+
+  func waitUntilAllHaveLeft() async throws {
+    try await eventually("the end of all connections") { await server.connectionCount() == 0 }
   }
 
   func stop() async {
@@ -84,7 +116,7 @@ struct TestServer {
 final class RawSocket {
   let descriptor: Int32
 
-  init(port: Int) throws { descriptor = try connectToLoopback(port: port, timeoutSeconds: 10) }
+  init(port: Int) throws { descriptor = try connectToLoopback(port: port, timeoutSeconds: 120) }
 
   deinit { close(descriptor) }
 
@@ -102,7 +134,7 @@ final class RawSocket {
     return true
   }
 
-  /// Up to `count` bytes; empty when the other side closed, nil when it said nothing for ten seconds.
+  /// Up to `count` bytes; empty when the other side closed, nil after a long silence.
   func read(_ count: Int = 65_536) -> [UInt8]? {
     var bytes = [UInt8](repeating: 0, count: count)
     let result = recv(descriptor, &bytes, count, 0)
@@ -110,7 +142,7 @@ final class RawSocket {
     return Array(bytes[..<result])
   }
 
-  /// Waits until the other side closes; false when it did not within ten seconds.
+  /// Waits until the other side closes; false after a long silence.
   func waitForEnd() -> Bool {
     while let bytes = read() { if bytes.isEmpty { return true } }
     return false

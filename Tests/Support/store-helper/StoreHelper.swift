@@ -5,6 +5,9 @@ import Hypercore
 /// A process for tests that need several on one store.
 @main
 enum StoreHelper {
+  /// Other writers may hold the lock for long on a busy machine.
+  private static var patient: StoreOptions { StoreOptions(busyTimeoutMilliseconds: 120_000) }
+
   static func main() {
     let words = CommandLine.arguments
     do {
@@ -12,7 +15,7 @@ enum StoreHelper {
       case "append": try append(words[2], log: words[3], count: Int(words[4])!, batch: Int(words[5])!)
       case "pair": try pair(words[2], count: Int(words[3])!)
       case "wait": try wait(words[2], log: words[3], length: UInt64(words[4])!)
-      case "hold": try hold(words[2], milliseconds: UInt32(words[3])!)
+      case "hold": try hold(words[2])
       case "open": try open(words[2], readOnly: words[3] == "read", user: UInt32(words[4])!)
       case "lengths": try lengths(words[2], user: UInt32(words[3])!)
       default: fatalError("unknown verb \(words[1])")
@@ -28,7 +31,7 @@ enum StoreHelper {
 
   /// Appends numbered blocks, and prints each number once it is on disk.
   static func append(_ directory: String, log name: String, count: Int, batch: Int) throws {
-    let store = try Corestore(directory: directory)
+    let store = try Corestore(directory: directory, options: patient)
     let log = try store.get(name: name)
     var next = 0
     while count == 0 || next < count {
@@ -41,7 +44,7 @@ enum StoreHelper {
 
   /// Appends the same block to two logs, whose lengths must be equal whenever it looks.
   static func pair(_ directory: String, count: Int) throws {
-    let store = try Corestore(directory: directory)
+    let store = try Corestore(directory: directory, options: patient)
     let (a, b) = (try store.get(name: "a"), try store.get(name: "b"))
     for next in 0..<(count == 0 ? .max : count) {
       try store.write {
@@ -56,24 +59,26 @@ enum StoreHelper {
 
   /// Waits until a log has a length, woken by the writing process; prints how often it was woken.
   static func wait(_ directory: String, log name: String, length: UInt64) throws {
-    let store = try Corestore(directory: directory)
+    let store = try Corestore(directory: directory, options: patient)
     let log = try store.get(name: name)
     let watcher = StoreWatcher(directory: directory)
     var wakes = 0
     print("ready")
-    while log.length < length {
-      guard watcher.wait(timeoutMilliseconds: 20_000) else { fatalError("not woken") }
+    repeat {
+      // The watcher's own wait also looks at the files once a second, which would hide a missing notification.
+      var item = pollfd(fd: watcher.fileDescriptor, events: Int16(POLLIN), revents: 0)
+      guard poll(&item, 1, 100_000) > 0, watcher.wait(timeoutMilliseconds: 0) else { fatalError("not woken") }
       wakes += 1
-    }
+    } while log.length < length
     print("woken \(wakes)")
   }
 
-  /// Holds the write lock for a while.
-  static func hold(_ directory: String, milliseconds: UInt32) throws {
-    let store = try Corestore(directory: directory)
+  /// Holds the write lock until its input ends.
+  static func hold(_ directory: String) throws {
+    let store = try Corestore(directory: directory, options: patient)
     try store.write {
       print("locked")
-      usleep(milliseconds * 1000)
+      while readLine() != nil {}
     }
   }
 

@@ -219,16 +219,18 @@ private final class PseudoTerminal {
 
   /// What was written since the last time.
   func read() -> String {
-    // The system hands it over in pieces, and later than it was written.
+    // The system hands it over in pieces, and later than it was written, so a mark shows its end.
+    let mark = Array("<end>".utf8)
+    #expect(write(line, mark, mark.count) == mark.count)
     var all: [UInt8] = []
     var bytes = [UInt8](repeating: 0, count: 65_536)
     var state = pollfd(fd: screen, events: Int16(POLLIN), revents: 0)
-    while poll(&state, 1, all.isEmpty ? 10_000 : 200) > 0 {
+    while !all.suffix(mark.count).elementsEqual(mark), poll(&state, 1, 120_000) > 0 {
       let count = Glibc.read(screen, &bytes, bytes.count)
       guard count > 0 else { break }
       all += bytes[..<count]
     }
-    return String(decoding: all, as: UTF8.self)
+    return String(decoding: all.dropLast(mark.count), as: UTF8.self)
   }
 }
 

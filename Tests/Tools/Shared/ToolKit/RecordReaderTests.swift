@@ -83,7 +83,8 @@ import Testing
   }
 
   @Test func missingFileIsALocalError() {
-    let error = #expect(throws: ToolError.self) { _ = try RecordReader(path: "/nonexistent/x", framing: .lines).count }
-    #expect(error == ToolError(.localIO, "cannot open /nonexistent/x: no such file or directory"))
+    let folder = TemporaryDirectory()
+    let error = #expect(throws: ToolError.self) { _ = try RecordReader(path: folder.file("x"), framing: .lines).count }
+    #expect(error == ToolError(.localIO, "cannot open \(folder.path)/x: no such file or directory"))
   }
 }
