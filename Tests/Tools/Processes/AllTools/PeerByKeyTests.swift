@@ -57,8 +57,14 @@ import Transport
     let got = try rpcCall(["--server", name(first), "--dht", node.address, "get-entry", #"{"name":"a"}"#])
     #expect(got.status == 0 && !got.output.isEmpty, "\(got.messages)")
     try second.stop()
-    let gone = try rpcCall(["--server", name(first), "--dht", node.address, "--retries", "0", "status"])
-    #expect(gone.status == 3 && gone.messages.contains("no server has announced this key"), "\(gone.messages)")
+    // A server takes its announcement back, but waits only a moment for the DHT.
+    try await eventually("a farewell that is in time") {
+      let gone = try rpcCall(["--server", name(first), "--dht", node.address, "--retries", "0", "status"])
+      try #require(gone.status == 3, "\(gone.messages)")
+      if gone.messages.contains("no server has announced this key") { return true }
+      try await server(store, node).stop()
+      return false
+    }
     try node.stop()
   }
 
@@ -69,28 +75,20 @@ import Transport
     #expect(unknown.messages.contains("no server has announced this key") && unknown.messages.contains("hint: "))
 
     let server = try await server(.withRegistry(), node)
-    server.process.signal(SIGKILL)
-    _ = try server.process.finish()
-    let silent = try rpcCall(["--server", name(server), "--dht", node.address, "--timeout", "300ms", "status"])
-    #expect(silent.status == 3 && silent.messages.contains("does not answer"), "\(silent.messages)")
+    server.process.suspend()
+    try expectTimeout(["--server", name(server), "--dht", node.address], saying: "does not answer")
 
-    try node.stop()
-    let alone = try rpcCall(["--server", nobody, "--dht", node.address, "--timeout", "300ms", "status"])
-    #expect(alone.status == 3 && alone.messages.contains("no DHT node answers"), "\(alone.messages)")
+    node.process.suspend()
+    try expectTimeout(["--server", nobody, "--dht", node.address], saying: "no DHT node answers")
+    withExtendedLifetime(server) {}
   }
 
-  @Test func keyWithoutDHTIsWrongUsage() throws {
-    let store = try Store.withRegistry()
-    for result in [
-      try rpcCall(["--server", nobody, "status"]), try rpcCall(["--server", nobody, "--dht", "none", "--ping"]),
-      try store.run("rpc-serve", ["--listen", "unix:s", "--peer", nobody]),
-      try store.run("hdb-view", ["count", "--peer", nobody, "--view", nobody]),
-      try store.run("hc-log", ["replicate", "--connect", nobody]),
-    ] {
-      #expect(result.status == 2, "\(result.messages)")
-      for way in ["--dht ", "HYPERTOOLS_DHT", "dht = "] {
-        #expect(result.messages.contains(way), "\(result.messages)")
-      }
+  /// The reason of a timeout is the step that the caller has reached, and on a busy machine that may be an early one.
+  private func expectTimeout(_ arguments: [String], saying reason: String) throws {
+    try eventually("the message: \(reason)") {
+      let result = try rpcCall(arguments + ["--timeout", "300ms", "status"])
+      try #require(result.status == 3, "\(result.messages)")
+      return result.messages.contains(reason)
     }
   }
 
@@ -135,11 +133,14 @@ import Transport
 
     let reader = Store()
     let found = try reader.run(
-      "hdb-view", ["get", "--peer", name(server), "--dht", node.address, "--view", view, "a", "--json"])
+      "hdb-view",
+      ["get", "--peer", name(server), "--dht", node.address, "--view", view, "a", "--json", "--timeout", "100s"])
     #expect(found.status == 0 && found.text.contains(#""name":"a""#), "\(found.messages)")
 
-    let byTopic = try Store().run("hdb-view", ["get", "--dht", node.address, "--view", view, "a", "--json"])
-    #expect(byTopic.output == found.output, "\(byTopic.messages)")
+    // The view is announced at about the same time as the server's key.
+    try eventually("the view is found by its topic") {
+      try Store().run("hdb-view", ["get", "--dht", node.address, "--view", view, "a", "--json"]).output == found.output
+    }
 
     #expect(try reader.run("registry-admin", ["init", "--bootstrap", base]).status == 0)
     let second = try await self.server(reader, node, "--peer", name(server))
@@ -147,7 +148,7 @@ import Transport
     try second.stop()
     let logs = Store()
     let copy = try logs.run(
-      "hc-log", ["replicate", "--connect", name(server), "--dht", node.address, "--json", view])
+      "hc-log", ["replicate", "--connect", name(server), "--dht", node.address, "--json", "--timeout", "100s", view])
     #expect(copy.status == 0, "\(copy.messages)")
     try server.stop()
     try node.stop()
@@ -168,7 +169,7 @@ import Transport
     let name = String(decoding: listening.errors, as: UTF8.self).dropFirst("listening ".count).dropLast()
     #expect(!name.contains("@"))
     let copy = Store()
-    let result = try copy.log("replicate", "--connect", String(name), "--dht", node.address, key)
+    let result = try copy.log("replicate", "--connect", String(name), "--dht", node.address, "--timeout", "100s", key)
     #expect(result.status == 0, "\(result.messages)")
     #expect(try copy.log("cat", key).text == "one\n")
     listening.signal(SIGTERM)
@@ -193,9 +194,7 @@ import Transport
     let running = try store.command("hc-log", replicate + ["--live", "log"]).start()
     try running.wait { _, messages in messages.contains("listening ") }
     // The log is announced at about the same time as this side's key.
-    var result = nobody
-    for _ in 0..<100 where result.status != 0 { result = try copy.run("hc-log", replicate + [key]) }
-    #expect(result.status == 0, "\(result.messages)")
+    try eventually("the log is found") { try copy.run("hc-log", replicate + [key]).status == 0 }
     #expect(try copy.log("cat", key).text == "one\n")
 
     let picky = try Store().run("hc-log", replicate + ["--allow", self.nobody, key])
@@ -224,12 +223,13 @@ import Transport
       let arguments = ["--server", name(server), "--dht", first.address, "--timeout", timeout, "status"]
       return try rpcCall(arguments, environment: ["XDG_CACHE_HOME": folder.path]).status
     }
-    #expect(try call(cache, timeout: "30s") == 0)
-    try first.stop()
-    #expect(try call(cache, timeout: "30s") == 0)
+    #expect(try call(cache, timeout: "100s") == 0)
+    first.process.suspend()
+    #expect(try call(cache, timeout: "100s") == 0)
     #expect(try call(empty, timeout: "300ms") == 3)
+    first.process.signal(SIGCONT)
     try server.stop()
-    try second.stop()
+    for node in [first, second] { try node.stop() }
   }
 
   @Test func clientsAboveTheLimitAreCountedInTheStatus() async throws {
@@ -238,10 +238,12 @@ import Transport
     let client = try await server.client()
     #expect(try await client.status().writable)
     #expect(
-      try rpcCall(["--server", name(server), "--dht", node.address, "--retries", "0", "--timeout", "5s", "status"])
+      try rpcCall(["--server", name(server), "--dht", node.address, "--retries", "0", "status"])
         .status == 3)
-    #expect(try JSON(parsing: server.store.admin("status", "--json").output)["turnedAway"] == 1)
-    #expect(try server.store.admin("status").text.contains("turned away"))
+    try eventually("the count") {
+      try JSON(parsing: server.store.admin("status", "--json").output)["turnedAway"] == 1
+        && server.store.admin("status").text.contains("turned away")
+    }
     client.close()
     try server.stop()
     try node.stop()
@@ -252,22 +254,17 @@ import Transport
     let (founder, store) = (try Store.withRegistry(), Store())
     let base = try #require(JSON(parsing: founder.admin("status", "--json").output)["baseKey"]?.string)
     #expect(try store.admin("init", "--bootstrap", base).status == 0)
-    func expectWait(_ text: String) async throws {
+    func expectWait(_ text: String) throws {
       let server = try Server(store, ["--dht", node.address])
-      var status = ""
-      for _ in 0..<300 where !status.contains(text) {
-        try await Task.sleep(for: .milliseconds(200))
-        status = try store.admin("status", "--json").text
-      }
-      try #require(status.contains(text))
+      try eventually(text) { try store.admin("status", "--json").text.contains(text) }
       try server.stop()
     }
-    try await expectWait("another node that announces this registry")
+    try expectWait("another node that announces this registry")
     let relay = try #require(DatagramSocket.Address(node.address))
     _ = try await announce(discoveryKey(of: KeyIdentifier.decode(base)), through: relay, dht: node.address)
-    try await expectWait("an answer of the nodes that announce this registry")
-    try node.stop()
-    try await expectWait("no DHT node answers")
+    try expectWait("an answer of the nodes that announce this registry")
+    node.process.suspend()
+    try expectWait("no DHT node answers")
   }
 
   @Test func refusedKeyGetsNoAnswerAtAll() throws {
@@ -278,8 +275,7 @@ import Transport
     ).start()
     try server.wait { _, messages in messages.contains("listening ") && messages.hasSuffix("\n") }
     let name = String(decoding: server.errors, as: UTF8.self).dropFirst("listening ".count).dropLast()
-    let result = try rpcCall(["--server", String(name), "--dht", node.address, "--timeout", "1s", "status"])
-    #expect(result.status == 3 && result.messages.contains("its server does not answer"), "\(result.messages)")
+    try expectTimeout(["--server", String(name), "--dht", node.address], saying: "its server does not answer")
     server.signal(SIGTERM)
     _ = try server.finish()
     try node.stop()

@@ -17,14 +17,19 @@ final class ClusterNode {
   private(set) var server: Server?
   /// The node's name for callers and peers, `KEY@ADDRESS`.
   private(set) var name = ""
-  private(set) var address: TransportAddress?
+  /// It stays the node's own while the node is down.
+  let port: ReservedPort
   private(set) var serverKey = Fixed32()
   private var client: RPCClient?
-  private let bootstrap: Fixed32?
+  private let environment: [String: String]
 
   /// Creates the node's store and starts the node.
-  init(bootstrap: Fixed32? = nil, peers: [ClusterNode] = [], options: [String] = []) throws {
-    self.bootstrap = bootstrap
+  ///
+  /// - Parameter isHasty: whether the node soon dials again, and soon takes others for silent. On a busy machine it may
+  ///   be wrong about that, so only tests that need nobody to count as up can use it.
+  init(bootstrap: Fixed32? = nil, peers: [ClusterNode] = [], options: [String] = [], isHasty: Bool = false) throws {
+    port = try ReservedPort()
+    environment = isHasty ? ["HYPERTOOLS_TIME_SCALE": "0.2"] : [:]
     let initialize = bootstrap.map { ["--bootstrap", KeyIdentifier.encode($0)] } ?? []
     let result = try store.run("registry-admin", ["init"] + initialize)
     guard result.status == 0 else { throw CommandError("registry-admin init: \(result.messages)") }
@@ -33,21 +38,20 @@ final class ClusterNode {
 
   /// Creates the node's store from a backup, as a new writer, and starts the node.
   init(restoring backup: String, peers: [ClusterNode]) throws {
-    bootstrap = nil
+    port = try ReservedPort()
+    environment = [:]
     let result = try store.run("registry-admin", ["restore", "--as-writer", backup])
     guard result.status == 0 else { throw CommandError("registry-admin restore: \(result.messages)") }
     try start(peers: peers)
   }
 
   func start(peers: [ClusterNode] = [], options: [String] = []) throws {
-    let listen = address.map { "\($0)" } ?? "127.0.0.1:0"
-    let server = try Server(
-      store,
-      ["--listen", listen, "--ack-interval", "10ms"] + peers.flatMap { ["--peer", $0.name] } + options)
+    let arguments =
+      ["--listen", port.address, "--ack-interval", "10ms"] + peers.flatMap { ["--peer", $0.name] } + options
+    let server = try Server(store, running: store.command("rpc-serve", arguments, environment: environment))
     self.server = server
-    address = server.addresses[0]
     serverKey = server.key
-    name = "\(KeyIdentifier.encode(server.key))@\(server.addresses[0])"
+    name = server.name
   }
 
   /// Kills the process, like a power failure.
@@ -69,10 +73,8 @@ final class ClusterNode {
 
   private func connected() async throws -> RPCClient {
     if let client { return client }
-    guard let address else { throw CommandError("the node was never started") }
-    var generator = SystemRandomNumberGenerator()
-    let client = try await RPCClient.connect(
-      on: Server.loop, to: address, serverKey: serverKey, keyPair: KeyPair(using: &generator))
+    guard let server else { throw CommandError("the node is not running") }
+    let client = try await server.client()
     self.client = client
     return client
   }
@@ -81,12 +83,6 @@ final class ClusterNode {
   func get(_ name: String) async throws -> Entry? { try await connected().get(name) }
   func status() async throws -> Status { try await connected().status() }
 
-  /// Closes the connection; the next call opens a new one.
-  func disconnect() {
-    client?.close()
-    client = nil
-  }
-
   func localKey() async throws -> Fixed32 { try await status().localKey }
 
   /// Waits until the node has written this text to standard error.
@@ -94,18 +90,37 @@ final class ClusterNode {
 
   /// Waits until the node's status meets the condition.
   @discardableResult
-  func wait(
-    _ what: String, milliseconds: Int = 20_000, until isReached: (Status) -> Bool
-  ) async throws -> Status {
-    let end = ContinuousClock.now + .milliseconds(milliseconds)
-    var last: Status?
-    while ContinuousClock.now < end {
-      let status = try await status()
-      if isReached(status) { return status }
-      last = status
-      try await Task.sleep(for: .milliseconds(5))
+  func wait(_ what: String, until isReached: (Status) -> Bool) async throws -> Status {
+    var last = try await status()
+    do {
+      try await eventually(what) {
+        last = try await status()
+        return isReached(last)
+      }
+    } catch { throw CommandError("\(error); status \(last); said \(server?.messages ?? [])") }
+    return last
+  }
+
+  /// Waits until the node has these entries.
+  func waitForEntries(_ names: [String]) async throws {
+    for name in names { try await eventually("the entry \(name)") { try await get(name) != nil } }
+  }
+
+  // MARK: Operating
+
+  /// Runs `registry-admin` on the node's store, with ten times its usual patience for the nodes.
+  func admin(_ arguments: [String]) throws -> Command.Result {
+    try store.run("registry-admin", arguments, environment: ["HYPERTOOLS_TIME_SCALE": "10"])
+  }
+
+  func admin(_ arguments: String...) throws -> Command.Result { try admin(arguments) }
+
+  /// Waits until the node counts so many writers as silent, and all others as up.
+  func waitUntilSilent(_ count: Int) throws {
+    try eventually("\(count) silent writers") {
+      let states = try (JSON(parsing: admin("status", "--json").output)["writers"]?.array ?? []).map { $0["up"]?.bool }
+      return !states.contains(nil) && states.count { $0 == false } == count
     }
-    throw CommandError("\(what) did not come; status \(String(describing: last)); said \(server?.messages ?? [])")
   }
 }
 
@@ -123,12 +138,12 @@ struct Cluster {
 
   /// Creates a registry, and adds two nodes as in the workshop. The second one connects to the first, the third one to
   /// both.
-  static func make() async throws -> Cluster {
-    let a = try ClusterNode()
+  static func make(isHasty: Bool = false) async throws -> Cluster {
+    let a = try ClusterNode(isHasty: isHasty)
     let base = try await a.status().baseKey
-    let b = try ClusterNode(bootstrap: base, peers: [a])
+    let b = try ClusterNode(bootstrap: base, peers: [a], isHasty: isHasty)
     try await add(b, at: a)
-    let c = try ClusterNode(bootstrap: base, peers: [a, b])
+    let c = try ClusterNode(bootstrap: base, peers: [a, b], isHasty: isHasty)
     try await add(c, at: a)
     let cluster = Cluster(nodes: [a, b, c])
     try await waitUntilFormed(cluster.nodes)
@@ -143,7 +158,7 @@ struct Cluster {
     for node in nodes {
       try await node.wait("\(nodes.count) indexers") { $0.indexerCount == nodes.count }
       try eventually("\(node.name) has met all others") {
-        let status = try JSON(parsing: node.store.admin("status", "--json").output)
+        let status = try JSON(parsing: node.admin("status", "--json").output)
         return status["peers"]?.array?.allSatisfy { $0["connected"] == true } == true
           && status["writers"]?.array?.allSatisfy { $0["name"]?.string != nil } == true
       }
@@ -153,7 +168,7 @@ struct Cluster {
   /// Adds a node as a writer, with a command that changes the store of a running node.
   static func add(_ node: ClusterNode, at other: ClusterNode) async throws {
     let key = KeyIdentifier.encode(try await node.localKey())
-    let result = try other.store.run("registry-admin", ["add-writer", key])
+    let result = try other.admin("add-writer", key)
     guard result.status == 0 else { throw CommandError("registry-admin add-writer: \(result.messages)") }
     try await node.waitForMessage("I have become an indexer to the autobase")
   }
@@ -162,41 +177,30 @@ struct Cluster {
   func restart(_ index: Int) throws { try nodes[index].start(peers: Array(nodes[..<index])) }
 
   /// Waits until the nodes have the same view, indexed and signed to its end, and compares its blocks.
-  static func expectEqualViews(_ nodes: [ClusterNode], milliseconds: Int = 30_000) async throws {
-    let end = ContinuousClock.now + .milliseconds(milliseconds)
-    while true {
-      var found: Set<[UInt8]> = []
-      var isSettled = true
-      for node in nodes {
-        let status = try await node.status()
-        isSettled = isSettled && status.viewLength == status.signedLength
-        found.insert(status.viewKey.bytes + "\(status.viewLength)".utf8)
-      }
-      if isSettled, found.count == 1 { break }
-      guard ContinuousClock.now < end else {
-        var texts: [String] = []
-        for node in nodes { texts.append("\(try await node.status())") }
-        throw CommandError("the nodes did not come to one view: \(texts.joined(separator: "\n"))")
-      }
-      try await Task.sleep(for: .milliseconds(10))
-    }
+  static func expectEqualViews(_ nodes: [ClusterNode]) async throws {
+    var states: [Status] = []
     var contents: Set<[[UInt8]]> = []
-    for node in nodes { contents.insert(try await node.viewBlocks(until: end)) }
+    do {
+      try await eventually("one view") {
+        states = []
+        for node in nodes { states.append(try await node.status()) }
+        let (key, length) = (states[0].viewKey, states[0].viewLength)
+        guard states.allSatisfy({ $0.viewKey == key && $0.viewLength == length && $0.signedLength == length }) else {
+          return false
+        }
+        // After a fast-forward, a node has yet to download the blocks.
+        do { contents = Set(try nodes.map { try $0.viewBlocks() }) } catch LogError.blockNotAvailable { return false }
+        // A node may have gone on meanwhile.
+        return contents.allSatisfy { $0.count == length }
+      }
+    } catch { throw CommandError("\(error): \(states.map { "\($0)" }.joined(separator: "\n"))") }
     #expect(contents.count == 1)
   }
 }
 
 extension ClusterNode {
-  /// All blocks of the view. After a fast-forward, this waits until the node has downloaded them.
-  func viewBlocks(until end: ContinuousClock.Instant) async throws -> [[UInt8]] {
-    while true {
-      do { return try storedViewBlocks() } catch LogError.blockNotAvailable where ContinuousClock.now < end {
-        try await Task.sleep(for: .milliseconds(10))
-      }
-    }
-  }
-
-  private func storedViewBlocks() throws -> [[UInt8]] {
+  /// All blocks of the view.
+  fileprivate func viewBlocks() throws -> [[UInt8]] {
     let opened = try Corestore(directory: store.path, options: StoreOptions(isReadOnly: true))
     return try opened.read {
       let node = try RegistryNode(opened)

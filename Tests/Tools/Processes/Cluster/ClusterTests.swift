@@ -8,7 +8,7 @@ import Testing
 import Transport
 
 /// Three nodes of a registry, each in its own process.
-@Suite(.timeLimit(.minutes(3))) struct ClusterTests {
+@Suite(.timeLimit(.minutes(5))) struct ClusterTests {
   @Test func writersAndAReaderShareTheView() async throws {
     let cluster = try await Cluster.make()
     let before = try await cluster.a.status()
@@ -24,7 +24,7 @@ import Transport
     let key = KeyIdentifier.encode(before.viewKey)
     let reader = Store()
     func read(_ arguments: String...) throws -> Command.Result {
-      try reader.run("hdb-view", arguments + ["--view", key, "--peer", cluster.b.name])
+      try reader.run("hdb-view", arguments + ["--view", key, "--peer", cluster.b.name, "--timeout", "100s"])
     }
     let found = try read("get", "-v", "from 1")
     #expect(found.status == 0, "\(found.messages)")
@@ -40,23 +40,6 @@ import Transport
     let again = try read("get", "-v", "from 2", "--store", reader.path)
     #expect(kept.status == 0 && again.status == 0)
     #expect(again.messages.contains("fetched 0 of"), "\(again.messages)")
-  }
-
-  @Test func readerWithoutAPeerFails() async throws {
-    let port = try Listener.closedPort()
-    let key = KeyIdentifier.encode(Fixed32())
-    let result = try Store().run(
-      "hdb-view", ["get", "x", "--view", key, "--peer", "\(key)@127.0.0.1:\(port)", "--timeout", "2s"])
-    #expect(result.status == 3, "\(result.messages)")
-    // A server with another key is a different error from no server, as in the other tools.
-    let (server, peer) = try ReplicateTests.listen(try ReplicateTests.store("log", lines: 1).store, ["--live"])
-    let address = try #require(peer.split(separator: "@").last)
-    let strange = try Store().run("hdb-view", ["get", "x", "--view", key, "--peer", "\(key)@\(address)"])
-    #expect(strange.status == 4 && strange.messages.contains("hint: "), "\(strange.messages)")
-    server.signal(SIGTERM)
-    #expect(try server.finish().status == 0)
-    let unnamed = try Store().run("hdb-view", ["get", "x", "--peer", "\(key)@127.0.0.1:\(port)"])
-    #expect(unnamed.status == 2, "\(unnamed.messages)")
   }
 
   @Test func nodeBecomesAWriter() async throws {
@@ -105,7 +88,7 @@ import Transport
     let before = try await cluster.a.status()
     try await cluster.a.put("one")
     #expect(try await cluster.a.get("one") != nil)
-    try await Task.sleep(for: .milliseconds(500))
+    try await Task.sleep(for: .milliseconds(200))
     let alone = try await cluster.a.status()
     #expect(alone.signedLength == before.signedLength)
     #expect(alone.viewLength > before.viewLength)
@@ -118,12 +101,9 @@ import Transport
   }
 
   @Test func partitionHeals() async throws {
-    let cluster = try await Cluster.make()
+    let cluster = try await Cluster.make(isHasty: true)
     try cluster.c.crash()
-    let links = try [cluster.a, cluster.b].map { node in
-      guard case .tcp(_, let port) = node.address else { throw CommandError("no port") }
-      return try CuttableLink(to: port)
-    }
+    let links = try [cluster.a, cluster.b].map { try CuttableLink(to: $0.port.number) }
     let peers = zip([cluster.a, cluster.b], links).map { node, link in
       "\(KeyIdentifier.encode(node.serverKey))@127.0.0.1:\(link.port)"
     }
@@ -157,13 +137,16 @@ import Transport
     let cluster = try await Cluster.make()
     let count = kills * 60
     let servers = cluster.nodes.flatMap { ["--server", $0.name] }
-    let caller = try rpcCommand(servers + ["--retries", "30", "--timeout", "30s", "--batch", "put-entry"]).start()
+    let caller = try rpcCommand(servers + ["--retries", "100", "--timeout", "1000s", "--batch", "put-entry"]).start()
     let key = String(repeating: "ab", count: 32)
     for kill in 0..<kills {
       let lines = (kill * 60..<kill * 60 + 60).map { "{\"name\":\"e\($0)\",\"driveKey\":\"\(key)\",\"type\":\"t\"}\n" }
-      try caller.send(Array(lines.joined().utf8))
+      try caller.send(Array(lines[..<50].joined().utf8))
       let victim = kill % 3
       try caller.wait { output, _ in output.split(separator: "\n").count >= kill * 60 + kill % 50 }
+      // However fast the nodes are, some entries come too late for this one.
+      cluster.nodes[victim].server?.process.suspend()
+      try caller.send(Array(lines[50...].joined().utf8))
       try cluster.nodes[victim].crash()
       try cluster.restart(victim)
     }

@@ -17,8 +17,8 @@ final class CuttableLink: Sendable {
   init(to port: Int) throws {
     let state = State()
     self.state = state
-    listener = try Listener(isParallel: true) { caller in
-      guard !state.isCut.load(ordering: .relaxed) else { return }
+    listener = try Listener { caller in
+      guard !state.isCut.load(ordering: .sequentiallyConsistent) else { return }
       let server = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
       defer { close(server) }
       _ = fcntl(server, F_SETFD, FD_CLOEXEC)
@@ -29,22 +29,25 @@ final class CuttableLink: Sendable {
         }
       }
       guard code == 0 else { return }
-      while !state.isCut.load(ordering: .relaxed) {
+      while !state.isCut.load(ordering: .sequentiallyConsistent) {
         var items = [
           pollfd(fd: caller, events: Int16(POLLIN), revents: 0), pollfd(fd: server, events: Int16(POLLIN), revents: 0),
         ]
         guard poll(&items, 2, 20) >= 0 else { return }
         for (from, to, item) in [(caller, server, items[0]), (server, caller, items[1])] where item.revents != 0 {
           let bytes = Listener.read(from)
-          guard !bytes.isEmpty, Listener.write(to, bytes) else { return }
+          // Nothing passes that was sent after the cut.
+          guard !bytes.isEmpty, !state.isCut.load(ordering: .sequentiallyConsistent), Listener.write(to, bytes) else {
+            return
+          }
         }
       }
     }
   }
 
   /// Ends all connections, and refuses new ones.
-  func cut() { state.isCut.store(true, ordering: .relaxed) }
+  func cut() { state.isCut.store(true, ordering: .sequentiallyConsistent) }
 
   /// Accepts connections again.
-  func heal() { state.isCut.store(false, ordering: .relaxed) }
+  func heal() { state.isCut.store(false, ordering: .sequentiallyConsistent) }
 }

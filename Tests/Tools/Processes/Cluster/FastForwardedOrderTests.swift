@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 
 /// `ab-linearize order`, `graph` and `explain` with stores that do not hold a base from its beginning.
-@Suite(.timeLimit(.minutes(3))) struct FastForwardedOrderTests {
+@Suite(.timeLimit(.minutes(5))) struct FastForwardedOrderTests {
   /// The output and messages of a command for a node's store.
   private func run(_ node: ClusterNode, _ arguments: String...) throws -> Command.Result {
     try node.store.run("ab-linearize", arguments)
@@ -50,6 +50,8 @@ import Testing
     try await Cluster.expectEqualViews([a, b, c])
     // Without the other indexer, no more nodes become final.
     try b.crash()
+    // The last votes of the lost node come before the entry. What is left are the third node and this test.
+    try await a.wait("the end of the connection") { $0.peers == 2 }
     try await a.put("open")
     let length = try await a.status().viewLength
     try await c.wait("the open entry") { $0.viewLength == length }

@@ -11,8 +11,16 @@ import Testing
 
   /// After a node has started from a signed state, waits until it also has all blocks of that state.
   private func synced(_ node: ClusterNode) throws {
-    let result = try node.store.admin("status", "--wait-synced", "--timeout", "20s")
+    let result = try node.admin("status", "--wait-synced", "--timeout", "100s")
     #expect(result.status == 0, "\(result.messages)")
+  }
+
+  /// Waits until a node knows that the lost one is silent and that the others are up.
+  private func waitUntilSafe(toReplace lost: Fixed32, by new: Fixed32, at node: ClusterNode) throws {
+    try eventually("the replacement is safe") {
+      let dry = try node.admin("rotate", text(lost), text(new), "--dry-run", "--json")
+      return try dry.status == 0 && JSON(parsing: dry.output)["safe"] == true
+    }
   }
 
   @Test func lostNodeIsReplaced() async throws {
@@ -25,11 +33,9 @@ import Testing
 
     let d = try ClusterNode(bootstrap: try await a.status().baseKey, peers: [a, b])
     let new = try await d.localKey()
-    let dry = try a.store.run("registry-admin", ["rotate", text(lost), text(new), "--dry-run", "--json"])
-    #expect(dry.status == 0, "\(dry.messages)")
-    #expect(try JSON(parsing: dry.output)["safe"] == true)
+    try waitUntilSafe(toReplace: lost, by: new, at: a)
     #expect(try await a.status().writers?.contains { $0.key == new } == false)
-    let result = try a.store.run("registry-admin", ["rotate", text(lost), text(new)])
+    let result = try a.admin("rotate", text(lost), text(new))
     #expect(result.status == 0, "\(result.messages)")
     try await d.waitForMessage("I have become an indexer to the autobase")
     for node in [a, b, d] {
@@ -42,7 +48,7 @@ import Testing
     try await d.put("at the new one")
     try await Cluster.expectEqualViews([a, b, d])
     for index in 0..<3 { #expect(try await d.get("before \(index)") != nil) }
-    let settled = try a.store.admin("status", "--wait-synced", "--wait-indexed", "--timeout", "20s")
+    let settled = try a.admin("status", "--wait-synced", "--wait-indexed", "--timeout", "100s")
     #expect(settled.status == 0, "\(settled.messages)")
 
     // The lost node comes back. It learns that it was removed, cannot write entries, and changes nothing.
@@ -60,7 +66,7 @@ import Testing
     let (a, b, c) = (cluster.a, cluster.b, cluster.c)
     for i in 0..<5 { try await b.put("before \(i)") }
     let file = b.store.folder.file("node.backup")
-    let made = try b.store.admin("backup", "--json", file)
+    let made = try b.admin("backup", "--json", file)
     #expect(made.status == 0, "\(made.messages)")
     #expect(try JSON(parsing: made.output)["verified"] == true)
     // The other nodes have seen these entries, which the backup lacks. If the node reused its log after the restore, it
@@ -73,7 +79,8 @@ import Testing
     let d = try ClusterNode(restoring: file, peers: [a, c])
     let new = try await d.localKey()
     #expect(new != lost)
-    let result = try a.store.run("registry-admin", ["rotate", text(lost), text(new)])
+    try waitUntilSafe(toReplace: lost, by: new, at: a)
+    let result = try a.admin("rotate", text(lost), text(new))
     #expect(result.status == 0, "\(result.messages)")
     try await d.waitForMessage("I have become an indexer to the autobase")
     for node in [a, c, d] { try await node.wait("three indexers") { $0.indexerCount == 3 } }

@@ -14,17 +14,18 @@ import Testing
   }
 
   private func recover(_ node: ClusterNode, _ arguments: [String]) throws -> Command.Result {
-    try node.store.run("registry-admin", ["recover-quorum"] + arguments)
+    try node.admin(["recover-quorum"] + arguments)
   }
 
   /// Repeats the command until the other indexers, which have just been lost, count as silent.
-  private func recoverOnceSilent(_ node: ClusterNode, _ arguments: [String]) async throws -> Command.Result {
-    for _ in 0..<90 {
-      let result = try recover(node, arguments)
-      guard result.status == 5, result.messages.contains(" up") else { return result }
-      try await Task.sleep(for: .seconds(1))
+  private func recoverOnceSilent(_ node: ClusterNode, _ arguments: [String]) throws -> Command.Result {
+    var result: Command.Result?
+    try eventually("the lost indexers count as silent") {
+      let next = try recover(node, arguments)
+      result = next
+      return next.status != 5 || !next.messages.contains(" up")
     }
-    return try recover(node, arguments)
+    return try #require(result)
   }
 
   @Test func lastIndexerContinuesAlone() async throws {
@@ -37,12 +38,14 @@ import Testing
 
     // As long as enough indexers are online, the hint suggests `rotate` instead.
     try c.crash()
+    try a.waitUntilSilent(1)
     let early = try recover(a, [names[2]])
     #expect(early.status == 5 && early.messages.contains("2 of 3 indexers are up"), "\(early.messages)")
     #expect(early.messages.contains("registry-admin rotate"))
 
     try b.crash()
     try await a.put("acknowledged by one")
+    try a.waitUntilSilent(2)
     let unnamed = try recover(a, [])
     #expect(unnamed.status == 2 && unnamed.messages.contains("--dry-run"), "\(unnamed.messages)")
     // The command must name all lost indexers.
@@ -53,7 +56,7 @@ import Testing
     #expect(dry.text.contains("all 4 entries") && dry.text.contains(KeyIdentifier.encode(old.viewKey)), "\(dry.text)")
     #expect(try await a.status().viewKey == old.viewKey)
 
-    let result = try await recoverOnceSilent(a, ["--json", names[1], names[2]])
+    let result = try recoverOnceSilent(a, ["--json", names[1], names[2]])
     #expect(result.status == 0, "\(result.messages)")
     let told = try JSON(parsing: result.output)
     #expect(told["final"] == true && told["indexers"] == [.string(names[0])])
@@ -80,21 +83,21 @@ import Testing
     for node in [a, b, d, e] { try await node.wait("one history") { $0.indexerCount == 3 } }
     try await b.put("back again")
     try await Cluster.expectEqualViews([a, b, d, e])
-    for name in ["elsewhere", "back again", "acknowledged by one"] { #expect(try await d.get(name) != nil) }
-    let added = try a.store.admin("add-writer", names[1])
+    try await d.waitForEntries(["elsewhere", "back again", "acknowledged by one"])
+    let added = try a.admin("add-writer", names[1])
     #expect(added.status == 0, "\(added.messages)")
     for node in [a, b, d, e] { try await node.wait("four indexers") { $0.indexerCount == 4 } }
   }
 
   /// Both remaining nodes continue alone, since they cannot reach each other.
   @Test func separateHistoriesMerge() async throws {
-    let cluster = try await Cluster.make()
+    let cluster = try await Cluster.make(isHasty: true)
     let names = try await names(cluster.nodes)
     try cluster.c.crash()
     try cluster.b.crash()
     try cluster.b.start()
     for (node, lost) in [(cluster.a, [names[1], names[2]]), (cluster.b, [names[0], names[2]])] {
-      let result = try await recoverOnceSilent(node, lost)
+      let result = try recoverOnceSilent(node, lost)
       #expect(result.status == 0, "\(result.messages)")
       try await node.put("apart at \(node.name.prefix(6))")
     }
@@ -102,13 +105,9 @@ import Testing
     #expect(keys[0] != keys[1])
     try cluster.b.stop()
     try cluster.b.start(peers: [cluster.a])
-    for node in [cluster.a, cluster.b] {
-      try await node.wait("both have everything", milliseconds: 60_000) { $0.viewLength == $0.signedLength }
-    }
-    try await Cluster.expectEqualViews([cluster.a, cluster.b], milliseconds: 60_000)
-    for node in [cluster.a, cluster.b] {
-      for other in [cluster.a, cluster.b] { #expect(try await node.get("apart at \(other.name.prefix(6))") != nil) }
-    }
+    let both = [cluster.a, cluster.b]
+    for node in both { try await node.waitForEntries(both.map { "apart at \($0.name.prefix(6))" }) }
+    try await Cluster.expectEqualViews(both)
   }
 
   /// Without a running node, the command cannot know which indexers are online.
@@ -121,6 +120,6 @@ import Testing
     #expect(try recover(cluster.a, [names[0]]).status == 2)
     #expect(try recover(cluster.a, [strangerKey]).status == 5)
     #expect(try recover(cluster.a, ["--force", names[1], names[2]]).status == 0)
-    #expect(try cluster.a.store.admin("status", "--json").text.contains("\"majority\":1"))
+    #expect(try cluster.a.admin("status", "--json").text.contains("\"majority\":1"))
   }
 }

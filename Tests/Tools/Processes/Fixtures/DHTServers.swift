@@ -3,14 +3,14 @@ import DHTRPC
 import Glibc
 import HyperDHT
 import HypercoreCrypto
+import Synchronization
 import TestSupport
 import Testing
 import Transport
 
 /// Runs `dht-node` without the user's settings.
 func dhtNode(_ arguments: [String], environment: [String: String] = [:]) throws -> Command.Result {
-  var variables = ["HOME": "/nonexistent", "XDG_CONFIG_HOME": "", "NO_COLOR": "1"]
-  for (key, value) in environment { variables[key] = value }
+  let variables = callerEnvironment.merging(environment) { $1 }
   return try Command(Command.tool("dht-node"), arguments, environment: variables).run()
 }
 
@@ -25,16 +25,16 @@ final class DHTProcess {
   var port: String { String(address.split(separator: ":")[1]) }
 
   /// Starts a node, and waits until it has looked for others.
-  init(_ arguments: String..., port: String = "0") throws {
+  init(_ arguments: String..., port: String = "0", host: String = "127.0.0.1") throws {
     // Readiness is a line feed on standard output.
     let script = #"exec "$0" run --ready-fd 3 "$@" 3>&1"#
     process = try Command(
-      "/bin/sh", ["-c", script, Command.tool("dht-node"), "--listen", "127.0.0.1:\(port)"] + arguments,
-      environment: ["HOME": "/nonexistent", "XDG_CONFIG_HOME": "", "NO_COLOR": "1"]
+      "/bin/sh", ["-c", script, Command.tool("dht-node"), "--listen", "\(host):\(port)"] + arguments,
+      environment: callerEnvironment
     ).start()
     try process.wait { output, messages in output == "\n" && messages.contains("\n") }
     let line = String(decoding: process.errors, as: UTF8.self).split(separator: "\n").first ?? ""
-    try #require(line.hasPrefix("listening 127.0.0.1:"), "\(line)")
+    try #require(line.hasPrefix("listening \(host):"), "\(line)")
     address = String(line.dropFirst(10))
   }
 
@@ -42,6 +42,11 @@ final class DHTProcess {
     process.signal(signal)
     #expect(try process.finish().status == 0)
   }
+}
+
+/// A UDP port on loopback at which nothing answers.
+func silentPort() throws -> DatagramSocket {
+  try DatagramSocket(on: Server.loop, address: .init(host: IPv4Address(bits: 0x7f00_0001), port: 0))
 }
 
 /// A server of this process, which announces its key.
@@ -59,7 +64,7 @@ struct Announcer {
     key = keyPair.publicKey
     let socket = try DatagramSocket(on: loop, address: .init(host: loopback, port: 0))
     self.socket = socket
-    let (events, feed) = AsyncStream.makeStream(of: Void.self)
+    let isAnnounced = Mutex(false)
     try await socket.start {
       var settings = HyperSettings(dht: DHTSettings(serverPort: socket.address.port))
       settings.dht.bootstrapNodes = [DHTAddress(host: loopback, port: port)]
@@ -72,14 +77,14 @@ struct Announcer {
         receive: { node.receive($0, from: $1, on: .server, now: DatagramSocket.now) },
         advance: {
           node.advance(to: DatagramSocket.now)
-          while let event = node.nextEvent() { if case .announced = event { feed.yield() } }
+          while let event = node.nextEvent() { if case .announced = event { isAnnounced.withLock { $0 = true } } }
           for datagram in node.takeDatagrams() {
             datagram.bytes.withUnsafeBytes { _ = socket.send($0, to: datagram.to) }
           }
           return node.nextDeadline
         })
     }
-    for await _ in events { break }
+    try await eventually("the announcement") { () async in isAnnounced.withLock { $0 } }
   }
 
   func stop() async {
@@ -95,7 +100,7 @@ func announce(_ topic: Fixed32, through relay: DHTAddress, dht: String) async th
   var generator = SystemRandomNumberGenerator()
   let keyPair = KeyPair(using: &generator)
   let socket = try DatagramSocket(on: loop, address: .init(host: relay.host, port: 0))
-  let (ends, feed) = AsyncStream.makeStream(of: Bool.self)
+  let isAnnounced = Mutex<Bool?>(nil)
   try await socket.start {
     var settings = DHTSettings(serverPort: socket.address.port)
     settings.bootstrapNodes = [DHTAddress(host: relay.host, port: port)]
@@ -115,7 +120,7 @@ func announce(_ topic: Fixed32, through relay: DHTAddress, dht: String) async th
                 .encoded()
             }
           } else if case .commitEnded(_, let result) = event {
-            feed.yield((try? result.get()) != nil)
+            isAnnounced.withLock { $0 = (try? result.get()) != nil }
           }
         }
         for datagram in node.takeDatagrams() {
@@ -124,10 +129,8 @@ func announce(_ topic: Fixed32, through relay: DHTAddress, dht: String) async th
         return node.nextDeadline
       })
   }
-  for await isAnnounced in ends {
-    #expect(isAnnounced)
-    break
-  }
+  try await eventually("the announcement") { () async in isAnnounced.withLock { $0 } != nil }
+  #expect(isAnnounced.withLock { $0 } == true)
   await socket.close()
   await loop.shutdown()
   return keyPair.publicKey

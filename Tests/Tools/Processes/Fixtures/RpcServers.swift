@@ -25,6 +25,20 @@ final class RpcServer {
   }
 }
 
+/// No settings and no cache of the user, and a time limit that a slow machine does not reach.
+let callerEnvironment = [
+  "HOME": "", "XDG_CONFIG_HOME": "", "XDG_CACHE_HOME": "", "NO_COLOR": "1", "HYPERTOOLS_TIMEOUT": "100s",
+]
+
+extension RunningCommand {
+  /// Stops the program until SIGCONT. It keeps its ports and connections, but answers nothing.
+  func suspend() {
+    signal(SIGSTOP)
+    var status: Int32 = 0
+    while waitpid(process, &status, WUNTRACED) < 0, errno == EINTR {}
+  }
+}
+
 /// Runs `rpc-call` without the user's settings.
 func rpcCall(
   _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:], folder: String? = nil
@@ -36,51 +50,62 @@ func rpcCall(
 func rpcCommand(
   _ arguments: [String], input: [UInt8] = [], environment: [String: String] = [:], folder: String? = nil
 ) throws -> Command {
-  var variables = ["HOME": "/nonexistent", "XDG_CONFIG_HOME": "", "NO_COLOR": "1"]
-  for (key, value) in environment { variables[key] = value }
+  let variables = callerEnvironment.merging(environment) { $1 }
   return Command(try Command.tool("rpc-call"), arguments, input: input, environment: variables, folder: folder)
 }
 
-/// Listens on a loopback port and calls a function for each connection, one after the other or in parallel.
-final class Listener: @unchecked Sendable {
-  let port: Int
-  private let descriptor: Int32
+/// A loopback port that the system gives to nobody else. It refuses connections, except while a server listens on it.
+final class ReservedPort: Sendable {
+  let descriptor: Int32
+  let number: Int
 
-  init(isParallel: Bool = false, _ handle: @escaping @Sendable (Int32) -> Void) throws {
-    descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
+  var address: String { "127.0.0.1:\(number)" }
+
+  init() throws {
+    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    // This lets a server in that asks for the port by its number.
+    var isOn: Int32 = 1
+    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
     var address = Listener.loopback(port: 0)
     var size = socklen_t(MemoryLayout<sockaddr_in>.size)
-    let descriptor = descriptor
-    let code = withUnsafeMutablePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { address in
-        bind(descriptor, address, size) != 0 || listen(descriptor, 16) != 0
-          || getsockname(descriptor, address, &size) != 0
+    let isBound = withUnsafeMutablePointer(to: &address) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        bind(descriptor, $0, size) == 0 && getsockname(descriptor, $0, &size) == 0
       }
     }
-    if code { throw CommandError("no socket: error \(errno)") }
-    port = Int(UInt16(bigEndian: address.sin_port))
+    guard isBound else { throw CommandError("no port: error \(errno)") }
+    self.descriptor = descriptor
+    number = Int(UInt16(bigEndian: address.sin_port))
+  }
+
+  deinit { close(descriptor) }
+}
+
+/// Listens on a loopback port and calls a function for each connection, on a thread of its own.
+final class Listener: Sendable {
+  private let reserved: ReservedPort
+  var port: Int { reserved.number }
+
+  init(_ handle: @escaping @Sendable (Int32) -> Void) throws {
+    // The thread keeps the socket open until it ends: otherwise it could accept on a later one with the same number.
+    let reserved = try ReservedPort()
+    self.reserved = reserved
+    guard listen(reserved.descriptor, 16) == 0 else { throw CommandError("cannot listen: error \(errno)") }
     Listener.thread {
       while true {
-        let connection = accept(descriptor, nil, nil)
+        let connection = accept(reserved.descriptor, nil, nil)
         if connection < 0 { return }
         _ = fcntl(connection, F_SETFD, FD_CLOEXEC)
-        let serve: @Sendable () -> Void = {
+        Listener.thread {
           handle(connection)
           shutdown(connection, Int32(SHUT_RDWR))
           close(connection)
         }
-        if isParallel { Listener.thread(serve) } else { serve() }
       }
     }
   }
 
-  deinit {
-    shutdown(descriptor, Int32(SHUT_RDWR))
-    close(descriptor)
-  }
-
-  static func closedPort() throws -> Int { try Listener { _ in }.port }
+  deinit { shutdown(reserved.descriptor, Int32(SHUT_RDWR)) }
 
   static func loopback(port: Int) -> sockaddr_in {
     var address = sockaddr_in()
@@ -135,7 +160,7 @@ extension Listener {
         var fds = [
           pollfd(fd: caller, events: Int16(POLLIN), revents: 0), pollfd(fd: server, events: Int16(POLLIN), revents: 0),
         ]
-        guard poll(&fds, 2, 10_000) > 0 else { return }
+        guard poll(&fds, 2, 120_000) > 0 else { return }
         if fds[0].revents != 0 {
           let bytes = read(caller)
           guard !bytes.isEmpty, write(server, bytes) else { return }

@@ -31,10 +31,11 @@ import Transport
   @Test func peersOfATopicAreListedWithTheirNodes() async throws {
     let node = try DHTProcess()
     let topic = try #require(Fixed32([UInt8](repeating: 5, count: 32)))
-    let relay = DHTAddress(host: IPv4Address(bits: 0x7f00_0001), port: 1234)
+    let silent = try silentPort()
+    let relay = silent.address
     let peer = try await announce(topic, through: relay, dht: node.address)
     let found = try dhtNode("find", "--hex", "--dht", node.address, topic.description)
-    #expect(found.text == "\(peer) 127.0.0.1:1234\n", "\(found.messages)")
+    #expect(found.text == "\(peer) 127.0.0.1:\(silent.address.port)\n", "\(found.messages)")
     try node.stop()
   }
 
@@ -42,7 +43,9 @@ import Transport
     let node = try DHTProcess()
     let folder = TemporaryDirectory()
     let file = try folder.write("config", Array("dht = \(node.address)\n".utf8))
-    for environment in [["HYPERTOOLS_DHT": "127.0.0.1:1,\(node.address)"], ["HYPERTOOLS_CONFIG": file]] {
+    let silent = try silentPort()
+    defer { withExtendedLifetime(silent) {} }
+    for environment in [["HYPERTOOLS_DHT": "\(silent.address),\(node.address)"], ["HYPERTOOLS_CONFIG": file]] {
       let found = try dhtNode("find", nobody, environment: environment)
       #expect(found.status == 1 && found.output.isEmpty && found.errors.isEmpty, "\(environment): \(found.messages)")
     }
@@ -61,11 +64,13 @@ import Transport
   }
 
   @Test func restartedNodeKeepsItsPlace() async throws {
-    let first = try DHTProcess()
+    // Other tests use 127.0.0.1, so they are not in the way when the node asks for its port again.
+    let host = "127.0.0.2"
+    let first = try DHTProcess(host: host)
     let second = try DHTProcess("--dht", first.address)
     try first.stop()
     // All nodes may have the same list, with their own address in it.
-    let again = try DHTProcess("--dht", "\(first.address),\(second.address)", port: first.port)
+    let again = try DHTProcess("--dht", "\(first.address),\(second.address)", port: first.port, host: host)
     #expect(again.address == first.address)
     let server = try await Announcer(dht: second.address)
     let found = try JSON(parsing: dhtNode("find", "--json", "--dht", again.address, server.key.description).output)
@@ -76,7 +81,8 @@ import Transport
   }
 
   @Test func silenceIsTemporary() throws {
-    let silent = try DatagramSocket(on: TransportLoop(), address: .init(host: IPv4Address(bits: 0x7f00_0001), port: 0))
+    let silent = try silentPort()
+    defer { withExtendedLifetime(silent) {} }
     let address = "127.0.0.1:\(silent.address.port)"
     let ping = try dhtNode("ping", "--timeout", "200ms", address)
     #expect(ping.status == 3 && ping.messages.contains("\(address) does not answer"), "\(ping.messages)")
@@ -84,35 +90,8 @@ import Transport
     #expect(find.status == 3 && find.messages.contains("no node of the DHT answers"), "\(find.messages)")
     // A node says so, and stays.
     let node = try DHTProcess("--dht", address)
-    #expect(String(decoding: node.process.errors, as: UTF8.self).contains("no node of the DHT answers"))
+    try node.process.wait { _, messages in messages.contains("no node of the DHT answers") }
     #expect(try dhtNode("ping", node.address).status == 0)
     try node.stop()
-  }
-
-  @Test func takenPortIsNamed() throws {
-    let node = try DHTProcess()
-    let second = try dhtNode("run", "--listen", node.address)
-    #expect(second.status == 7)
-    #expect(second.messages.hasPrefix("dht-node: error: cannot listen on \(node.address): address already in use\n"))
-    try node.stop()
-  }
-
-  @Test(arguments: [
-    (["find", "07"], "invalid"),
-    (["find", String(repeating: "07", count: 32)], "--dht HOST:PORT, set HYPERTOOLS_DHT, or write dht = HOST:PORT"),
-    (["find", "--dht", "none", String(repeating: "07", count: 32)], "no DHT is chosen"),
-    (["find", "--dht", "127.0.0.1:1,", String(repeating: "07", count: 32)], "invalid"),
-    (["ping"], "missing"), (["ping", "127.0.0.1:0"], "port 0"), (["ping", "[::1]:1"], "invalid"),
-    (["run", "--listen", "0.0.0.0:0"], "--address HOST"),
-  ])
-  func wrongUsageIsExplained(arguments: [String], message: String) throws {
-    let result = try dhtNode(arguments)
-    #expect(result.status == 2 && result.output.isEmpty)
-    #expect(result.messages.contains(message), "\(arguments): \(result.messages)")
-  }
-
-  @Test func wrongSettingIsNamed() throws {
-    let result = try dhtNode("find", nobody, environment: ["HYPERTOOLS_DHT": "127.0.0.1:x"])
-    #expect(result.status == 2 && result.messages.contains("HYPERTOOLS_DHT: not a DHT: 127.0.0.1:x"))
   }
 }

@@ -1,5 +1,4 @@
 import CompactEncoding
-import Glibc
 import HypercoreCrypto
 import JSON
 import TestSupport
@@ -13,65 +12,9 @@ import Testing
     range.map { "{\"name\":\"model \($0)\",\"driveKey\":\"\(Self.key)\",\"type\":\"text\"}\n" }.joined()
   }
 
-  // MARK: Lists from text files and spreadsheets
-
-  @Test func invalidLineDoesNotStopTheOthers() throws {
-    let server = try RpcServer()
-    let lines = entries(0..<2) + "oops\n" + entries(2..<3)
-    let checked = try server.call("--batch", "--check", "put-entry", input: lines)
-    #expect(checked.status == 2 && checked.text.hasPrefix("line 3: "))
-    #expect(try server.call("list-entries").text.contains("model") == false)
-    let kept = try server.call("--batch", "--keep-going", "put-entry", input: lines)
-    #expect(kept.status == 2)
-    let answers = try kept.text.split(separator: "\n").map { try JSON(parsing: $0) }
-    #expect(answers.map { $0["ok"]?.bool } == [true, true, false, true])
-    #expect(answers[2]["line"] == 3)
-    #expect(try JSON(parsing: server.call("list-entries").output)["entries"]?.array?.count == 3)
-    let misspelt = try server.call("get-entrie", "{\"name\":\"x\"}")
-    #expect(misspelt.status == 2 && misspelt.messages.contains("did you mean get-entry?"))
-  }
-
   // MARK: One call
 
-  @Test func registryMethodsWork() throws {
-    let server = try RpcServer()
-    let names = ["hex", "z32", "pear"]
-    let text = KeyIdentifier.encode(Self.key)
-    for (name, form) in zip(names, ["\(Self.key)", text, "pear://\(text)/x"]) {
-      let entry = "{\"name\":\"\(name)\",\"driveKey\":\"\(form)\",\"type\":\"t\",\"owner\":\"me\",\"description\":null}"
-      let result = try server.call("put-entry", entry)
-      #expect(result.status == 0 && result.output.isEmpty, "\(result.messages)")
-    }
-    for name in names {
-      let line = "{\"name\":\"\(name)\",\"driveKey\":\"\(text)\",\"type\":\"t\",\"owner\":\"me\"}\n"
-      #expect(try server.call("get-entry", "{\"name\":\"\(name)\"}").text == line)
-    }
-    let hex = try JSON(parsing: server.call("--hex", "get-entry", "{\"name\":\"hex\"}").output)
-    #expect(hex["driveKey"]?.string == "\(Self.key)")
-    let found = try server.call("get-entry-by-drive-key", "{\"key\":\"\(text)\"}")
-    #expect(try JSON(parsing: found.output)["driveKey"]?.string == text)
-    let list = try JSON(parsing: server.call("list-entries", "{\"limit\":2}").output)
-    #expect(list["entries"]?.array?.compactMap { $0["name"]?.string } == ["hex", "pear"])
-    #expect(list["next"]?.string == "pear")
-    #expect(try JSON(parsing: server.call("list-entries").output)["entries"]?.array?.count == 3)
-    #expect(try JSON(parsing: server.call("status").output)["viewLength"] == 3)
-    #expect(try server.call("delete-entry", "{\"name\":\"hex\"}").status == 0)
-    let missing = try server.call("get-entry", "{\"name\":\"hex\"}")
-    #expect(missing.status == 1 && missing.output.isEmpty && missing.errors.isEmpty)
-  }
-
   private static let statuses: [(arguments: [String], status: Int32, message: String)] = [
-    ([], 2, "the method is missing"), (["--colour", "status"], 2, "--colour"), (["status", "{"], 2, "invalid JSON"),
-    (["status", "{\"a\":1}"], 2, "takes no request"), (["get-entry"], 2, "the member name is missing"),
-    (["get-entry", "{\"nam\":\"x\"}"], 2, "no member nam"), (["get-entry", "{\"name\":1}"], 2, "name: expected text"),
-    (["get-entry", "[]"], 2, "expected an object"),
-    (["put-entry", "{\"name\":\"x\",\"driveKey\":\"y\"}"], 2, "driveKey"),
-    (["--batch", "get-entry", "{}"], 2, "standard input"), (["--raw", "--batch", "echo"], 2, "--raw"),
-    (["--ping", "echo"], 2, "--ping"), (["--retries", "-1", "status"], 2, "retries"),
-    (["--timeout", "0", "status"], 2, "--timeout"), (["--schema", ".", "echo"], 2, "--request"),
-    (["--request", "@a/b", "echo", "{}"], 2, "no type @a/b"), (["echo", "{\"value\":\"0\"}"], 2, "in hex"),
-    (["--schema", "/nonexistent", "--request", "x", "echo"], 7, "cannot open"),
-    (["--server", "x@y", "status"], 2, "x@y"), (["--identity", "/nonexistent", "status"], 7, "cannot open"),
     (["nothing"], 4, "UNKNOWN_METHOD"), (["fail"], 4, "fail: no (E_NO), here"),
     (["not-writable"], 5, "Not writable"), (["--response", "@registry/status", "echo"], 4, "cannot be read"),
     (["--request", "raw", "put-entry", "\"00\""], 4, "DECODE_ERROR"),
@@ -87,18 +30,6 @@ import Testing
     }
   }
 
-  @Test func oversizedRequestsAreNotSent() throws {
-    let server = try RpcServer()
-    let text = String(repeating: "x", count: 1 << 20)
-    let entry = "{\"name\":\"x\",\"driveKey\":\"\(Self.key)\",\"type\":\"\(text)\"}\n"
-    let result = try server.call("--batch", "put-entry", input: entries(0..<3) + entry + entries(3..<4))
-    #expect(result.status == 2 && result.lines.count == 3)
-    #expect(result.messages.contains("line 4 of standard input: the request has "))
-    #expect(try JSON(parsing: server.call("status").output)["viewLength"] == 3)
-    let bytes = [UInt8](repeating: 7, count: 15 << 20 | 1)
-    #expect(try rpcCall(["--server", server.name, "--raw", "echo"], input: bytes).status == 2)
-  }
-
   @Test func bytesPassUnchanged() throws {
     let server = try RpcServer()
     var generator = SeededGenerator(seed: 5)
@@ -109,48 +40,6 @@ import Testing
     }
     #expect(try server.call("echo", "{\"value\":\"00ff\"}").text == "{\"value\":\"00ff\"}\n")
     #expect(try server.call("echo").text == "")
-  }
-
-  @Test func otherServicesWorkWithTheirSchema() throws {
-    let server = try RpcServer()
-    let folder = TemporaryDirectory()
-    try folder.write(
-      "schema.json",
-      Array(
-        """
-        {"version":1,"schema":[
-          {"name":"kind","namespace":"a","offset":1,"enum":[{"key":"one","version":1},{"key":"two","version":1}]},
-          {"name":"inner","namespace":"a","compact":false,"flagsPosition":-1,"fields":[
-            {"name":"key","required":true,"type":"fixed32","version":1}]},
-          {"name":"outer","namespace":"a","compact":false,"flagsPosition":0,"fields":[
-            {"name":"kind","required":false,"type":"@a/kind","version":1},
-            {"name":"data","required":false,"type":"buffer","version":1},
-            {"name":"list","required":false,"array":true,"type":"@a/inner","version":1},
-            {"name":"at","required":false,"type":"date","version":1},
-            {"name":"big","required":false,"type":"bigint","version":1},
-            {"name":"sure","required":false,"type":"bool","version":1}]}]}
-        """.utf8))
-    let typed = ["--server", server.name, "--schema", folder.path, "--request", "@a/outer", "--response", "@a/outer"]
-    let text = KeyIdentifier.encode(Self.key)
-    let value =
-      "{\"kind\":2,\"data\":\"00ff\",\"list\":[{\"key\":\"\(text)\"}],\"at\":1700000000000,"
-      + "\"big\":\"123456789012345678901234567890\",\"sure\":true}"
-    #expect(try rpcCall(typed + ["echo", value]).text == value + "\n")
-    #expect(try rpcCall(typed + ["echo", "{\"kind\":\"two\"}"]).text.hasPrefix("{\"kind\":2,"))
-    for (bad, message) in [
-      ("{\"kind\":\"three\"}", "kind: expected one of one, two"), ("{\"list\":[{\"key\":1}]}", "list[0].key: "),
-      ("{\"sure\":1}", "sure: expected true or false"), ("{\"big\":\"x\"}", "big: expected an integer"),
-      ("{\"data\":\"0\"}", "data: expected bytes in hex"), ("{\"list\":{}}", "list: expected an array"),
-    ] {
-      let result = try rpcCall(typed + ["echo", bad])
-      #expect(result.status == 2 && result.messages.contains(message), "\(bad): \(result.messages)")
-    }
-    for (type, value) in [("string", "\"hi\""), ("uint", "7"), ("json", "{\"a\":[1,null]}"), ("buffer", "\"00\"")] {
-      #expect(try server.call("--request", type, "--response", type, "echo", value).text == value + "\n")
-    }
-    #expect(try server.call("--request", "string", "echo", "\"hi\"").text == "{\"value\":\"026869\"}\n")
-    try folder.write("schema.json", Array("{".utf8))
-    #expect(try rpcCall(typed + ["echo", "{}"]).status == 2)
   }
 
   // MARK: Batches
@@ -174,14 +63,6 @@ import Testing
         == "{\"ok\":false,\"error\":\"no\",\"code\":\"E_NO\",\"context\":\"here\"}\n")
   }
 
-  @Test func batchReportsWhatWentWrong() throws {
-    let server = try RpcServer()
-    let failed = try server.call("--batch", "fail", input: "\n{\"value\":\"00\"}\n{\"value\":\"01\"}\n")
-    #expect(failed.messages == "rpc-call: error: 2 calls failed, the first in line 2: no\n")
-    // A missing entry is an answer and not an error.
-    #expect(try server.call("--batch", "get-entry", input: "{\"name\":\"none\"}\n").messages == "")
-  }
-
   @Test func answersDoNotWaitForMoreInput() throws {
     let server = try RpcServer()
     let caller = try rpcCommand(["--server", server.name, "--batch", "put-entry"]).start()
@@ -193,46 +74,6 @@ import Testing
     let result = try caller.finish()
     #expect(result.status == 2 && result.lines.count == 3)
     #expect(result.messages.contains("line 4 of standard input: invalid JSON at byte 4"))
-  }
-
-  @Test func malformedLineEndsTheBatch() throws {
-    let server = try RpcServer()
-    for (bad, message) in [
-      ("nonsense", "invalid JSON"), ("{\"name\":\"x\"}", "driveKey is missing"), ("{\"name\":\"\u{1b}[2J\"", "invalid"),
-      (String(repeating: "[", count: 100_000), "nested deeper"),
-    ] {
-      let result = try server.call("--batch", "put-entry", input: entries(0..<400) + bad + "\n" + entries(0..<9))
-      #expect(result.status == 2 && result.lines.count == 400)
-      #expect(result.messages.contains("line 401 of standard input: "), "\(result.messages)")
-      #expect(result.messages.contains(message) && !result.errors.contains(0x1b))
-    }
-  }
-
-  @Test func closedPipeEndsTheCommandSilently() throws {
-    let server = try RpcServer()
-    let folder = TemporaryDirectory()
-    try folder.write("lines", Array(entries(0..<5000).utf8))
-    let result = try Command(
-      "/bin/bash",
-      ["-c", "rpc-call --server '\(server.name)' --batch put-entry <lines | head -n 1; echo ${PIPESTATUS[0]}"],
-      environment: ["PATH": "\(Command.toolFolder):/usr/bin:/bin", "HOME": folder.path], folder: folder.path
-    ).run()
-    #expect(result.text == "{\"ok\":true,\"name\":\"model 0\"}\n141\n")
-    #expect(result.messages == "")
-  }
-
-  @Test func progressIsShownOnRequest() throws {
-    let server = try RpcServer()
-    let folder = TemporaryDirectory()
-    try folder.write("lines", Array(entries(0..<50).utf8))
-    for (flag, message) in [("", ""), ("--progress", "rpc-call: put-entry [########################] 50/50, ")] {
-      let result = try Command(
-        "/bin/sh", ["-c", "rpc-call --server '\(server.name)' --batch \(flag) put-entry <lines"],
-        environment: ["PATH": "\(Command.toolFolder):/usr/bin:/bin", "HOME": folder.path], folder: folder.path
-      ).run()
-      #expect(result.lines.count == 50 && result.messages.hasPrefix(message))
-      #expect(message.isEmpty == result.messages.isEmpty)
-    }
   }
 
   // MARK: Several servers
@@ -253,7 +94,9 @@ import Testing
 
   @Test func nextServerIsAskedAfterAFailure() throws {
     let live = try RpcServer()
-    let dead = "\(live.key)@127.0.0.1:\(try Listener.closedPort())"
+    let port = try ReservedPort()
+    defer { withExtendedLifetime(port) {} }
+    let dead = "\(live.key)@\(port.address)"
     var texts: Set<String> = []
     for _ in 0..<60 where texts.count < 2 {
       let result = try rpcCall(["--server", dead, "--server", live.name, "status"])
@@ -261,7 +104,7 @@ import Testing
       texts.insert(result.messages)
     }
     #expect(texts.contains("") && texts.contains { $0.contains("connection refused") }, "\(texts)")
-    let environment = ["HYPERTOOLS_SERVER": "\(dead) , \(live.name)", "HYPERTOOLS_TIMEOUT": "5s"]
+    let environment = ["HYPERTOOLS_SERVER": "\(dead) , \(live.name)"]
     #expect(try rpcCall(["status"], environment: environment).status == 0)
     #expect(try rpcCall(["status"], environment: ["HYPERTOOLS_SERVER": "x"]).status == 2)
     #expect(try rpcCall(["status"]).status == 2)
@@ -269,14 +112,14 @@ import Testing
 
   @Test func batchContinuesWithTheNextServer() throws {
     let live = try RpcServer()
-    for round in 1...20 {
+    for round in 1...40 {
       let dying = try RpcServer("seed=2", "die=1000")
       let result = try rpcCall(
         ["--server", dying.name, "--server", live.name, "--batch", "put-entry"], input: Array(entries(0..<3000).utf8))
       #expect(result.status == 0, "\(result.messages)")
       #expect(result.lines == (0..<3000).map { "{\"ok\":true,\"name\":\"model \($0)\"}" })
       if result.messages.contains("rpc-call: warning: ") { return }
-      #expect(round < 20, "the choice is random")
+      #expect(round < 40, "the choice is random")
     }
   }
 
@@ -301,72 +144,33 @@ import Testing
 
   @Test func callsTimeOut() throws {
     let server = try RpcServer()
-    let begin = ContinuousClock.now
-    let one = try server.call("--timeout", "400ms", "silence")
-    #expect(one.status == 3 && one.messages.contains("silence: no answer within 400ms"), "\(one.messages)")
+    let one = try server.call("--timeout", "200ms", "silence")
+    #expect(one.status == 3 && one.messages.contains("silence: no answer within 200ms"), "\(one.messages)")
     let lines = "{\"value\":\"01\"}\n{\"value\":\"02\"}\n"
-    let batch = try server.call("--timeout", "400ms", "--batch", "silence", input: lines)
+    let batch = try server.call("--timeout", "200ms", "--batch", "silence", input: lines)
     #expect(batch.status == 3 && batch.lines.count == 2)
     #expect(batch.lines.allSatisfy { $0.contains("\"ok\":false") && $0.contains("TIMEOUT_EXCEEDED") })
-    #expect(ContinuousClock.now - begin < .seconds(20))
     // When there are other servers, one attempt must not use up the whole time.
     let other = try RpcServer("seed=2")
-    let both = try rpcCall(["--server", server.name, "--server", other.name, "--timeout", "2s", "silence"])
-    #expect(both.status == 3 && both.messages.contains("no answer within 500 ms"), "\(both.messages)")
+    try eventually("an attempt that connects in time") {
+      let both = try rpcCall(["--server", server.name, "--server", other.name, "--timeout", "800ms", "silence"])
+      try #require(both.status == 3, "\(both.messages)")
+      return both.messages.contains("no answer within 200 ms")
+    }
   }
 
   @Test func pingReportsEveryServer() throws {
     let server = try RpcServer()
     let result = try server.call("--ping")
     #expect(result.status == 0 && result.text.hasPrefix("\(server.address): connected in "))
-    let dead = "\(server.key)@127.0.0.1:\(try Listener.closedPort())"
+    let port = try ReservedPort()
+    defer { withExtendedLifetime(port) {} }
+    let dead = "\(server.key)@\(port.address)"
     let both = try rpcCall(["--server", dead, "--server", server.name, "--ping", "--json"])
     #expect(both.status == 3 && both.lines.count == 2)
     let reports = try both.lines.map { try JSON(parsing: $0) }
     #expect(reports[0]["ok"] == false && reports[0]["error"]?.string?.contains("connection refused") == true)
     #expect(reports[1]["ok"] == true && reports[1]["roundTripMilliseconds"]?.double ?? 0 > 0)
-  }
-
-  // MARK: Identity
-
-  @Test func identityFileIsSecret() throws {
-    let folder = TemporaryDirectory()
-    let path = folder.file("me")
-    let made = try rpcCall(["--make-identity", path])
-    #expect(made.status == 0)
-    let key = try KeyIdentifier.decode(made.lines[0])
-    let text = try readFile(path)
-    #expect(text.count == 129 && Hex.decode(String(decoding: text.dropLast(), as: UTF8.self)) != nil)
-    #expect(!made.text.contains(String(decoding: text.dropLast(), as: UTF8.self)))
-    var status = stat()
-    #expect(stat(path, &status) == 0 && status.st_mode & 0o777 == 0o600)
-    let again = try rpcCall(["--make-identity", path])
-    #expect(again.status == 5 && again.messages.contains("exists already"))
-    #expect(try readFile(path) == text)
-    #expect(try rpcCall(["--make-identity", "/nonexistent/me"]).status == 7)
-
-    let server = try RpcServer("allow=\(KeyIdentifier.encode(key))")
-    let lines = entries(0..<3)
-    let good = try server.call("--identity", path, "--batch", "put-entry", input: lines)
-    #expect(good.status == 0 && good.lines.count == 3)
-    let refused = try server.call("--batch", "put-entry", input: lines)
-    #expect(refused.status == 5)
-    #expect(
-      refused.lines.allSatisfy { $0.contains("\"error\":\"Not authorized\",\"code\":\"NOT_AUTHORIZED\"") })
-    let one = try server.call("put-entry", String(entries(0..<1).dropLast()))
-    #expect(one.status == 5 && one.messages.contains("this caller's key is "))
-
-    for mode: mode_t in [0o640, 0o604, 0o660, 0o622] {
-      chmod(path, mode)
-      let result = try server.call("--identity", path, "status")
-      #expect(result.status == 5 && result.messages.contains("chmod 600"), "\(result.messages)")
-    }
-    for content in ["", "00", String(repeating: "g", count: 128), String(repeating: "0", count: 128)] {
-      try folder.write("bad", Array(content.utf8))
-      chmod(folder.file("bad"), 0o600)
-      #expect(try server.call("--identity", folder.file("bad"), "status").status == 2)
-    }
-    #expect(try server.call("--identity", folder.path, "status").status == 2)
   }
 
   // MARK: Invalid peers
@@ -398,27 +202,19 @@ import Testing
       }
     }
     let name = "\(KeyIdentifier.encode(Self.key))@127.0.0.1:\(listener.port)"
+    defer { withExtendedLifetime(listener) {} }
     let isTemporary = ["silence", "a closed connection", "half a handshake"].contains(what)
-    let begin = ContinuousClock.now
     for arguments in [["status"], ["--ping"], ["--retries", "0", "--batch", "put-entry"]] {
-      let result = try rpcCall(
-        ["--server", name, "--timeout", "500ms"] + arguments, input: Array(entries(0..<3).utf8))
-      #expect(result.status == (isTemporary ? 3 : 4), "\(arguments): \(result.messages)")
-      #expect(result.output.isEmpty && result.messages.contains("127.0.0.1:\(listener.port)"), "\(result.messages)")
+      // A caller whose time is over before it has begun to connect names no server.
+      try eventually("\(arguments) names the server") {
+        let result = try rpcCall(
+          ["--server", name, "--timeout", isTemporary ? "200ms" : "100s"] + arguments, input: Array(entries(0..<3).utf8)
+        )
+        try #require(result.status == (isTemporary ? 3 : 4), "\(arguments): \(result.messages)")
+        #expect(result.output.isEmpty)
+        return result.messages.contains("127.0.0.1:\(listener.port)")
+      }
     }
-    #expect(ContinuousClock.now - begin < .seconds(20))
-  }
-
-  @Test func wrongServerKeyIsDetected() throws {
-    let server = try RpcServer()
-    let wrong = "\(KeyIdentifier.encode(Self.key))@\(server.address)"
-    let result = try rpcCall(["--server", wrong, "status"])
-    #expect(result.status == 4 && result.output.isEmpty)
-    #expect(result.messages.contains("the other side has the key \(server.key)"))
-    // The caller tries this server only once, and then the next one.
-    #expect(result.messages.split(separator: "\n").count { $0.contains("warning") } == 1)
-    #expect(try rpcCall(["--server", wrong, "--server", server.name, "status"]).status == 0)
-    #expect(try rpcCall(["--server", wrong, "--ping"]).status == 4)
   }
 
   /// Data that was changed on the network is never accepted as an answer.

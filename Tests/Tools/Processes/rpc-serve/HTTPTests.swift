@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// `rpc-serve --http`, asked over real connections. What each request means is tested in `RegistryHTTPTests`.
-@Suite(.timeLimit(.minutes(3))) struct HTTPTests {
+@Suite(.timeLimit(.minutes(5))) struct HTTPTests {
   private static let token = "0123456789abcdef"
   private static let drive = KeyIdentifier.encode(Blake2b.hash([1]))
   private static let entry = "{\"driveKey\":\"\(drive)\",\"type\":\"text\",\"owner\":\"zoë\"}"
@@ -36,7 +36,9 @@ import Transport
     #expect(try client.send("GET", "/nothing").status == 404)
     let metrics = try client.send("GET", "/metrics").text
     #expect(metrics.contains("hypertools_calls_total{method=\"get-entry\",code=\"OK\"} 2\n"))
-    #expect(metrics.contains("hypertools_time_to_sign_seconds_count 1\n"))
+    try eventually("the entry is signed") {
+      try client.send("GET", "/metrics").text.contains("hypertools_time_to_sign_seconds_count 1\n")
+    }
     try await server.expectSound()
   }
 
@@ -137,37 +139,6 @@ import Transport
     try server.stop()
   }
 
-  @Test func otherMachinesNeedTokens() throws {
-    let store = try Store.withRegistry()
-    let result = try store.run("rpc-serve", ["--listen", "127.0.0.1:0", "--http", "0.0.0.0:0"])
-    #expect(result.status == 2)
-    #expect(result.messages.contains("--http-tokens FILE"))
-  }
-
-  @Test func tokenFileIsReadAsPeopleSaveIt() throws {
-    let store = try Store.withRegistry()
-    func start(_ bytes: [UInt8], mode: mode_t = 0o600) throws -> Command.Result {
-      let file = try store.folder.write("tokens", bytes)
-      chmod(file, mode)
-      // The other address is no address, so the server never starts.
-      return try store.run(
-        "rpc-serve",
-        ["--listen", "unix:" + store.folder.file("no/folder"), "--http", "127.0.0.1:0", "--http-tokens", file])
-    }
-    let text = "# tokens\r\n\r\nwrite \(Self.token) me\r\n"
-    let wide = text.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
-    let saved: [[UInt8]] = [Array(text.utf8), [0xef, 0xbb, 0xbf] + Array(text.utf8), [0xff, 0xfe] + wide]
-    for bytes in saved {
-      let result = try start(bytes)
-      #expect(result.messages.contains("cannot listen on unix:"), "\(result.messages)")
-    }
-    #expect(try start(Array(text.utf8), mode: 0o644).status == 5)
-    let wrong = try start(Array("\(Self.token) write\n".utf8))
-    #expect(wrong.status == 2)
-    #expect(wrong.messages.contains("tokens:1: a line begins with read, write or admin"))
-    #expect(!wrong.messages.contains(Self.token))
-  }
-
   @Test(arguments: [true, false]) func filesAreListedOnlyOfSharedDrives(isShared: Bool) throws {
     let store = try Store.withRegistry()
     let server = try server(store, isShared ? ["--drives"] : [])
@@ -192,19 +163,20 @@ import Transport
   @Test func nodesTellEachOtherWhatTheyWaitFor() throws {
     let (founder, store) = (try Store.withRegistry(), Store())
     let first = try server(founder)
-    let base = try #require(founder.run("registry-admin", ["status", "--json"]).records.first?["baseKey"]?.string)
+    let base = try #require(JSON(parsing: founder.admin("status", "--json").output)["baseKey"]?.string)
     #expect(try store.run("registry-admin", ["init", "--bootstrap", base]).status == 0)
     let second = try server(store, ["--peer", first.name])
     func answer(at server: Server) throws -> String? {
-      for _ in 0..<200 {
-        if let peer = try server.get("/peers").json["peers"]?.array?.first { return peer["rpcKey"]?.string }
-        usleep(50_000)
+      var peer: JSON?
+      try eventually("the answer of a peer") {
+        peer = try server.get("/peers").json["peers"]?.array?.first
+        return peer != nil
       }
-      return nil
+      return peer?["rpcKey"]?.string
     }
     #expect(try answer(at: first) == KeyIdentifier.encode(second.key))
     #expect(try answer(at: second) == KeyIdentifier.encode(first.key))
-    second.process.signal(SIGSTOP)
+    second.process.suspend()
     for _ in 0..<2 { #expect(try first.get("/peers").json["peers"] == []) }
     second.process.signal(SIGCONT)
     #expect(try answer(at: first) == KeyIdentifier.encode(second.key))

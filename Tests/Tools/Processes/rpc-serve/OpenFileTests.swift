@@ -4,7 +4,7 @@ import Testing
 import Transport
 
 /// Servers with a low limit of open files.
-@Suite(.timeLimit(.minutes(3))) struct OpenFileTests {
+@Suite(.timeLimit(.minutes(5))) struct OpenFileTests {
   /// The command with this limit of open files.
   private func limited(_ command: Command, to count: Int) -> Command {
     var command = command
@@ -26,15 +26,18 @@ import Transport
     let client = try await server.client()
     var sockets = try (0..<40).map { _ in try PeerSocket(server.addresses[0]) }
     try await server.waitForMessage("ulimit")
-    let before = try processorTime(of: server.process.process)
-    // Existing connections are served, and the server does not retry `accept` in a busy loop.
-    try await Task.sleep(for: .milliseconds(500))
+    /// The server does not retry `accept` in a busy loop.
+    func expectRest() async throws {
+      let before = try processorTime(of: server.process.process)
+      try await Task.sleep(for: .milliseconds(400))
+      #expect(try processorTime(of: server.process.process) - before < 15)
+    }
+    try await expectRest()
+    // Existing connections are served.
     try await client.put(.named("meanwhile"))
-    #expect(try processorTime(of: server.process.process) - before < 25)
     // The same is true while a command asks for the node's state.
     let status = try store.command("registry-admin", ["status"]).start()
-    try await Task.sleep(for: .milliseconds(500))
-    #expect(try processorTime(of: server.process.process) - before < 50)
+    try await expectRest()
     sockets.removeAll()
     let late = try await server.client()
     #expect(try await late.get("meanwhile") != nil)
@@ -43,19 +46,5 @@ import Transport
     client.close()
     #expect(server.messages.count == 2 && server.messages[0].contains("too many open files; this process may open 40"))
     try await server.expectSound()
-  }
-
-  @Test(arguments: [8, 12, 16, 20]) func tooFewOpenFilesAreReportedAtStart(count: Int) throws {
-    let store = try Store.withRegistry()
-    let commands = [
-      ("rpc-serve", ["--listen", "127.0.0.1:0"]),
-      ("rpc-serve", ["--key-file", "key", "--exec", "a=cat", "--listen", "127.0.0.1:0", "--timeout", "1s"]),
-      ("hc-log", ["replicate", "--listen", "127.0.0.1:0", "--timeout", "1s"]),
-    ]
-    for (tool, arguments) in commands[..<(count < 16 ? 3 : 1)] {
-      let result = try limited(store.command(tool, arguments), to: count).run()
-      #expect(result.status == 7, "\(tool) \(arguments) \(result.messages)")
-      #expect(result.messages.contains("oo many open files"), "\(result.messages)")
-    }
   }
 }

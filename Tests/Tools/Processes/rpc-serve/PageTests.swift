@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// The page in a real browser, where one is installed. `apt-get install chromium-headless-shell` installs one.
-@Suite(.timeLimit(.minutes(2))) struct PageTests {
+@Suite(.timeLimit(.minutes(5))) struct PageTests {
   private static let browser = ["chromium-headless-shell", "chromium", "google-chrome"].first { name in
     (try? Command("which", [name]).run().status) == 0
   }

@@ -7,7 +7,7 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite(.timeLimit(.minutes(3))) struct RpcServeBadInputTests {
+@Suite(.timeLimit(.minutes(5))) struct RpcServeBadInputTests {
   /// Many kinds of invalid peers connect to one server, which must still answer after each of them.
   @Test func invalidPeersDoNotDisturbTheServer() async throws {
     let server = try Server(try Store.withRegistry())
@@ -102,7 +102,7 @@ import Transport
   /// The command prefix with which this test can mount a file system: as root or in a user namespace; nil when it
   /// cannot.
   private static let mount: String? = ["unshare -m", "unshare -Urm"].first { way in
-    (try? Command("sh", ["-c", "\(way) mount -t tmpfs none /mnt"]).run().status) == 0
+    (try? Store().shell("mkdir disk && \(way) mount -t tmpfs none disk").status) == 0
   }
 
   /// While the disk is full, writes fail and reads work. With free space, writes work again without a restart.
@@ -122,10 +122,10 @@ import Transport
         registry-admin init >/dev/null
         head -c 1000000 /dev/zero >disk/ballast
         rpc-serve --listen unix:socket & server=$!
-        while [ ! -e release ]; do sleep 0.05; done
+        read line
         rm disk/ballast
-        touch released
-        while [ ! -e finish ]; do sleep 0.05; done
+        echo released
+        read line
         kill $server
         wait $server
         echo status $?
@@ -135,8 +135,7 @@ import Transport
       "--listen",
     ]
     let server = try Server(store, running: command)
-    let client = try await RPCClient.connect(
-      on: Server.loop, to: .unix(path: folder.file("socket")), serverKey: server.key, keyPair: KeyPair(seed: Fixed32()))
+    let client = try await RPCClient.connect(to: .unix(path: folder.file("socket")), serverKey: server.key)
     var stored: [String] = []
     var failures = 0
     for number in 0..<200 where failures < 5 {
@@ -152,14 +151,13 @@ import Transport
       if let last = stored.last { #expect(try await client.get(last) != nil) }
     }
     #expect(failures == 5 && !stored.isEmpty)
-    try folder.write("release", [])
-    while access(folder.file("released"), F_OK) != 0 { try await Task.sleep(for: .milliseconds(10)) }
+    try server.process.send([0x0a])
+    try server.process.wait { output, _ in output == "released\n" }
     try await client.put(.named("after"))
     for name in stored + ["after"] { #expect(try await client.get(name) != nil, "\(name)") }
     client.close()
-    try folder.write("finish", [])
     let result = try server.process.finish()
-    #expect(result.text == "status 0\nsound\n", "\(result.messages)")
+    #expect(result.text == "released\nstatus 0\nsound\n", "\(result.messages)")
     #expect(result.messages.contains("rpc-serve: error: the store failed: no space left for"))
     #expect(result.messages.split(separator: "\n").count { $0.contains("the store failed") } == 1)
     #expect(result.messages.contains("rpc-serve: the store works again"))

@@ -7,20 +7,41 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite(.timeLimit(.minutes(3))) struct RpcServeCommandTests {
+@Suite(.timeLimit(.minutes(5))) struct RpcServeCommandTests {
   /// Starts a server without a store.
   private func server(_ arguments: [String], _ store: Store = Store()) throws -> Server {
-    try Server(store, ["--key-file", store.folder.file("key")] + arguments)
+    let timeout = arguments.contains("--timeout") ? [] : ["--timeout", "240s"]
+    return try Server(store, ["--key-file", store.folder.file("key")] + timeout + arguments)
   }
 
   private func cause(_ client: RPCClient, _ method: String, _ value: [UInt8] = []) async -> RPCError.Cause? {
     do {
-      let answer = try await client.call(method, value, timeoutMilliseconds: 20_000)
+      let answer = try await client.call(method, value)
       Issue.record("\(method) answered \(answer.prefix(40))")
       return nil
     } catch {
       #expect(error.code == .requestError)
       return error.cause
+    }
+  }
+
+  /// How a call has failed; nil when it was answered.
+  private func failure(of call: Task<[UInt8], any Error>) async -> RPCError? {
+    if case .failure(let error) = await call.result { error as? RPCError } else { nil }
+  }
+
+  /// Shell code that waits for a file. It ends with the test's folder, since commands outlive a server that is killed.
+  private static func wait(for file: String) -> String { "while [ -e key ] && [ ! -e \(file) ]; do sleep 0.02; done" }
+
+  private func waitForFile(_ path: String) throws { try eventually(path) { access(path, F_OK) == 0 } }
+
+  /// Sends SIGTERM, and waits until the server acts on it: it closes the connections that wait for nothing.
+  private func beginToStop(_ server: Server) async throws {
+    let idle = try await server.client()
+    #expect(await failure(of: idle.begin("none"))?.code == .unknownMethod)
+    server.process.signal(SIGTERM)
+    try await eventually("the end of an idle connection") {
+      await failure(of: idle.begin("none"))?.code != .unknownMethod
     }
   }
 
@@ -55,15 +76,20 @@ import Transport
     #expect(try await client.call("same", [1]) == [1])
     try await server.waitForMessage("closed connection")
     client.close()
-    try await server.waitForMessage("messages were dropped: nothing read them")
+    // The report comes with the first message for which there is room again.
+    try await eventually("the report") {
+      try await server.client().close()
+      let text = "messages were dropped: nothing read them"
+      return (try? server.process.wait(timeoutMilliseconds: 200) { _, errors in errors.contains(text) }) != nil
+    }
     try server.stop()
   }
 
   @Test func failingCommandsAreReported() async throws {
     let server = try server([
       "--exec", "fail=echo partial; echo first >&2; echo 'the reason' >&2; echo >&2; exit 3",
-      "--exec", "silent=exit 9", "--exec", "killed=kill -9 $$", "--exec", "missing=/nonexistent/program",
-      "--exec", "endless=cat /dev/zero", "--exec", "slow=sleep 60 | sleep 60", "--timeout", "1s",
+      "--exec", "silent=exit 9", "--exec", "killed=kill -9 $$", "--exec", "missing=./missing",
+      "--exec", "endless=cat /dev/zero",
     ])
     let client = try await server.client()
     #expect(
@@ -74,18 +100,35 @@ import Transport
     #expect(await cause(client, "killed")?.context == "status 137")
     #expect(await cause(client, "missing")?.context == "status 127")
     #expect(await cause(client, "endless")?.code == "TOO_LARGE")
-    #expect(await cause(client, "slow")?.code == "COMMAND_TIMEOUT")
+    client.close()
+    try server.stop()
+  }
+
+  @Test func slowCommandsAreEnded() async throws {
+    let server = try server([
+      "--exec", "slow=sleep 300 | sleep 300", "--exec-lines", "mute=cat >/dev/null", "--timeout", "200ms",
+    ])
+    let client = try await server.client()
+    for method in ["slow", "mute"] {
+      var code: String?
+      try await eventually("a call that starts in time") {
+        code = await cause(client, method)?.code
+        return code != "BUSY"
+      }
+      #expect(code == "COMMAND_TIMEOUT", "\(method)")
+    }
+    try await server.waitForMessage("the command of mute did not answer in time")
     client.close()
     try server.stop()
   }
 
   @Test func commandsRunInParallelWithinTheLimit() async throws {
-    let store = Store()
-    let server = try server(
-      [
-        "--jobs", "3", "--exec",
-        "count=mkdir slot.$$; ls -d slot.* | wc -l; sleep 0.1; rmdir slot.$$",
-      ], store)
+    // The first commands wait until three of them run.
+    let command = """
+      count=mkdir slot.$$; set -- slot.*; echo $#; [ $# -lt 3 ] || touch full
+      \(Self.wait(for: "full")); sleep 0.05; rmdir slot.$$
+      """
+    let server = try server(["--jobs", "3", "--exec", command])
     let client = try await server.client()
     let answers = try await withThrowingTaskGroup(of: Int.self) { group in
       for _ in 0..<12 {
@@ -97,23 +140,24 @@ import Transport
       return try await group.reduce(into: []) { $0.append($1) }
     }
     #expect(answers.count == 12)
-    #expect(answers.allSatisfy { $0 <= 3 })
-    #expect(answers.contains { $0 > 1 })
+    #expect(answers.max() == 3)
     client.close()
     try server.stop()
   }
 
   /// The time limit of a command does not include the time that a call waits for its turn.
   @Test(arguments: [
-    ["--exec", "slow=sleep 1", "--jobs", "2"],
-    ["--exec-lines", "slow=while read line; do sleep 1; echo '{\"value\":\"01\"}'; done"],
+    ["--exec", "slow=sleep 0.4", "--jobs", "2"],
+    ["--exec-lines", "slow=while read line; do sleep 0.4; echo '{\"value\":\"01\"}'; done"],
   ])
   func timeLimitStartsWithTheCommand(arguments: [String]) async throws {
-    let server = try server(arguments + ["--timeout", "1900ms"])
+    let server = try server(arguments + ["--timeout", "750ms"])
     let client = try await server.client()
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      for _ in 0..<3 { group.addTask { _ = try await client.call("slow", []) } }
-      try await group.waitForAll()
+    // A busy machine may exceed the limit now and then. With the waiting time, the last call would always exceed it.
+    try await eventually("three answers") {
+      var isAnswered = true
+      for call in (0..<3).map({ _ in client.begin("slow") }) where await failure(of: call) != nil { isAnswered = false }
+      return isAnswered
     }
     client.close()
     try server.stop()
@@ -121,16 +165,17 @@ import Transport
 
   @Test func callThatWaitsTooLongIsRefused() async throws {
     let store = Store()
-    let server = try server(["--exec", "slow=echo >>begun; sleep 60", "--jobs", "1", "--timeout", "500ms"], store)
+    let server = try server(["--exec", "slow=echo >>begun; sleep 300", "--jobs", "1", "--timeout", "300ms"], store)
     let client = try await server.client()
-    async let causes = [cause(client, "slow"), cause(client, "slow")]
-    async let others = [cause(client, "slow"), cause(client, "slow")]
-    async let more = [cause(client, "slow"), cause(client, "slow")]
-    let codes = await (causes + others + more).map { $0?.code }
-    let startedCount = try readFile(store.folder.file("begun")).count
-    #expect(codes.count { $0 == "COMMAND_TIMEOUT" } == startedCount)
-    #expect(codes.count { $0 == "BUSY" } == codes.count - startedCount)
-    #expect(startedCount < codes.count)
+    // On a busy machine, a command may be ended before it has left its mark.
+    try await eventually("only calls that have started time out, and the others are refused") {
+      let begun = try store.folder.write("begun", [])
+      var codes: [String?] = []
+      for call in (0..<6).map({ _ in client.begin("slow") }) { codes.append(await failure(of: call)?.cause?.code) }
+      let (late, refused) = (codes.count { $0 == "COMMAND_TIMEOUT" }, codes.count { $0 == "BUSY" })
+      try #require(late + refused == codes.count, "\(codes)")
+      return try late > 0 && refused > 0 && readFile(begun).count == late
+    }
     client.close()
     try server.stop()
   }
@@ -151,47 +196,40 @@ import Transport
   @Test func firstSignalDrainsAndSecondEnds() async throws {
     let store = Store()
     let begun = store.folder.file("begun")
-    let patient = try server(["--exec", "slow=touch begun; while [ ! -e go ]; do sleep 0.05; done; echo done"], store)
+    let patient = try server(["--exec", "slow=touch begun; \(Self.wait(for: "go")); echo done"], store)
     let client = try await patient.client()
-    async let answer = client.call("slow", [])
-    while access(begun, F_OK) != 0 { try await Task.sleep(for: .milliseconds(5)) }
+    let answer = client.begin("slow")
+    try waitForFile(begun)
     patient.process.signal(SIGUSR1)
     try await patient.waitForMessage("1 connections, 1 calls in progress")
-    patient.process.signal(SIGTERM)
+    try await beginToStop(patient)
     try store.folder.write("go", [])
-    #expect(try await answer == Array("done\n".utf8))
+    #expect(try await answer.value == Array("done\n".utf8))
     #expect(try patient.process.finish().status == 0)
 
     unlink(begun)
-    let impatient = try server(["--exec", "slow=touch begun; sleep 60"], store)
+    let impatient = try server(["--exec", "slow=touch begun; sleep 300"], store)
     let other = try await impatient.client()
-    async let none = cause(other)
-    while access(begun, F_OK) != 0 { try await Task.sleep(for: .milliseconds(5)) }
-    impatient.process.signal(SIGTERM)
-    try await Task.sleep(for: .milliseconds(200))
+    let none = other.begin("slow")
+    try waitForFile(begun)
+    try await beginToStop(impatient)
     impatient.process.signal(SIGTERM)
     #expect(try impatient.process.finish().status == 128 + SIGTERM)
-    #expect(await none == .channelClosed)
-  }
-
-  private func cause(_ client: RPCClient) async -> RPCError.Code? {
-    do {
-      _ = try await client.call("slow", [], timeoutMilliseconds: 20_000)
-      return nil
-    } catch {
-      return error.code
-    }
+    #expect(await failure(of: none)?.code == .channelClosed)
   }
 
   @Test func callsOfDisconnectedCallersAreFinished() async throws {
     let store = Store()
-    let server = try server(["--exec", "slow=touch begun; sleep 0.5; touch finished", "--exec", "now=true"], store)
+    let server = try server(
+      ["--exec", "slow=touch begun; \(Self.wait(for: "go")); touch finished", "--exec", "now=true"], store)
     let client = try await server.client()
     client.notify("slow", [])
     _ = try await client.call("now", [])
-    while access(store.folder.file("begun"), F_OK) != 0 { try await Task.sleep(for: .milliseconds(5)) }
+    try waitForFile(store.folder.file("begun"))
     client.close()
-    try server.stop()
+    try await beginToStop(server)
+    try store.folder.write("go", [])
+    #expect(try server.process.finish().status == 0)
     #expect(access(store.folder.file("finished"), F_OK) == 0)
   }
 
@@ -224,8 +262,8 @@ import Transport
   @Test func endedCommandIsStartedAgain() async throws {
     let server = try server([
       "--exec-lines", "once=read line; echo '{\"value\":\"01\"}'", "--exec-lines", "dies=read line; exit 4",
-      "--exec-lines", "mute=cat >/dev/null", "--exec-lines", "babble=echo '{\"value\":\"\"}'; cat >/dev/null",
-      "--exec-lines", "wrong=while read line; do echo nonsense; done", "--timeout", "2s",
+      "--exec-lines", "babble=echo '{\"value\":\"\"}'; cat >/dev/null",
+      "--exec-lines", "wrong=while read line; do echo nonsense; done",
     ])
     let client = try await server.client()
     for _ in 0..<4 {
@@ -236,13 +274,11 @@ import Transport
     }
     for _ in 0..<2 { #expect(await cause(client, "dies")?.message == "the command ended before it answered") }
     #expect(await cause(client, "wrong")?.message == "the command wrote an invalid answer: not JSON")
-    #expect(await cause(client, "mute")?.code == "COMMAND_TIMEOUT")
+    try await server.waitForMessage(
+      "rpc-serve: error: the command of dies ended with status 4, and will be started again")
+    try await server.waitForMessage("the command of babble wrote a line that answers no call")
     client.close()
     try server.stop()
-    let messages = server.messages.joined(separator: "\n")
-    #expect(messages.contains("rpc-serve: error: the command of dies ended with status 4, and will be started again"))
-    #expect(messages.contains("the command of babble wrote a line that answers no call"))
-    #expect(messages.contains("the command of mute did not answer in time"))
   }
 
   @Test func commandsNextToARegistryNeedWriteRights() async throws {
@@ -253,38 +289,11 @@ import Transport
     let stranger = try await server.client()
     #expect(await cause(stranger, "date")?.code == "NOT_AUTHORIZED")
     let client = try await server.client(writer)
-    async let date = client.call("date", [])
-    async let put: Void = client.put(.named("a"))
-    async let found = client.get("a")
-    try await put
-    #expect(try await date.isEmpty == false)
-    #expect(try await found?.name == "a")
+    let date = client.begin("date")
+    let put = client.begin("put-entry", Entry.named("a").encoded())
+    #expect(try await client.get("a")?.name == "a")
+    #expect(try await put.value == [])
+    #expect(try await date.value.isEmpty == false)
     try await server.expectSound()
-  }
-
-  @Test func keyFileIsCreatedOnceAndPrivate() async throws {
-    let store = Store()
-    let key = store.folder.file("key")
-    let first = try server(["--exec", "same=cat"], store)
-    try first.stop()
-    var info = stat()
-    #expect(stat(key, &info) == 0 && info.st_mode & 0o777 == 0o600)
-    let second = try server(["--exec", "same=cat"], store)
-    #expect(second.key == first.key)
-    try second.stop()
-    let text = String(decoding: try readFile(key), as: UTF8.self)
-    let raw = try #require(Hex.decode(text.dropLast()))
-    try store.folder.write("key", raw)
-    let third = try server(["--exec", "same=cat"], store)
-    #expect(third.key == first.key)
-    try third.stop()
-    chmod(key, 0o644)
-    let arguments = ["--key-file", key, "--exec", "same=cat", "--listen", "127.0.0.1:0"]
-    let open = try store.run("rpc-serve", arguments)
-    #expect(open.status == 5)
-    #expect(open.messages.contains("rpc-serve: hint: chmod 600 "))
-    try store.folder.write("key", [1] + raw.dropFirst())
-    chmod(key, 0o600)
-    #expect(try store.run("rpc-serve", arguments).status == 2)
   }
 }

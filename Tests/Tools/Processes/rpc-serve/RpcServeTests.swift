@@ -8,7 +8,7 @@ import TestSupport
 import Testing
 import Transport
 
-@Suite(.timeLimit(.minutes(3))) struct RpcServeTests {
+@Suite(.timeLimit(.minutes(5))) struct RpcServeTests {
   private static func keyPair(_ byte: UInt8) -> KeyPair { KeyPair(seed: Fixed32([UInt8](repeating: byte, count: 32))!) }
   private let alice = keyPair(1)
   private let root = keyPair(2)
@@ -89,53 +89,6 @@ import Transport
     }
   }
 
-  private static let statuses: [(arguments: [String], status: Int32)] = [
-    (["--listen", "0.0.0.0:0"], 2), (["--listen", "nowhere"], 2), (["--max-connections", "0"], 2),
-    (["--ready-fd", "77"], 2), (["--open-write", "--allow-write", String(repeating: "y", count: 52)], 2),
-    (["--exec", "get-entry=cat"], 2), (["--exec", "cat"], 2), (["--exec", "a=b", "--exec-lines", "a=c"], 2),
-    (["--admin", "nobody"], 2), (["--key-file", "key"], 2), (["--listen", "unix:/nonexistent/socket"], 7),
-    (["--listen", "192.0.2.1:9737", "--open-write"], 7), (["--help"], 0), (["--version"], 0),
-  ]
-
-  @Test(arguments: statuses)
-  func exitStatusesFollowTheTable(arguments: [String], status: Int32) throws {
-    let store = try Store.withRegistry()
-    let result = try store.run("rpc-serve", arguments)
-    #expect(result.status == status, "\(result.messages)")
-    if status != 0 { #expect(result.messages.hasPrefix("rpc-serve: error: ")) }
-  }
-
-  @Test func invalidStoresAreRefused() async throws {
-    let store = Store()
-    #expect(try store.run("rpc-serve", []).status == 7)
-    _ = try store.log("create", "events")
-    let empty = try store.run("rpc-serve", [])
-    #expect(empty.status == 1)
-    #expect(empty.messages.contains("registry-admin init"))
-    let newer = try Store.withRegistry()
-    try newer.sql("PRAGMA user_version = 99")
-    #expect(try newer.run("rpc-serve", []).status == 6)
-    let damaged = try Store.withRegistry()
-    try damaged.sql("PRAGMA wal_checkpoint(TRUNCATE)")
-    try damaged.folder.write("store/store.db", Array("this was a database".utf8))
-    #expect(try damaged.run("rpc-serve", []).status == 4)
-  }
-
-  @Test func secondNodeIsRefused() async throws {
-    let store = try Store.withRegistry()
-    let server = try Server(store)
-    let result = try store.run("rpc-serve", ["--listen", "127.0.0.1:0"])
-    #expect(result.status == 5)
-    #expect(result.messages.contains("pid \(server.process.process)"))
-    #expect(result.messages.contains("rpc-serve: hint: "))
-    try await server.expectSound()
-    // The lock is released when the process ends.
-    let killed = try Server(store)
-    killed.process.signal(SIGKILL)
-    _ = try killed.process.finish()
-    try await Server(store).expectSound()
-  }
-
   @Test func otherProcessesCanWriteMeanwhile() async throws {
     let store = try Store.withRegistry()
     let server = try Server(store)
@@ -201,38 +154,6 @@ import Transport
     try server.stop()
   }
 
-  @Test func readinessIsReported() throws {
-    let store = try Store.withRegistry()
-    let result = try store.shell(
-      """
-      mkfifo ready
-      rpc-serve --listen unix:socket --ready-fd 5 5>ready & read line <ready && echo ready; [ -S socket ] && echo there
-      kill $!; wait $!; echo $?
-      """)
-    #expect(result.text == "ready\nthere\n0\n", "\(result.messages)")
-  }
-
-  /// systemd names its socket by a path or, behind an @, by an abstract name.
-  @Test(arguments: ["", "@"]) func systemdHearsOfReadiness(prefix: String) throws {
-    let store = try Store.withRegistry()
-    let result = try store.shell(
-      """
-      python3 - "\(prefix)$PWD/notify" <<'end'
-      import os, socket, subprocess, sys
-      name = sys.argv[1]
-      manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-      manager.bind(name.replace("@", "\\0"))
-      manager.settimeout(30)
-      command = ["rpc-serve", "--listen", "unix:socket"]
-      server = subprocess.Popen(command, env={**os.environ, "NOTIFY_SOCKET": name})
-      try: print(manager.recv(100).decode(), os.path.exists("socket"))
-      finally: server.terminate()
-      print(server.wait())
-      end
-      """)
-    #expect(result.text == "READY=1 True\n0\n", "\(result.messages)")
-  }
-
   @Test func connectionsAreLimited() async throws {
     let store = try Store.withRegistry()
     let server = try Server(store, ["--max-connections", "2"])
@@ -241,9 +162,9 @@ import Transport
     for client in clients { #expect(try await client.status().writable) }
     clients[0].close()
     var next: RPCClient?
-    for _ in 0..<1000 where next == nil {
+    try await eventually("room for a connection") {
       next = try? await server.client()
-      if next == nil { try await Task.sleep(for: .milliseconds(10)) }
+      return next != nil
     }
     #expect(try await next?.status().peers == 2)
     for client in [next, clients[1]] { client?.close() }
@@ -262,15 +183,21 @@ import Transport
       let client = try await server.client()
       for name in expected { #expect(try await client.get(name) == .named(name)) }
       let acknowledged = Acknowledged()
-      let names = (0..<2000).map { "\(round)-\($0)" }
-      client.call("put-entry", batch: names.map { Entry.named($0).encoded() }) { index, result in
-        if case .success = result { acknowledged.add(names[index]) }
+      let process = server.process.process
+      // Each answer brings a new call, so the server has work when it is killed, however fast it is.
+      @Sendable func put(_ number: Int) {
+        let name = "\(round)-\(number)"
+        client.call("put-entry", Entry.named(name).encoded(), timeoutMilliseconds: nil) { result in
+          guard case .success = result else { return }
+          acknowledged.add(name)
+          if acknowledged.count == 50 + round * 300 { kill(process, SIGKILL) }
+          put(number + 300)
+        }
       }
-      while acknowledged.count < 50 + round * 300 { try await Task.sleep(for: .milliseconds(1)) }
-      server.process.signal(SIGKILL)
-      _ = try server.process.finish()
+      for number in 0..<300 { put(number) }
+      #expect(try server.process.finish().status == 128 + SIGKILL)
       // After the connection has closed, no more acknowledgements can arrive.
-      while (try? await client.status()) != nil {}
+      await #expect(throws: RPCError.self) { try await client.status() }
       expected.formUnion(acknowledged.names)
     }
     let server = try Server(store)

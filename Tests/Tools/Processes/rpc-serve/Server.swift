@@ -4,7 +4,6 @@ import HypercoreCrypto
 import JSON
 import ProtomuxRPC
 import Registry
-import RegistryClient
 import TestSupport
 import Testing
 import Transport
@@ -57,22 +56,12 @@ final class Server {
       .filter { !$0.hasPrefix("listening ") }
   }
 
-  /// Waits until the server has written this text to standard error, without blocking other tests.
-  func waitForMessage(_ text: String) async throws {
-    for _ in 0..<2000 {
-      if String(decoding: process.errors, as: UTF8.self).contains(text) { return }
-      // Searching a long text here would use up the time before anything is read.
-      try? process.wait(timeoutMilliseconds: 2) { _, _ in false }
-      try await Task.sleep(for: .milliseconds(10))
-    }
-    throw CommandError("rpc-serve does not say \(text), but: \(messages)")
-  }
+  /// Waits until the server has written this text to standard error.
+  func waitForMessage(_ text: String) async throws { try process.wait { _, errors in errors.contains(text) } }
 
   /// Connects to one of the server's addresses.
   func client(_ keyPair: KeyPair? = nil, at index: Int = 0) async throws -> RPCClient {
-    var generator = SystemRandomNumberGenerator()
-    return try await RPCClient.connect(
-      on: Server.loop, to: addresses[index], serverKey: key, keyPair: keyPair ?? KeyPair(using: &generator))
+    try await RPCClient.connect(to: addresses[index], serverKey: key, keyPair: keyPair ?? .random())
   }
 
   /// Stops the server as an operator does, and checks its exit status.
@@ -102,10 +91,39 @@ extension Store {
   }
 }
 
+/// Connections and calls that a slow machine does not end.
 extension RPCClient {
-  func put(_ entry: Entry) async throws { try await RegistryClient(self).put(entry) }
-  func get(_ name: String) async throws -> Entry? { try await RegistryClient(self).get(name) }
-  func status() async throws -> Status { try await RegistryClient(self).status() }
+  private static let longTime: UInt64 = 120_000
+
+  static func connect(
+    to address: TransportAddress, serverKey: Fixed32, keyPair: KeyPair = .random()
+  ) async throws -> RPCClient {
+    var settings = TransportSettings()
+    (settings.connectTimeoutMilliseconds, settings.handshakeTimeoutMilliseconds) = (longTime, longTime)
+    return try await connect(on: Server.loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: settings)
+  }
+
+  func call(_ method: String, _ value: [UInt8]) async throws(RPCError) -> [UInt8] {
+    try await call(method, value, timeoutMilliseconds: Self.longTime)
+  }
+
+  /// Makes a call without waiting for its answer. Unlike with `async let`, calls leave in the order of the test.
+  func begin(_ method: String, _ value: [UInt8] = []) -> Task<[UInt8], any Error> {
+    let (results, feed) = AsyncStream.makeStream(of: Result<[UInt8], RPCError>.self)
+    call(method, value, timeoutMilliseconds: Self.longTime) { feed.yield($0) }
+    return Task {
+      for await result in results { return try result.get() }
+      throw CancellationError()
+    }
+  }
+
+  func put(_ entry: Entry) async throws { _ = try await call("put-entry", entry.encoded()) }
+
+  func get(_ name: String) async throws -> Entry? {
+    try EntryResult(decoding: await call("get-entry", EntryName(name).encoded())).entry
+  }
+
+  func status() async throws -> Status { try Status(decoding: await call("status", [])) }
 }
 
 extension Entry {
@@ -122,7 +140,7 @@ final class PeerSocket {
 
   init(_ address: TransportAddress) throws {
     guard case .tcp(_, let port) = address else { throw CommandError("\(address) is no port") }
-    descriptor = try connectToLoopback(port: port, timeoutSeconds: 20)
+    descriptor = try connectToLoopback(port: port, timeoutSeconds: 120)
   }
 
   deinit { close(descriptor) }
