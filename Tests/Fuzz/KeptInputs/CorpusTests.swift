@@ -1,3 +1,4 @@
+import CompactEncoding
 import FuzzTargets
 import Glibc
 import TestSupport
@@ -14,15 +15,16 @@ import Testing
   @Test(arguments: names) func keptInputsNeverCrash(name: String) throws {
     let target = try #require(FuzzTarget.named(name))
     var accepted = 0
-    let paths = try Self.files("\(Self.folder)/Corpus/\(name)")
-    for path in paths {
+    let path = "\(Self.folder)/Corpus/\(name).base64"
+    let lines = try readFile(path).split(separator: 10, omittingEmptySubsequences: false).dropLast()
+    for (index, line) in lines.enumerated() {
+      let input = try #require(Base64.decode(String(decoding: line, as: UTF8.self)))
       do {
-        if try target.run(readFile(path)) == .accepted { accepted += 1 }
+        if try target.run(input) == .accepted { accepted += 1 }
       } catch {
-        Issue.record("\(path): \(error)")
+        Issue.record("\(path):\(index + 1): \(error)")
       }
     }
-    #expect(!paths.isEmpty, "there is no corpus for \(name)")
     #expect(accepted > 0, "no input of \(name) is accepted: the target tries nothing")
   }
 
@@ -33,11 +35,11 @@ import Testing
     }
   }
 
-  /// Inputs in a folder without a target would never be tried.
-  @Test func everyFolderHasATarget() throws {
-    for kind in ["Corpus", "Regressions"] {
+  /// Inputs without a target would never be tried.
+  @Test func allInputsHaveATarget() throws {
+    for (kind, ending) in [("Corpus", ".base64"), ("Regressions", "")] {
       for path in try Self.entries("\(Self.folder)/\(kind)") {
-        #expect(Self.names.contains { path.hasSuffix("/\($0)") }, "\(path) is no folder of a target")
+        #expect(Self.names.contains { path.hasSuffix("/\($0)\(ending)") }, "\(path) belongs to no target")
       }
     }
   }
