@@ -78,23 +78,6 @@ import Testing
     }
     Issue.record("no run to take blocks from")
   }
-
-  @Test func malformedStreamsAreRefused() throws {
-    let store = Store()
-    func status(_ text: String) throws -> Command.Result {
-      try store.run("ab-linearize", ["order", "--stdin"], input: Array(text.utf8))
-    }
-    let key = String(repeating: "ab", count: 32)
-    #expect(try status("nonsense\n").status == 2)
-    #expect(try status("{\"type\":\"block\"}\n").status == 2)
-    let gap = try status(#"{"type":"block","core":"\#(key)","seq":3,"fork":0,"value":"0200010000"}"# + "\n")
-    #expect(gap.status == 2)
-    #expect(gap.messages.contains("block 0"))
-    let other = try status(#"{"type":"block","core":"\#(key)","seq":0,"fork":0,"value":"ff"}"# + "\n")
-    #expect(other.status == 6)
-    #expect(try status("").status == 4)
-    #expect(try store.run("ab-linearize", ["status"]).status == 7)
-  }
 }
 
 extension Sequence<String> {

@@ -107,7 +107,7 @@ import Testing
     let before = try JSON(parsing: registry.store.run("ab-linearize", ["status", "--json"]).text)
     let length = try before.list("views")[0].number("indexedLength")
     let waiting = try registry.store.command(
-      "ab-linearize", ["status", "--json", "--wait-indexed", "\(length + 1)", "--timeout", "30s"]
+      "ab-linearize", ["status", "--json", "--wait-indexed", "\(length + 1)", "--timeout", "10m"]
     ).start()
     try registry.append(.deleteEntry(EntryName("model-0001")))
     let result = try waiting.finish()

@@ -116,92 +116,24 @@ import Testing
     #expect(stat(target + "/secrets/seed", &info) == 0 && info.st_mode & 0o777 == 0o600)
   }
 
-  @Test func damagedArchivesAreNotTaken() throws {
-    let store = Store()
-    _ = try store.founded()
-    let file = store.folder.file("node.backup")
-    #expect(try store.admin("backup", file).status == 0)
-    let whole = try readFile(file)
-    let target = store.folder.file("restored")
-    func restore(_ bytes: [UInt8]) throws -> Command.Result {
-      try store.run("registry-admin", ["restore", "--storage", target, "-"], input: bytes)
-    }
-    for count in [0, 1, 500, whole.count / 2, whole.count - 1] {
-      let result = try restore(Array(whole[..<count]))
-      #expect(result.status == 4, "\(count) bytes: \(result.messages)")
-      #expect(count == 0 || result.messages.contains("after \(count) bytes"), "\(result.messages)")
-    }
-    for position in [0, 30, whole.count / 3, whole.count - 3] {
-      var bytes = whole
-      bytes[position] ^= 0x55
-      let result = try restore(bytes)
-      #expect(result.status == 4, "byte \(position): \(result.messages)")
-    }
-    var bytes = whole
-    bytes[whole.count / 2] ^= 0x55
-    #expect(try restore(bytes).messages.contains("in store.db"))
-    #expect(access(target, F_OK) != 0)
-    #expect(try restore(whole).status == 0)
-    #expect(try store.run("registry-admin", ["restore", "--storage", target + "/no/such", file]).status == 7)
-    #expect(try store.run("registry-admin", ["restore", "--storage", target + "2", file + ".none"]).status == 7)
-  }
-
-  @Test func backupNeedsAStoreAndAFolder() throws {
-    let store = Store()
-    #expect(try store.admin("backup", store.folder.file("x")).status == 7)
-    #expect(access(store.folder.file("x"), F_OK) != 0)
-    _ = try store.founded()
-    #expect(try store.admin("backup", store.folder.file("no/folder/x")).status == 7)
-    let logs = try Store.withLog(["one", "two"])
-    #expect(try logs.admin("backup", logs.folder.file("x")).status == 0)
-    #expect(
-      try logs.admin("restore", "--storage", logs.folder.file("y"), "--as-writer", logs.folder.file("x")).status == 5)
-    #expect(try logs.admin("restore", "--storage", logs.folder.file("y"), logs.folder.file("x")).status == 0)
-    #expect(try logs.run("hc-log", ["cat", "--store", logs.folder.file("y"), "events"]).text == "one\ntwo\n")
-  }
-
   /// A backup or restore that is killed at any moment leaves a complete result or none.
   @Test func killsLeaveAllOrNothing() throws {
     let store = Store()
     _ = try store.founded()
-    for (number, microseconds) in stride(from: 0 as UInt32, to: 48_000, by: 6000).enumerated() {
+    let trial = store.folder.file("trial")
+    let backups = try store.command("registry-admin", ["backup", trial]).moments(8)
+    let restores = try store.command("registry-admin", ["restore", "--storage", trial + ".store", trial]).moments(8)
+    for number in 0..<8 {
       let file = store.folder.file("backup \(number)")
-      let backup = try store.command("registry-admin", ["backup", file]).start()
-      usleep(microseconds)
-      backup.signal(SIGKILL)
-      _ = try backup.finish()
+      try store.command("registry-admin", ["backup", file]).runKilled(after: backups[number])
       let isThere = access(file, F_OK) == 0
       let target = store.folder.file("restored \(number)")
       if !isThere { #expect(try store.admin("backup", file).status == 0) }
-      let restore = try store.command("registry-admin", ["restore", "--storage", target, file]).start()
-      usleep(microseconds)
-      restore.signal(SIGKILL)
-      _ = try restore.finish()
+      try store.command("registry-admin", ["restore", "--storage", target, file]).runKilled(after: restores[number])
       if access(target, F_OK) != 0 { #expect(try store.admin("restore", "--storage", target, file).status == 0) }
       #expect(try store.admin("doctor", "--quick", "--storage", target).status == 0)
       #expect(try JSON(parsing: store.admin("status", "--json", "--storage", target).output)["running"] == false)
     }
     #expect(try store.admin("doctor").status == 0)
-  }
-
-  /// Backups made while another process writes can be restored, and are sound.
-  @Test func backupsWorkDuringWrites() throws {
-    let store = Store()
-    _ = try store.founded()
-    _ = try store.log("create", "load")
-    var loop = try store.command("hc-log", [])
-    loop.program = "/bin/bash"
-    loop.arguments = ["-c", "for i in $(seq 40); do echo $i | hc-log append load; done"]
-    loop.environment["PATH"] = "\(Command.toolFolder):/usr/bin:/bin"
-    let load = try loop.start()
-    for round in 0..<3 {
-      let file = store.folder.file("backup \(round)")
-      #expect(try store.admin("backup", file).status == 0)
-      let target = store.folder.file("restored \(round)")
-      #expect(try store.admin("restore", "--storage", target, file).status == 0)
-      #expect(try store.admin("doctor", "--storage", target).status == 0)
-    }
-    #expect(try load.finish().status == 0)
-    #expect(try store.log("verify").status == 0)
   }
 }

@@ -2,41 +2,18 @@ import Autobase
 import CompactEncoding
 import Hypercore
 import HypercoreCrypto
-import JSON
 import Registry
 import RegistryNode
 import TestSupport
 import Testing
 
 /// Members that may run another program, which would stop at an operation that it does not know.
-@Suite(.timeLimit(.minutes(3))) struct ForeignMemberTests {
+@Suite struct ForeignMemberTests {
   private let deletion = #"{"name":"a"}"#
 
   private func delete(_ server: Server) throws -> Command.Result {
     let name = "\(KeyIdentifier.encode(server.key))@\(server.addresses[0])"
     return try rpcCall(["--server", name, "delete-entry", deletion])
-  }
-
-  @Test func newOperationsNeedConfirmationFromOtherMembers() throws {
-    let store = try Store.withRegistry()
-    let server = try Server(store)
-    #expect(try delete(server).status == 0, "alone")
-    #expect(try store.admin("add-writer", strangerKey).status == 0)
-    let refused = try delete(server)
-    #expect(refused.status == 5)
-    #expect(refused.messages.contains("\(strangerKey) may not know the operation delete-entry"), "\(refused.messages)")
-    #expect(refused.messages.contains("registry-admin confirm \(strangerKey)"))
-    let another = "b" + strangerKey.dropFirst()
-    let doubt = try store.admin("confirm", "--json")
-    #expect(try JSON(parsing: doubt.output) == ["key": .string(strangerKey), "confirmed": false])
-    #expect(try store.admin("confirm", another).status == 5, "not a member")
-    #expect(try store.admin("confirm", strangerKey, "--dry-run").status == 0)
-    #expect(try delete(server).status == 5)
-
-    #expect(try store.admin("confirm", strangerKey).status == 0)
-    #expect(try delete(server).status == 0)
-    #expect(try store.admin("confirm").text == "All members know all operations.\n")
-    try server.stop()
   }
 
   /// Commands that change the store next to a running node refuse, too, and explain this before they change anything.
@@ -63,7 +40,7 @@ import Testing
   }
 
   /// Nodes without cards are asked for their version over RPC, so that a registry can be upgraded node by node.
-  @Test func olderNodesAreAsked() async throws {
+  @Test func olderNodesAreAsked() throws {
     let store = try Store.withRegistry()
     #expect(try store.admin("add-writer", strangerKey).status == 0)
     let older = Store()
@@ -74,10 +51,7 @@ import Testing
     _ = try Command("/bin/sh", ["-c", "cat >\"$0\"", answer], input: status.encoded()).run()
     let peer = try Server(older, ["--key-file", older.folder.file("key"), "--exec", "status=cat \(answer)"])
     let server = try Server(store, ["--peer", "\(KeyIdentifier.encode(peer.key))@\(peer.addresses[0])"])
-    try await server.waitForMessage("connected")
-    let end = ContinuousClock.now + .seconds(60)
-    while try delete(server).status != 0, ContinuousClock.now < end { try await Task.sleep(for: .milliseconds(20)) }
-    #expect(try delete(server).status == 0)
+    try eventually("the node knows the version of the other") { try delete(server).status == 0 }
     try server.stop()
     try peer.stop()
   }

@@ -144,8 +144,10 @@ import Testing
     let cluster = try RegistryCluster(3)
     try cluster[0].append(.putEntry(cluster.entry("waiting")))
     let arguments = ["rotate", cluster[2].name, strangerKey, "--dry-run", "--seen-within", "10m"]
+    // A time in the future counts as now, however long the command takes to start.
+    try cluster[0].store.sql("UPDATE areas SET timestamp = timestamp + 3600000")
     #expect(try cluster[0].store.run("registry-admin", arguments).status == 0, "just now")
-    try cluster[0].store.sql("UPDATE areas SET timestamp = timestamp - 20000")
+    try cluster[0].store.sql("UPDATE areas SET timestamp = timestamp - 3620000")
     for node in cluster.nodes[1...] {
       try cluster[0].store.sql(
         "UPDATE areas SET timestamp = timestamp - 9000 WHERE core = (SELECT id FROM cores WHERE key = x'\(node.key)')")

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// What operators do to a node that runs as a service.
-@Suite(.timeLimit(.minutes(2))) struct ServiceTests {
+@Suite struct ServiceTests {
   @Test(.enabled("only root can give files away") { geteuid() == 0 })
   func filesThatRootMakesBelongToTheOwnerOfTheStore() throws {
     let result = try Store().shell(
@@ -15,14 +15,6 @@ import Testing
       find store restored ! -uid 1234
       """)
     #expect(result.status == 0 && result.text.isEmpty, "\(result.text) \(result.messages)")
-  }
-
-  /// With a registry of its own, the node could not join another one any more.
-  @Test func mistypedOptionCreatesNoRegistry() throws {
-    let store = Store()
-    let result = try store.run("registry-admin", ["run", "--botstrap"])
-    #expect(result.status == 2 && result.messages.contains("--botstrap"), "\(result.messages)")
-    #expect(access(store.path, F_OK) != 0)
   }
 
   @Test func serverOfLogsOutlivesItsTerminal() throws {

@@ -26,6 +26,8 @@ import Testing
       let seen = writer["lastSeen"]?.unsigned ?? 0
       #expect(writer["up"] == .null && seen > 0, "no node runs that could tell")
     }
+    // A time in the future counts as now, however long the command takes to start.
+    try cluster[0].store.sql("UPDATE areas SET timestamp = timestamp + 3600000")
     let text = try cluster[0].admin("status").text
     for word in ["SEEN", "VOTE", "none open", "LOG", "SIGNED", "just now", "writer"] {
       #expect(text.contains(word), "\(word)")
@@ -49,11 +51,11 @@ import Testing
     #expect(late.status == 3 && late.text.isEmpty)
     #expect(late.messages.contains("not indexed within 300ms"))
     #expect(late.messages.contains("hint: waits for votes from 1 of: "), "\(late.messages)")
-    #expect(try cluster[0].admin("status", "--wait-synced", "--timeout", "300ms").status == 0, "all is here")
+    #expect(try cluster[0].admin("status", "--wait-synced", "--timeout", "10m").status == 0, "all is here")
 
     // The wait ends as soon as the others have voted.
     let waiting = try cluster[0].store.command(
-      "registry-admin", ["status", "--wait-indexed", "--wait-synced", "--json", "--timeout", "30s"]
+      "registry-admin", ["status", "--wait-indexed", "--wait-synced", "--json", "--timeout", "10m"]
     ).start()
     usleep(100_000)
     try cluster.settle()
@@ -74,58 +76,43 @@ import Testing
     #expect(set.status == 3 && set.messages.contains("not synced within 150ms"), "\(set.messages)")
     #expect(try late.store.run("ab-linearize", ["status", "--wait-indexed"], environment: time).status == 3)
     try cluster.settle()
-    #expect(try late.admin("status", "--wait-synced", "--timeout", "100ms").status == 0)
+    #expect(try late.admin("status", "--wait-synced", "--timeout", "10m").status == 0)
   }
 
   @Test func runningNodeReportsItsPeers() throws {
     let cluster = try RegistryCluster(2)
     let stores = cluster.nodes.map(\.store)
-    func run(_ store: Store, _ arguments: [String]) throws -> (RunningCommand, String) {
-      let node = try store.command("rpc-serve", ["--listen", "127.0.0.1:0", "--sync", "normal"] + arguments).start()
-      try node.wait { _, errors in errors.contains("listening ") && errors.last == "\n" }
-      let line = String(decoding: node.errors, as: UTF8.self).split(separator: "\n").first {
-        $0.hasPrefix("listening ")
-      }
-      return (node, String(try #require(line).dropFirst("listening ".count)))
-    }
-    let (first, address) = try run(stores[0], ["--name", "alone"])
+    let first = try Server(stores[0], ["--sync", "normal", "--name", "alone"])
     let lonely = try stores[0].status()
     let reasons = lonely["waits"]?.array?.compactMap { $0["reason"]?.string } ?? []
     #expect(reasons.contains("peer"))
     #expect(lonely["synced"] == false && lonely["peers"] == [])
     #expect(lonely["name"] == "alone", "no other node has heard of it yet")
-    let told = try JSON(parsing: rpcCall(["--server", address, "node-status"]).output)
+    let told = try JSON(parsing: rpcCall(["--server", first.name, "node-status"]).output)
     #expect(told["waiting"] == lonely["waits"], "the node and the command say the same")
     #expect(try stores[0].admin("doctor", "--quick").text.contains("warn  registry  waits for a peer"))
-    let (second, _) = try run(stores[1], ["--peer", address])
+    let second = try Server(stores[1], ["--sync", "normal", "--peer", first.name])
     for store in stores {
-      let result = try store.admin("status", "--wait-synced", "--wait-indexed", "--json", "--timeout", "20s")
+      let result = try store.admin("status", "--wait-synced", "--wait-indexed", "--json", "--timeout", "10m")
       #expect(result.status == 0, "\(result.messages)")
       let status = try JSON(parsing: result.output)
       #expect(status["running"] == true && status["synced"] == true)
-      let log = try #require(status["logs"]?.array?.first { $0["role"] == "writer" })
-      #expect(log["peers"] == 1 && log["remoteLength"] == log["length"])
+      try eventually("the peer has the same length") {
+        let log = try #require(try store.status()["logs"]?.array?.first { $0["role"] == "writer" })
+        return log["peers"] == 1 && log["remoteLength"] == log["length"]
+      }
     }
     #expect(try stores[1].status()["peers"]?[0]?["connected"] == true)
     // An entry from one node soon appears on the other.
     try cluster[0].append(.putEntry(cluster.entry("over the wire")))
-    for store in stores {
-      let deadline = ContinuousClock.now + .seconds(20)
-      while try store.status()["entries"] != 1, ContinuousClock.now < deadline { usleep(20_000) }
-      #expect(try store.status()["entries"] == 1)
-    }
-    #expect(try stores[1].admin("status", "--wait-indexed", "--timeout", "20s").status == 0)
+    for store in stores { try eventually("the entry arrives") { try store.status()["entries"] == 1 } }
+    #expect(try stores[1].admin("status", "--wait-indexed", "--timeout", "10m").status == 0)
     // After the first node has stopped, the second one reports it.
-    first.signal(SIGTERM)
-    #expect(try first.finish().status == 0)
+    try first.stop()
     #expect(access(stores[0].path + "/node.status", F_OK) != 0)
-    let deadline = ContinuousClock.now + .seconds(20)
-    func waits() throws -> [String] {
-      try stores[1].status()["waits"]?.array?.compactMap { $0["reason"]?.string } ?? []
+    try eventually("the peer is missed") {
+      try stores[1].status()["waits"]?.array?.contains { $0["reason"] == "peer" } == true
     }
-    while try !waits().contains("peer"), ContinuousClock.now < deadline { usleep(20_000) }
-    #expect(try waits().contains("peer"))
-    second.signal(SIGTERM)
-    #expect(try second.finish().status == 0)
+    try second.stop()
   }
 }

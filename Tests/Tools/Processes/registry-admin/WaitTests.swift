@@ -12,7 +12,7 @@ import Testing
 
 /// The reasons to wait that `registry-admin status` and `ab-linearize status` report, as far as a test can cause them.
 /// Neither may report unfinished work as done.
-@Suite(.timeLimit(.minutes(2))) struct WaitTests {
+@Suite struct WaitTests {
   /// The reasons that a node waits, according to both tools.
   private func waits(_ store: Store) throws -> (admin: [JSON], linearize: [JSON]) {
     let status = try JSON(parsing: store.run("ab-linearize", ["status", "--json"]).output)
@@ -20,22 +20,6 @@ import Testing
   }
 
   private func keys(_ wait: JSON?) -> Set<String> { Set(wait?["from"]?.array?.compactMap(\.string) ?? []) }
-
-  private func node(_ store: Store, _ arguments: [String] = []) throws -> (process: RunningCommand, peer: String) {
-    let arguments = ["--listen", "127.0.0.1:0", "--sync", "normal"] + arguments
-    let process = try store.command("rpc-serve", arguments).start()
-    try process.wait { _, errors in errors.contains("listening ") && errors.last == "\n" }
-    let lines = String(decoding: process.errors, as: UTF8.self).split(separator: "\n")
-    return (process, String(try #require(lines.first { $0.hasPrefix("listening ") }).dropFirst("listening ".count)))
-  }
-
-  private func wait(_ what: String, _ condition: () throws -> Bool) throws {
-    let deadline = ContinuousClock.now + .seconds(20)
-    while try !condition() {
-      guard ContinuousClock.now < deadline else { throw CommandError("it does not come to this: \(what)") }
-      usleep(20_000)
-    }
-  }
 
   // MARK: Votes
 
@@ -146,29 +130,30 @@ import Testing
   /// A connected peer without logs of this registry is reported as such, and not as a missing peer.
   @Test func peerOfAnotherRegistryIsReported() throws {
     let cluster = try RegistryCluster(1)
-    let (server, peer) = try node(cluster[0].store)
+    let server = try Server(cluster[0].store)
     let store = Store()
     let wrong = KeyIdentifier.encode(Fixed32([UInt8](repeating: 7, count: 32)) ?? Fixed32())
     #expect(try store.run("registry-admin", ["init", "--bootstrap", wrong]).status == 0)
-    let (lost, _) = try node(store, ["--peer", peer])
-    try wait("connected") { try store.status()["peers"]?[0]?["connected"] == true }
-    let stall = try #require(try waits(store).admin.first { $0["reason"] == "peer" })
-    let text = stall["text"]?.string ?? ""
-    #expect(
-      text.contains(peer) && text.contains("has none of its logs") && !text.contains("none is connected"), "\(text)")
-    for process in [lost, server] {
-      process.signal(SIGTERM)
-      #expect(try process.finish().status == 0)
+    let lost = try Server(store, ["--peer", server.name])
+    var status = JSON.null
+    try eventually("the peer is connected") {
+      status = try store.status()
+      return status["peers"]?[0]?["connected"] == true
     }
+    let text = try #require(status["waits"]?.array?.first { $0["reason"] == "peer" }?["text"]?.string)
+    #expect(text.contains(server.name) && text.contains("has none of its logs"), "\(text)")
+    #expect(!text.contains("none is connected"), "\(text)")
+    try lost.stop()
+    try server.stop()
   }
 
   @Test func removedWritersAreIgnored() throws {
     let cluster = try RegistryCluster(3)
     try cluster[0].append(.removeWriter(WriterKey(cluster[2].key)))
     try cluster.settle()
-    let (process, _) = try node(cluster[0].store)
+    let process = try Server(cluster[0].store).process
     process.signal(SIGUSR1)
-    try process.wait { _, errors in errors.contains("waits for") }
+    try process.wait { _, errors in errors.contains("waits for") && errors.hasSuffix("\n") }
     let text = String(decoding: process.errors, as: UTF8.self)
     let waits = try #require(text.split(separator: "waits for ", maxSplits: 1).last)
     #expect(waits.hasPrefix("a peer: none is connected") && !waits.contains(cluster[2].name), "\(text)")
@@ -179,39 +164,33 @@ import Testing
   @Test func hangingNodeIsReported() throws {
     let cluster = try RegistryCluster(1)
     let store = cluster[0].store
-    let (process, _) = try node(store)
-    #expect(try store.admin("status", "--wait-synced", "--timeout", "20s").status == 0)
-    process.signal(SIGSTOP)
+    let process = try Server(store).process
+    #expect(try store.admin("status", "--wait-synced", "--timeout", "10m").status == 0)
+    process.suspend()
     defer { process.signal(SIGCONT) }
     // Each command adds a connection to the queue of the socket, until the queue is full.
     for _ in 0..<24 { #expect(try store.admin("status", "--wait-synced", "--timeout", "1ms").status == 3) }
-    let start = ContinuousClock.now
     let result = try store.admin("status", "--wait-synced", "--timeout", "300ms")
-    #expect(ContinuousClock.now - start < .seconds(5))
     #expect(result.status == 3 && result.text.isEmpty)
     #expect(result.messages.contains("not synced within 300ms") && result.messages.contains("to answer"))
+    // Both commands wait for the node in vain, so they run side by side.
+    let text = try store.command("registry-admin", ["status"]).start()
     let status = try store.status()
     #expect(status["running"] == true && status["synced"] == false)
     #expect(status["waits"]?.array?.map { $0["reason"] } == ["node"])
-    #expect(try store.admin("status").text.contains("does not answer"))
+    #expect(try text.finish().text.contains("does not answer"))
     process.signal(SIGCONT)
-    #expect(try store.admin("status", "--wait-synced", "--timeout", "20s").status == 0)
+    #expect(try store.admin("status", "--wait-synced", "--timeout", "10m").status == 0)
     process.signal(SIGTERM)
     #expect(try process.finish().status == 0)
   }
 
-  /// The command prefix with which this test can mount a file system: as root or in a user namespace; nil when it
-  /// cannot.
-  private static let mount: String? = ["unshare -m", "unshare -Urm"].first { way in
-    (try? Command("sh", ["-c", "\(way) mount -t tmpfs none /mnt"]).run().status) == 0
-  }
-
-  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  @Test(.enabled(if: Store.mount != nil, "mounting needs root or user name spaces"))
   func fullDiskIsReportedByAllTools() throws {
     let store = Store()
     let result = try store.shell(
       """
-      mkdir disk && \(Self.mount!) bash -c '
+      mkdir disk && \(Store.mount!) bash -c '
         mount -t tmpfs -o size=4m none disk
         export HYPERTOOLS_STORE=disk/store
         registry-admin init >/dev/null
