@@ -1,4 +1,4 @@
 public enum Version {
   /// Semantic version of all tools; they are released together.
-  public static let current = "0.1.0"
+  public static let current = "0.2.0"
 }
