@@ -3,6 +3,7 @@ import Autobase
 import ByteCoding
 import HTTP
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 import Transport
@@ -195,6 +196,7 @@ struct RPCServe: ToolCommand {
     var settings = NodeDriver.Settings()
     settings.acknowledging.intervalMilliseconds = UInt64(acknowledgeInterval.milliseconds)
     settings.acknowledging.threshold = UInt64(acknowledgeThreshold)
+    settings.cards = .scaled
     settings.sharesDrives = sharesDrives
     settings.name = name ?? .host
     settings.software = "hypertools \(Version.current)"

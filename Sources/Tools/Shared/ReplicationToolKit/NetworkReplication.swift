@@ -163,7 +163,7 @@ package struct NetworkReplication {
   }
 
   private func makeKeeper(_ settings: TransportSettings) -> PeerKeeper {
-    PeerKeeper(on: loop, keyPair: keyPair, peers: connect.map(\.peer), settings: settings) { status in
+    PeerKeeper(on: loop, keyPair: keyPair, peers: connect.map(\.peer), settings: settings, backoff: .scaled) { status in
       Messages.note("\(status.peer): \(status)")
     }
   }

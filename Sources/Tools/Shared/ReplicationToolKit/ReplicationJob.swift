@@ -56,11 +56,11 @@ package final class ReplicationJob: @unchecked Sendable {
   private var progress: ReplicationProgress
 
   /// A peer that requests nothing for this time does not want the blocks that it lacks.
-  private static let idleMilliseconds: UInt64 = 2_000
+  private static let idleMilliseconds: UInt64 = TimeScale.scaled(2_000)
   /// How long a peer may take to prove its history.
-  private static let probeMilliseconds: UInt64 = 5_000
+  private static let probeMilliseconds: UInt64 = TimeScale.scaled(5_000)
   /// A peer that has fetched blocks of a log, but requests nothing for this time, has all that it wants.
-  private static let quietMilliseconds: UInt64 = 8_000
+  private static let quietMilliseconds: UInt64 = TimeScale.scaled(8_000)
   /// How often to check whether the run is complete. Less often with many logs, so that the checks do not take all the
   /// time.
   private var stepMilliseconds: UInt64 { max(5, UInt64(goals.count) / 10) }

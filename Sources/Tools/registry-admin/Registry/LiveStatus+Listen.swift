@@ -9,7 +9,7 @@ extension LiveStatus {
   ///
   /// - Returns: nil when no node is running, or when it does not answer.
   static func listen(directory: String) -> LiveStatus? {
-    let end = ContinuousClock.now + .seconds(15)
+    let end = ContinuousClock.now + .milliseconds(TimeScale.scaled(15_000))
     var isTold = false
     while true {
       guard let live = ask(directory: directory).status else { return nil }

@@ -1,5 +1,6 @@
 import CompactEncoding
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -33,10 +34,10 @@ extension RotateCommand {
     let silence = isLocal ? 0 : nodes.silence(plan.lost) ?? 0
     var hints = otherwise(plan)
     if hints.isEmpty, !isLocal {
-      let settings = CardExchange.Settings()
+      let settings = CardExchange.Settings.scaled
       let isByVote = nodes.name(plan.lost) == nil || silence >= settings.silenceMilliseconds
       let wait = isByVote ? settings.voteMilliseconds : settings.silenceMilliseconds
-      hints.append("if it has only just failed, try again in \(wait / 1000) s")
+      hints.append("if it has only just failed, try again in \((wait + 999) / 1000) s")
     }
     let age = Age.text(milliseconds: silence)
     return ToolError(

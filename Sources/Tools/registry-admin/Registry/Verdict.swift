@@ -1,5 +1,6 @@
 import Autobase
 import RegistryNode
+import ToolKit
 
 /// The state of an operation that this node appended. It takes effect once enough indexers have voted.
 struct Verdict {
@@ -9,7 +10,7 @@ struct Verdict {
   var wait: String
 
   /// How long to wait for the votes of other nodes before the command reports the current state.
-  private static let patienceMilliseconds: Int64 = 5_000
+  private static let patienceMilliseconds: Int64 = TimeScale.scaled(5_000)
 
   /// Waits until the newest operation of this node is final, as long as a running node can still achieve that.
   ///

@@ -3,6 +3,7 @@ import CompactEncoding
 import Corestore
 import Hypercore
 import RegistryNode
+import ToolKit
 
 /// When the store last received data from each writer, and which writers seem to be up.
 ///
@@ -21,9 +22,9 @@ struct WriterActivity {
   }
 
   /// How long votes may be missing before writers that did not vote count as silent.
-  static let graceMilliseconds: UInt64 = 5000
+  static let graceMilliseconds: UInt64 = TimeScale.scaled(5000)
   /// How long nodes take to answer each other.
-  static let answerMilliseconds: UInt64 = 2000
+  static let answerMilliseconds: UInt64 = TimeScale.scaled(2000)
 
   /// How much earlier than the last change of any log a writer's log may have grown if the writer is to count as up.
   static let standardWindowMilliseconds: UInt64 = 600_000

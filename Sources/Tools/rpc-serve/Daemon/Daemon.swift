@@ -37,7 +37,8 @@ struct Daemon {
     let loop = try TransportLoop.forTool()
     if !nodes.isEmpty { try loop.join(nodes, isServing: true) }
     let watcher = storeDirectory.map { StoreWatcher(directory: $0) }
-    let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: settings.transport) { [reporter] in
+    let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: settings.transport, backoff: .scaled) {
+      [reporter] in
       reporter.peer($0)
     }
     service.start(on: loop, peers: keeper)

@@ -8,13 +8,13 @@ import Transport
 /// Use it only on the event loop.
 final class HTTPFace: HTTPService, @unchecked Sendable {
   private let router: Router
-  private let calls: RegistryCalls
+  private let calls: NodeCalls
   private let loop: TransportLoop
   private let feeds: HTTPFeeds
   private let painter: GraphPainter
-  private var waiting: [RegistryCalls.LateCall] = []
+  private var waiting: [NodeCalls.LateCall] = []
 
-  init(_ calls: RegistryCalls, access: Access, observer: any NodeObserver, on loop: TransportLoop) {
+  init(_ calls: NodeCalls, access: Access, observer: any NodeObserver, on loop: TransportLoop) {
     router = Router(access: access, observer: observer, sharesDrives: calls.host.sharesDrives)
     self.calls = calls
     self.loop = loop
@@ -54,7 +54,7 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
       }
     }
     waiting.append(
-      RegistryCalls.LateCall(call: call, reply: reply, postpone: { [unowned self] in ask(call, reply) }))
+      NodeCalls.LateCall(call: call, reply: reply, postpone: { [unowned self] in ask(call, reply) }))
   }
 
   /// Sends new changes to the clients that follow them. Call it whenever the view may have changed.

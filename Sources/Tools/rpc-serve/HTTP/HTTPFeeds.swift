@@ -4,6 +4,7 @@ import HTTP
 import Registry
 import RegistryHTTP
 import RegistryNode
+import ToolKit
 import Transport
 
 /// The clients that follow the changes. Each has at most one portion of events on its way. Use it only on the event loop.
@@ -23,7 +24,7 @@ final class HTTPFeeds {
 
   /// More would leave no connections for other requests.
   private static let maximumCount = 128
-  private static let heartbeatMilliseconds: UInt64 = 15_000
+  private static let heartbeatMilliseconds: UInt64 = TimeScale.scaled(15_000)
 
   /// Makes a call to the registry.
   var ask: ((RegistryService.Call, @escaping (Result<[UInt8], RegistryFailure>) -> Void) -> Void)?

@@ -8,7 +8,7 @@ import Transport
 ///
 /// Use it only on the event loop, except where a comment says otherwise.
 final class NodeService: RPCService, @unchecked Sendable {
-  let registry: RegistryCalls?
+  let registry: NodeCalls?
   private let handlers: [ExactText: any CommandHandler]
   private let rights: RegistryRights
   private let commandTimeout: Duration
@@ -24,7 +24,7 @@ final class NodeService: RPCService, @unchecked Sendable {
   init(
     registry: NodeHost?, handlers: [ExactText: any CommandHandler], rights: RegistryRights, commandTimeout: Duration
   ) {
-    self.registry = registry.map { RegistryCalls($0) }
+    self.registry = registry.map { NodeCalls($0) }
     self.handlers = handlers
     self.rights = rights
     self.commandTimeout = commandTimeout

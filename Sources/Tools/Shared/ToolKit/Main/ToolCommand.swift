@@ -9,6 +9,7 @@ extension ToolCommand {
       ProcessArguments.warn()
       var command = try parse(arguments)
       do {
+        try TimeScale.check()
         try OutputGuard.checkStandardOutput()
         try command.run()
         try Output.standard().finish()

@@ -4,6 +4,7 @@ import ProtomuxRPC
 import RegistryHTTP
 import RegistryNode
 import Synchronization
+import ToolKit
 import Transport
 
 /// The calls that the registry answers, either at once or after what they need has arrived.
@@ -12,7 +13,7 @@ import Transport
 /// missing blocks of the view waits until they have arrived.
 ///
 /// Use it only on the event loop, except where a comment says otherwise.
-final class RegistryCalls: @unchecked Sendable {
+final class NodeCalls: @unchecked Sendable {
   let host: NodeHost
   /// Calls that wait until no other process is writing, in the order in which they arrived.
   private var writing: [LateCall] = []
@@ -45,7 +46,7 @@ final class RegistryCalls: @unchecked Sendable {
   /// The limit for the total size of the replies in one batch, in bytes: they stay in memory until the callers read
   /// them.
   private static let replyByteCount = 512 << 10
-  private static let patience = Duration.seconds(30)
+  private static let patience = Duration.milliseconds(TimeScale.scaled(30_000))
   /// How often to check whether another process is still writing.
   private static let turnMilliseconds: UInt64 = 5
 
@@ -168,7 +169,7 @@ final class RegistryCalls: @unchecked Sendable {
   }
 }
 
-extension RegistryCalls.LateCall {
+extension NodeCalls.LateCall {
   fileprivate init(_ call: RPCCall) {
     self.init(
       call: RegistryService.Call(call), reply: { call.reply($0.mapError { RPCError($0) }) },
