@@ -3,14 +3,24 @@ import PackageDescription
 
 /// Language features on for every target: explicit `any`, imports internal unless said otherwise, members visible
 /// only through the module that is imported, and lifetime annotations for readers that borrow their bytes.
-let settings: [SwiftSetting] = [
-  .enableUpcomingFeature("ExistentialAny"),
-  .enableUpcomingFeature("InternalImportsByDefault"),
-  .enableUpcomingFeature("MemberImportVisibility"),
-  .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-  .enableUpcomingFeature("InferIsolatedConformances"),
-  .enableExperimentalFeature("Lifetimes"),
-]
+/// `.ci/run` sets `HYPERTOOLS_STRICT`; for users, a new warning of a newer compiler must not stop the build.
+let settings: [SwiftSetting] =
+  [
+    .enableUpcomingFeature("ExistentialAny"),
+    .enableUpcomingFeature("InternalImportsByDefault"),
+    .enableUpcomingFeature("MemberImportVisibility"),
+    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+    .enableUpcomingFeature("InferIsolatedConformances"),
+    .enableExperimentalFeature("Lifetimes"),
+  ] + (Context.environment["HYPERTOOLS_STRICT"] == nil ? [] : [.treatAllWarnings(as: .error)])
+
+let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
+let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
+let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
+let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
+let heap = Target.Dependency.product(name: "HeapModule", package: "swift-collections")
+let systemPackage = Target.Dependency.product(name: "SystemPackage", package: "swift-system")
 
 /// A module has the name of its folder.
 func name(_ path: String) -> String { String(path.split(separator: "/").last!) }
@@ -29,7 +39,7 @@ func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .executableTarget(
     name: name,
     dependencies: [
-      "ToolKit", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+      "ToolKit", argumentParser,
     ] + dependencies,
     path: "Sources/Tools/" + name, swiftSettings: settings)
 }
@@ -53,7 +63,7 @@ let package = Package(
     product("Hyperdrive", ["Hyperdrive"]),
     product("Autobase", ["Autobase", "AutobaseOrder"]),
     product("AutobaseClassic", ["AutobaseClassic"]),
-    product("GraphDrawing", ["GraphDrawing"]),
+    product("GraphDrawing", ["GraphDrawing", "AutobaseClassic"]),
     product("ProtomuxRPC", ["ProtomuxRPC", "Protomux"]),
     product("Registry", ["Registry", "JSON"]),
     product("RegistryNode", ["RegistryNode"]),
@@ -68,6 +78,8 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
     .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
     .package(url: "https://github.com/apple/swift-log", from: "1.6.0"),
+    .package(url: "https://github.com/apple/swift-collections", from: "1.3.0"),
+    .package(url: "https://github.com/apple/swift-system", from: "1.4.0"),
   ],
   targets: [
     .systemLibrary(
@@ -89,7 +101,8 @@ let package = Package(
     // Signed logs.
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
     library("Logs/Hypercore", ["ByteCoding", "HypercoreCrypto"]),
-    library("Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore"]),
+    library(
+      "Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore", systemPackage]),
 
     // Databases on a log.
     library("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
@@ -108,17 +121,17 @@ let package = Package(
       ["JSON", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
 
     // Many logs, one order.
-    library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore"]),
+    library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore", heap]),
     library(
       "Order/Autobase",
       ["ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
 
-    library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase"]),
+    library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase", "GraphDrawing"]),
 
     // Logs and stores in one file.
     library(
       "Logs/HypercoreArchive",
-      ["ByteCoding", "JSON", "Pipelines", "CZstd", "HypercoreCrypto", "Hypercore", "Corestore"]),
+      ["ByteCoding", "JSON", "Pipelines", "CZstd", "HypercoreCrypto", "Hypercore", "Corestore", systemPackage]),
 
     // Modules that were merged into others. Each only passes on the one that has its declarations now.
     library("Bytes/Former/ExactText", ["ByteCoding"]),
@@ -127,7 +140,7 @@ let package = Package(
     library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
 
     // Orders of nodes as text and pictures.
-    library("Order/GraphDrawing", ["ByteCoding", "Autobase", "AutobaseClassic"]),
+    library("Order/GraphDrawing", ["ByteCoding", "Autobase"]),
 
     // The wire.
     library("Network/UDX", ["ByteCoding"]),
@@ -136,13 +149,13 @@ let package = Package(
     library("Network/Hyperswarm", ["ByteCoding"]),
     library("Network/Protomux", ["ByteCoding"]),
     library("Network/ProtomuxRPC", ["ByteCoding", "Protomux"]),
-    library("Network/Replication", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux"]),
+    library("Network/Replication", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Protomux", deque]),
     library(
       "Network/Transport",
       [
         "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
-        "Replication", .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "Logging", package: "swift-log"),
+        "Replication", nioCore,
+        nioPosix, logging,
       ]),
 
     library(
@@ -152,17 +165,18 @@ let package = Package(
     library(
       "Network/HTTP",
       [
-        "ByteCoding", "Transport", .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
+        "ByteCoding", "Transport", nioCore,
+        nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"),
+        logging,
       ]),
 
     // The registry and what the tools share.
+    library("Service/RegistryCalls", ["JSON", "CompactEncoding", "Hyperschema", "Hyperdispatch", "HyperDB"]),
     library(
       "Service/Registry",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB",
-        "Autobase",
+        "Autobase", "RegistryCalls",
       ]),
     library(
       "Service/RegistryNode",
@@ -170,7 +184,7 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
-    library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry"]),
+    library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
     library(
       "Service/RegistryHTTP",
       [
@@ -181,20 +195,20 @@ let package = Package(
       "Tools/Shared/ToolKit",
       [
         "ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto",
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        argumentParser,
       ]),
 
     library(
       "Tools/Shared/RecordStream",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "ToolKit",
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        argumentParser,
       ]),
     library(
       "Tools/Shared/StoreToolKit",
       [
         "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "ToolKit",
-        "RecordStream", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        "RecordStream", argumentParser,
       ]),
     library(
       "Tools/Shared/ApplyProgram",
@@ -203,28 +217,27 @@ let package = Package(
     library(
       "Tools/Shared/TransportToolKit",
       [
-        "ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", .product(name: "Logging", package: "swift-log"),
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        "ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging,
+        argumentParser,
       ]),
     library(
       "Tools/Shared/ReplicationToolKit",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "ToolKit", "StoreToolKit", "TransportToolKit",
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        argumentParser,
       ]),
     tool(
       "hc-log",
       [
-        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
-        "HypercoreArchive", "Protomux", "Replication", "Transport", "RecordStream", "StoreToolKit", "TransportToolKit",
-        "ReplicationToolKit",
+        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
+        "Replication", "Transport", "RecordStream", "StoreToolKit", "TransportToolKit", "ReplicationToolKit",
       ]),
     tool(
       "hc-drive",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport", "Registry",
-        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit",
+        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", systemPackage,
       ]),
     tool(
       "registry-admin",
@@ -253,13 +266,13 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
-        "RegistryToolKit", "TransportToolKit", .product(name: "Logging", package: "swift-log"),
+        "RegistryToolKit", "TransportToolKit", logging, deque,
       ]),
     tool(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "Registry", "RegistryNode", "TransportToolKit",
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", deque,
       ]),
     tool(
       "dht-node",
@@ -271,6 +284,17 @@ let package = Package(
       dependencies: [
         "hc-log", "hc-drive", "registry-admin", "ab-linearize", "hdb-view", "rpc-serve", "rpc-call", "dht-node",
       ], path: "Sources/Tools/Shared/every-tool", swiftSettings: settings),
+
+    // The benchmarks; `scripts/bench` builds them as the tools are built.
+    .systemLibrary(name: "CLimits", path: "Tests/Benchmarks/CLimits", pkgConfig: "sqlite3"),
+    .executableTarget(
+      name: "bench",
+      dependencies: [
+        "CLimits", "Hypercore", "HypercoreCrypto", "CompactEncoding", "Autobase", "AutobaseClassic", "Corestore",
+        "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "ProtomuxRPC", "Registry", "Replication",
+        "Transport", "UDX",
+      ],
+      path: "Tests/Benchmarks/bench", swiftSettings: settings),
 
     // Tests.
     .target(
@@ -300,7 +324,7 @@ let package = Package(
         "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
-      name: "FuzzTests", dependencies: ["TestSupport", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
+      name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
       swiftSettings: settings),
     // A cluster in one process, with a virtual clock, network and disks; see docs/simulation.md.
     .target(
@@ -409,8 +433,8 @@ let package = Package(
       "Network/Transport",
       [
         "CompactEncoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC",
-        .product(name: "NIOCore", package: "swift-nio"), .product(name: "NIOPosix", package: "swift-nio"),
-        .product(name: "Logging", package: "swift-log"),
+        nioCore, nioPosix,
+        logging,
       ]),
     tests("Network/StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
     tests("Network/HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),

@@ -1,3 +1,6 @@
+@_exported public import enum AutobaseOrder.NodeFormat
+@_exported public import enum AutobaseOrder.NodeProtocol
+
 /// # Autobase, the classic API
 ///
 /// Merges several logs, the *inputs*, into one order. Every base with the same inputs computes the same order. There

@@ -1,3 +1,5 @@
+@_exported public import RegistryCalls
+
 /// # Registry
 ///
 /// A registry of models that many writers maintain together: its types and operations, the database that results from

@@ -1,7 +1,7 @@
 public import ByteCoding
 public import HypercoreCrypto
 public import ProtomuxRPC
-public import Registry
+public import RegistryCalls
 public import Transport
 
 /// A connection to a node of a registry.

@@ -5,6 +5,9 @@ import Hypercore
 public import HypercoreCrypto
 public import Registry
 
+@_exported public import struct RegistryCalls.RegistryMethod
+@_exported public import struct RegistryCalls.RegistryRights
+
 /// # Registry node
 ///
 /// One node of a registry over a store: the base with the registry's rules, and its database. ``RegistryService``

@@ -1,4 +1,4 @@
-import AutobaseClassic
+import Autobase
 import Hypercore
 
 /// The role of a log in an Autobase, detected from its first block.

@@ -1,3 +1,4 @@
+import Autobase
 public import ByteCoding
 
 /// A block of an input or output in the older layout, in which clocks contain whole keys.

@@ -1,3 +1,4 @@
+import Autobase
 public import ByteCoding
 
 /// A block of an input or output in the newer layout, in which a log contains each key once and clocks point to it.
@@ -15,14 +16,7 @@ public import ByteCoding
 /// arbitrary byte after blocks without new keys. Readers ignore bytes after the last field, and this module writes
 /// none.
 public struct Alpha9Block: Hashable, Sendable {
-  enum Fields {
-    static let keys: UInt8 = 1
-    static let header: UInt8 = 2
-    static let change: UInt8 = 4
-    static let batch: UInt8 = 8
-    static let clock: UInt8 = 16
-    static let operations: UInt8 = 32
-  }
+  typealias Fields = Alpha9Fields
 
   /// The keys that this block contains itself.
   public var keys: [Fixed32] = []

@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 
 /// The decoded contents of one block of an input.

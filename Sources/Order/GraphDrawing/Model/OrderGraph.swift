@@ -119,3 +119,13 @@ extension OrderGraph {
     return lines
   }
 }
+
+extension OrderGraph.Row {
+  /// A row of an order without votes, where no position is ever final.
+  package init(node: Checkout, index: Int, batch: UInt64, value: [UInt8]?, valueLength: Int?, references: [Checkout]) {
+    self.init(
+      node: node, index: index, isIndexed: false, lane: 0, batch: batch, value: value, valueLength: valueLength,
+      isVote: false, isMerge: references.count > 1, yields: nil, group: nil,
+      edges: references.map { OrderGraph.Edge(node: $0, isImplied: $0.key == node.key) }, votesFor: [])
+  }
+}

@@ -1,6 +1,7 @@
 import Autobase
 public import Corestore
 import Hypercore
+import RegistryCalls
 
 /// Why a call failed, or why a node cannot continue. A failed call has written nothing.
 public enum RegistryFailure: Error, Sendable, Hashable {
@@ -20,7 +21,9 @@ public enum RegistryFailure: Error, Sendable, Hashable {
   case store(String, remedy: String?, isDamaged: Bool)
 
   /// The code of ``store(_:remedy:isDamaged:)`` when nothing is damaged, so a later attempt may succeed.
-  public static let storeError = "STORE_ERROR"
+  public static let storeError = FailureCode.storeError
+  /// The codes of valid calls that this caller or this node may not make, or that the current state does not allow.
+  public static let refusals: Set<String> = FailureCode.refusals
 }
 
 extension RegistryFailure {

@@ -17,7 +17,7 @@ public final class RegistryService {
     /// What must hold for a call that writes; nil for nothing.
     public var condition: EntryCondition?
     /// Answers the call instead of a method, which then only names it.
-    var answer: RegistryMethod.Answer?
+    var answer: MethodHandler.Answer?
 
     public init(caller: Fixed32, isLocal: Bool = false, method: String, value: [UInt8]) {
       self.caller = caller
@@ -57,7 +57,7 @@ public final class RegistryService {
   public let software: String?
 
   /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.
-  public static let maximumOperationSize = 1 << 20
+  public static let maximumOperationSize = RegistryMethod.maximumWriteSize
 
   public init(_ node: RegistryNode, rights: RegistryRights, software: String? = nil) {
     self.node = node
@@ -76,8 +76,8 @@ public final class RegistryService {
     to calls: [Call], isReadingOnly: Bool = false, replyByteCount: Int = .max
   ) -> [Result<[UInt8], RegistryFailure>] {
     var results = [Result<[UInt8], RegistryFailure>](repeating: .success([]), count: calls.count)
-    var reads: [(index: Int, answer: RegistryMethod.Answer)] = []
-    var writes: [(index: Int, operations: RegistryMethod.Operations)] = []
+    var reads: [(index: Int, answer: MethodHandler.Answer)] = []
+    var writes: [(index: Int, operations: MethodHandler.Operations)] = []
     var looksAtEntries = false
     for (index, call) in calls.enumerated() {
       do throws(RegistryFailure) {
@@ -85,12 +85,13 @@ public final class RegistryService {
           reads.append((index, answer))
           continue
         }
-        let method = try admit(call)
-        switch method.handler {
+        switch try admit(call) {
         case .read(let answer): reads.append((index, answer))
-        case .write(let operations): writes.append((index, operations))
+        case .write(let operations, let looks):
+          writes.append((index, operations))
+          looksAtEntries = looksAtEntries || looks
         }
-        looksAtEntries = looksAtEntries || method.looksAtEntries || call.condition != nil
+        looksAtEntries = looksAtEntries || call.condition != nil
       } catch {
         results[index] = .failure(error)
       }
@@ -138,8 +139,10 @@ public final class RegistryService {
     return results
   }
 
-  private func admit(_ call: Call) throws(RegistryFailure) -> RegistryMethod {
-    guard let method = RegistryMethod.named(call.method), method.reply != .json || describe != nil else {
+  private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {
+    guard let method = RegistryMethod.named(call.method), let handler = MethodHandler.all[method.name],
+      method.reply != .json || describe != nil
+    else {
       throw .unknownMethod(call.method)
     }
     let isAllowed =
@@ -152,7 +155,7 @@ public final class RegistryService {
       throw .refused(
         "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", code: "TOO_LARGE")
     }
-    return method
+    return handler
   }
 
   func status() throws -> Status { try node.status(peers: peerCount, software: software) }

@@ -1,7 +1,7 @@
 import CompactEncoding
 import JSON
 import ProtomuxRPC
-import RegistryNode
+import RegistryCalls
 import ToolKit
 
 struct CallFailure: Error {
@@ -41,13 +41,13 @@ extension CallFailure {
     }
     guard let cause = error.cause else { return .integrity }
     if passing.contains(cause.code ?? "") { return .temporary }
-    let isRefusal = RegistryFailure.refusals.contains(cause.code ?? "") || refusals.contains(cause.message)
+    let isRefusal = FailureCode.refusals.contains(cause.code ?? "") || refusals.contains(cause.message)
     return isRefusal ? .refused : .integrity
   }
 
   /// Codes of failures that may pass, with nothing wrong in the call: for example, the server's disk is full, or its
   /// commands are too busy.
-  private static let passing: Set = [RegistryFailure.storeError, "BUSY", "STOPPING"]
+  private static let passing: Set = [FailureCode.storeError, "BUSY", "STOPPING"]
 
   /// The texts of refusals from nodes that send no code: the caller or the node lacks a right.
   private static let refusals: Set = [

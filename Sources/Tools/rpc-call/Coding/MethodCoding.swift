@@ -1,8 +1,7 @@
 import CompactEncoding
 import Hyperschema
 import JSON
-import Registry
-import RegistryNode
+import RegistryCalls
 import SchemaJSON
 import ToolKit
 
@@ -47,7 +46,7 @@ struct MethodCoding: Sendable {
     self.reply = try Self.form(known?.reply, named: reply, types)
     otherNames = known?.request == .type("@registry/drive-key") ? ["key": "driveKey"] : [:]
     isLookup = known?.reply == .type("@registry/entry-result")
-    limit = known == nil ? MethodCoding.maximumBodySize : RegistryService.maximumOperationSize
+    limit = known == nil ? MethodCoding.maximumBodySize : RegistryMethod.maximumWriteSize
   }
 
   /// The largest body of a request, in bytes: it fits into a frame together with the rest of the message.

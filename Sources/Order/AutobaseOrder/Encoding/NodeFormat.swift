@@ -1,5 +1,4 @@
-import Autobase
-import ByteCoding
+package import ByteCoding
 
 /// The layout of a log's blocks. A log has a single format, which its first block identifies.
 public enum NodeFormat: String, Hashable, Sendable, CaseIterable {
@@ -19,6 +18,16 @@ public enum NodeProtocol: String, Hashable, Sendable, CaseIterable {
   case output = "@autobase/output/v1"
 }
 
+/// The bits of the first byte of a block of ``NodeFormat/alpha9``: which fields follow.
+package enum Alpha9Fields {
+  package static let keys: UInt8 = 1
+  package static let header: UInt8 = 2
+  package static let change: UInt8 = 4
+  package static let batch: UInt8 = 8
+  package static let clock: UInt8 = 16
+  package static let operations: UInt8 = 32
+}
+
 extension NodeFormat {
   /// The format and role of a log with this first block; nil when the block has neither a classic format nor that of an
   /// oplog. The role of an oplog is input.
@@ -28,8 +37,8 @@ extension NodeFormat {
     }
     let alpha9 = classicHeader(block) { reader throws(DecodingError) in
       let fields = try reader.uint8()
-      guard fields & Alpha9Block.Fields.header != 0 else { return nil }
-      if fields & Alpha9Block.Fields.keys != 0 {
+      guard fields & Alpha9Fields.header != 0 else { return nil }
+      if fields & Alpha9Fields.keys != 0 {
         for _ in 0..<(try reader.count(minimumSize: 32)) { _ = try reader.fixed32() }
       }
       return try reader.nodeHeader()
@@ -49,18 +58,18 @@ extension NodeFormat {
 
 extension Reader {
   /// `uint` 0 for no header, otherwise 1 and the name of a protocol.
-  mutating func nodeHeader() throws(DecodingError) -> String? { try uint() == 0 ? nil : try string() }
+  package mutating func nodeHeader() throws(DecodingError) -> String? { try uint() == 0 ? nil : try string() }
 }
 
 extension Size {
-  mutating func nodeHeader(_ header: String?) {
+  package mutating func nodeHeader(_ header: String?) {
     byte()
     if let header { string(header) }
   }
 }
 
 extension Writer {
-  mutating func nodeHeader(_ header: String?) {
+  package mutating func nodeHeader(_ header: String?) {
     uint(header == nil ? 0 : 1)
     if let header { string(header) }
   }

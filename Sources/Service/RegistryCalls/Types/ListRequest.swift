@@ -37,7 +37,7 @@ public struct ListRequest: Sendable, Hashable {
   public static let maximumLimit: UInt64 = 1000
 
   /// Whether an entry passes all filters. Texts are equal when their bytes are.
-  func wants(_ entry: Entry) -> Bool {
+  package func wants(_ entry: Entry) -> Bool {
     func passes(_ filter: String?, _ text: String?) -> Bool {
       filter.present.map { $0.utf8.elementsEqual((text ?? "").utf8) } ?? true
     }

@@ -1,0 +1,48 @@
+/// A method of a registry (docs/formats/databases.md §8.5, §9.4): a row of the table ``all``.
+public struct RegistryMethod: Sendable {
+  public enum Content: Sendable, Hashable {
+    case nothing
+    /// A value of this type of `RegistrySpecification.callSchema`.
+    case type(String)
+    case json
+  }
+
+  /// The name that callers use.
+  public let name: String
+  public let need: RegistryRights.Need
+  public let request: Content
+  public let reply: Content
+
+  /// All methods: name, required right, request and reply.
+  ///
+  /// The server, `rpc-call` and the tests of the manual read this table. A new method needs a row here, and one among
+  /// the handlers of `RegistryNode`. Add a new request type to `RegistrySpecification.callSchema`.
+  public static let all: [RegistryMethod] = [
+    write("put-entry", "@registry/entry"),
+    write("ensure-entry", "@registry/entry"),
+    write("rename-entry", "@registry/renaming"),
+    write("delete-entry", "@registry/entry-name"),
+    read("get-entry", .type("@registry/entry-name"), .type("@registry/entry-result")),
+    read("get-entry-by-drive-key", .type("@registry/drive-key"), .type("@registry/entry-result")),
+    read("list-entries", .type("@registry/list-request"), .type("@registry/list-response")),
+    read("status", .nothing, .type("@registry/status")),
+    read("node-status", .nothing, .json),
+    write("add-writer", "@registry/writer", need: .admin),
+    write("remove-writer", "@registry/writer", need: .admin),
+  ]
+
+  public static func named(_ name: String) -> RegistryMethod? { byName[name] }
+
+  /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.
+  package static let maximumWriteSize = 1 << 20
+
+  private static let byName = Dictionary(uniqueKeysWithValues: all.map { ($0.name, $0) })
+
+  private static func read(_ name: String, _ request: Content, _ reply: Content) -> RegistryMethod {
+    RegistryMethod(name: name, need: .read, request: request, reply: reply)
+  }
+
+  private static func write(_ name: String, _ request: String, need: RegistryRights.Need = .write) -> RegistryMethod {
+    RegistryMethod(name: name, need: need, request: .type(request), reply: .nothing)
+  }
+}
