@@ -1,4 +1,5 @@
 public import Hypercore
+import SystemPackage
 
 #if canImport(Glibc)
 internal import Glibc
@@ -63,12 +64,9 @@ extension BlockFile {
 
   private static func read(_ descriptor: Int32, at offset: UInt64, count: Int) -> [UInt8]? {
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      while filled < count {
-        let got = pread(descriptor, buffer.baseAddress.map { $0 + filled }, count - filled, off_t(offset) + filled)
-        if got < 0, errno == EINTR { continue }
-        guard got > 0 else { return }
-        filled += got
-      }
+      filled =
+        (try? FileDescriptor(rawValue: descriptor).fill(
+          UnsafeMutableRawBufferPointer(buffer.extracting(..<count)), from: offset)) ?? 0
     }
     return bytes.count == count ? bytes : nil
   }

@@ -1,4 +1,5 @@
 public import Hypercore
+import SystemPackage
 
 #if canImport(Glibc)
 internal import Glibc
@@ -32,17 +33,9 @@ public struct BlockReceiver {
     guard offset < byteCount, UInt64(bytes.count) == min(place.file.blockByteCount, byteCount - offset) else {
       return false
     }
-    var written = 0
-    while written < bytes.count {
-      let count = bytes.withUnsafeBytes {
-        pwrite(descriptor, $0.baseAddress.map { $0 + written }, $0.count - written, off_t(offset) + written)
-      }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else {
-        if errno == ENOSPC || errno == EDQUOT { throw .diskFull(path: place.file.path) }
-        throw .system(path: place.file.path, operation: "write", detail: String(cString: strerror(errno)))
-      }
-      written += count
+    do { try FileDescriptor(rawValue: descriptor).writeAll(toAbsoluteOffset: Int64(offset), bytes) } catch {
+      if [ENOSPC, EDQUOT].contains(error.systemCode) { throw .diskFull(path: place.file.path) }
+      throw .system(path: place.file.path, operation: "write", detail: "\(error)")
     }
     let end = offset + UInt64(bytes.count)
     if end % Self.writeBackStep < bytes.count || end == byteCount { Self.writeBack.request(place.file.path) }

@@ -1,4 +1,5 @@
 public import ByteCoding
+import SystemPackage
 
 #if canImport(Glibc)
 internal import Glibc
@@ -63,11 +64,13 @@ public final class SecretDirectory: SecretStore {
     guard descriptor >= 0 else { throw failure("write", temporary, errno) }
     defer { unlink(temporary) }
     StoreOwner.handOver(temporary)
-    var written = write(descriptor, bytes, bytes.count)
-    if written == bytes.count && fsync(descriptor) != 0 { written = -1 }
-    let error = errno
-    close(descriptor)
-    guard written == bytes.count else { throw failure("write", temporary, written < 0 ? error : ENOSPC) }
+    let written = FileDescriptor(rawValue: descriptor)
+    do {
+      try written.closeAfter {
+        try written.writeAll(bytes)
+        guard fsync(descriptor) == 0 else { throw Errno(rawValue: errno) }
+      }
+    } catch { throw failure("write", temporary, error.systemCode) }
     guard link(temporary, file) == 0 || errno == EEXIST else { throw failure("write", file, errno) }
     try SQLiteStorage.sync(directory: path)
   }

@@ -1,4 +1,6 @@
+import Corestore
 internal import Glibc
+import SystemPackage
 
 /// Data that can be read at any position.
 public protocol ArchiveSource: AnyObject {
@@ -27,14 +29,10 @@ final class FileSource: ArchiveSource {
   deinit { close(descriptor) }
 
   func read(at offset: UInt64, into buffer: UnsafeMutableRawBufferPointer) throws {
-    var done = 0
-    while done < buffer.count {
-      let count = pread(
-        descriptor, buffer.baseAddress.unsafelyUnwrapped + done, buffer.count - done, off_t(offset) + off_t(done))
-      if count < 0, errno == EINTR { continue }
-      if count < 0 { throw ArchiveError.system(path: path, operation: "read", code: errno) }
-      if count == 0 { throw ArchiveError.truncated(offset: offset + UInt64(done), part: "the file") }
-      done += count
+    let count: Int
+    do { count = try FileDescriptor(rawValue: descriptor).fill(buffer, from: offset) } catch {
+      throw ArchiveError.system(path: path, operation: "read", code: error.systemCode)
     }
+    if count < buffer.count { throw ArchiveError.truncated(offset: offset + UInt64(count), part: "the file") }
   }
 }

@@ -3,6 +3,7 @@ public import Corestore
 internal import Glibc
 internal import HypercoreCrypto
 internal import JSON
+internal import SystemPackage
 
 /// Writes a backup of a store while other processes may use it.
 public struct BackupWriter {
@@ -153,9 +154,10 @@ public struct BackupWriter {
     var size: UInt64 = 0
     var buffer = [UInt8](repeating: 0, count: chunkSize)
     while true {
-      let count = Glibc.read(descriptor, &buffer, buffer.count)
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { throw BackupError.system(path: path, operation: "read", code: errno) }
+      let count: Int
+      do { count = try buffer.withUnsafeMutableBytes { try FileDescriptor(rawValue: descriptor).fill($0) } } catch {
+        throw BackupError.system(path: path, operation: "read", code: error.systemCode)
+      }
       if count == 0 { return size }
       size += UInt64(count)
       try body(count == buffer.count ? buffer : Array(buffer[..<count]))

@@ -1,5 +1,6 @@
 internal import Corestore
 internal import Glibc
+internal import SystemPackage
 
 /// Writes the files of a backup to a folder, readable only by their owner.
 struct Unpacking {
@@ -24,17 +25,9 @@ struct Unpacking {
         current = (file.name, descriptor)
       }
       guard let descriptor = current?.descriptor else { return }
-      try Self.write(bytes, to: descriptor, path)
-    }
-  }
-
-  private static func write(_ bytes: [UInt8], to descriptor: Int32, _ path: String) throws(BackupError) {
-    var start = 0
-    while start < bytes.count {
-      let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress! + start, $0.count - start) }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { throw .system(path: path, operation: "write", code: errno) }
-      start += count
+      do { try FileDescriptor(rawValue: descriptor).writeAll(bytes) } catch {
+        throw BackupError.system(path: path, operation: "write", code: error.systemCode)
+      }
     }
   }
 }

@@ -1,3 +1,5 @@
+import HeapModule
+
 /// Why an indexer does not vote for a node. Each case names the earliest event that can change it.
 enum MissingVote {
   /// The indexer has not seen the node. It must see this length of the writer's log.
@@ -22,11 +24,11 @@ struct WatchList {
 
   private let count: Int
   /// For each pair of indexers, the merges that wait until the first indexer has seen more of the second one's log.
-  private var seen: [MinimumHeap<Entry>]
+  private var seen: [Heap<Entry>]
   /// For each pair, the lowest threshold in ``seen``; a fast check for every new node.
   private var firstSeen: [UInt64]
-  private var processed: [MinimumHeap<Entry>]
-  private var yielded: [MinimumHeap<Entry>]
+  private var processed: [Heap<Entry>]
+  private var yielded: [Heap<Entry>]
   private var woken: [Entry] = []
   private var openCount = 0
   private var entryCount = 0
@@ -34,9 +36,9 @@ struct WatchList {
   init(indexers count: Int) {
     self.count = count
     let pairs = count > 1 ? count * count : 0
-    seen = Array(repeating: MinimumHeap(), count: pairs)
+    seen = Array(repeating: Heap(), count: pairs)
     firstSeen = Array(repeating: .max, count: pairs)
-    processed = Array(repeating: MinimumHeap(), count: count)
+    processed = Array(repeating: Heap(), count: count)
     yielded = processed
   }
 
@@ -52,12 +54,12 @@ struct WatchList {
     switch reason {
     case .seen(let viewer, let writer, let length):
       let pair = viewer * count + writer
-      seen[pair].push(Entry(threshold: length, merge: merge, place: place))
+      seen[pair].insert(Entry(threshold: length, merge: merge, place: place))
       firstSeen[pair] = min(firstSeen[pair], length)
     case .processed(let indexer, let length):
-      processed[indexer].push(Entry(threshold: length, merge: merge, place: place))
+      processed[indexer].insert(Entry(threshold: length, merge: merge, place: place))
     case .yielded(let indexer, let length):
-      yielded[indexer].push(Entry(threshold: length, merge: merge, place: place))
+      yielded[indexer].insert(Entry(threshold: length, merge: merge, place: place))
     }
   }
 
@@ -66,7 +68,7 @@ struct WatchList {
     let first = viewer * count
     for writer in 0..<count where clock[writer] >= firstSeen[first + writer] {
       wake(clock[writer], in: \.seen, first + writer)
-      firstSeen[first + writer] = seen[first + writer].first?.threshold ?? .max
+      firstSeen[first + writer] = seen[first + writer].min?.threshold ?? .max
     }
   }
 
@@ -84,9 +86,9 @@ struct WatchList {
     return (entry.merge, entry.place)
   }
 
-  private mutating func wake(_ level: UInt64, in heaps: WritableKeyPath<Self, [MinimumHeap<Entry>]>, _ i: Int) {
-    while let first = self[keyPath: heaps][i].first, first.threshold <= level {
-      _ = self[keyPath: heaps][i].pop()
+  private mutating func wake(_ level: UInt64, in heaps: WritableKeyPath<Self, [Heap<Entry>]>, _ i: Int) {
+    while let first = self[keyPath: heaps][i].min, first.threshold <= level {
+      _ = self[keyPath: heaps][i].popMin()
       entryCount -= 1
       if first.merge.isOpen { woken.append(first) }
     }
@@ -94,12 +96,12 @@ struct WatchList {
 
   private mutating func dropClosed() {
     for pair in seen.indices where !seen[pair].isEmpty {
-      seen[pair].filter { $0.merge.isOpen }
-      firstSeen[pair] = seen[pair].first?.threshold ?? .max
+      seen[pair].removeAll { !$0.merge.isOpen }
+      firstSeen[pair] = seen[pair].min?.threshold ?? .max
     }
     for i in 0..<count {
-      processed[i].filter { $0.merge.isOpen }
-      yielded[i].filter { $0.merge.isOpen }
+      processed[i].removeAll { !$0.merge.isOpen }
+      yielded[i].removeAll { !$0.merge.isOpen }
     }
     entryCount = seen.reduce(0) { $0 + $1.count } + processed.reduce(0) { $0 + $1.count }
     entryCount += yielded.reduce(0) { $0 + $1.count }

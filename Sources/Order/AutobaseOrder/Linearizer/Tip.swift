@@ -1,3 +1,5 @@
+import HeapModule
+
 /// The nodes whose positions are provisional, in the order of a ``TopologicalList``.
 ///
 /// New nodes first wait in a list. ``settle()`` merges all of them in one pass over the changed part of the order;
@@ -73,18 +75,18 @@ extension Tip {
   mutating func settle() -> Int? {
     guard !pending.isEmpty else { return nil }
     var arrivals = arrive()
-    var ready = MinimumHeap<TieBreak>()
+    var ready = Heap<TieBreak>()
     var merged: [Node] = []
     var from: Int?
     var left = pending.count
     var i = start
     while left > 0 {
-      while let arrival = arrivals.first, arrival.position <= i {
-        ready.push(TieBreak(node: arrival.node))
-        _ = arrivals.pop()
+      while let arrival = arrivals.min, arrival.position <= i {
+        ready.insert(TieBreak(node: arrival.node))
+        _ = arrivals.popMin()
       }
-      guard let next = ready.first?.node else {
-        guard let arrival = arrivals.first else { preconditionFailure("a node waits for one that is not there") }
+      guard let next = ready.min?.node else {
+        guard let arrival = arrivals.min else { preconditionFailure("a node waits for one that is not there") }
         if from != nil { merged += list[i..<arrival.position] }
         i = arrival.position
         continue
@@ -94,13 +96,13 @@ extension Tip {
         i += 1
         continue
       }
-      _ = ready.pop()
+      _ = ready.popMin()
       if from == nil { from = i }
       merged.append(next)
       left -= 1
       for dependent in next.dependents where dependent.index == Self.waits {
         dependent.waiting -= 1
-        if dependent.waiting == 0 { arrivals.push(Arrival(position: place(of: dependent), node: dependent)) }
+        if dependent.waiting == 0 { arrivals.insert(Arrival(position: place(of: dependent), node: dependent)) }
       }
     }
     pending.removeAll(keepingCapacity: true)
@@ -112,11 +114,11 @@ extension Tip {
   }
 
   /// The waiting nodes that do not depend on other waiting nodes.
-  private func arrive() -> MinimumHeap<Arrival> {
-    var arrivals = MinimumHeap<Arrival>()
+  private func arrive() -> Heap<Arrival> {
+    var arrivals = Heap<Arrival>()
     for node in pending {
       node.waiting = node.dependencies.count { $0.index == Self.waits }
-      if node.waiting == 0 { arrivals.push(Arrival(position: place(of: node), node: node)) }
+      if node.waiting == 0 { arrivals.insert(Arrival(position: place(of: node), node: node)) }
     }
     return arrivals
   }

@@ -1,3 +1,5 @@
+import HeapModule
+
 /// Computes the smallest topological order of nodes that are not optimistic: of those whose predecessors are placed,
 /// the one with the smallest (writer key, length) comes next (docs/formats/autobase.md §4.1).
 enum TopologicalOrder {
@@ -9,18 +11,18 @@ enum TopologicalOrder {
     for node in nodes { node.waiting = 0 }
     for (i, node) in nodes.enumerated() { node.index = i }
     func isMember(_ node: Node) -> Bool { node.index < nodes.count && nodes[node.index] === node }
-    var ready = MinimumHeap<TieBreak>()
+    var ready = Heap<TieBreak>()
     for node in nodes {
       for dependency in node.dependencies where isMember(dependency) { node.waiting += 1 }
-      if node.waiting == 0 { ready.push(TieBreak(node: node)) }
+      if node.waiting == 0 { ready.insert(TieBreak(node: node)) }
     }
     var order: [Node] = []
     order.reserveCapacity(nodes.count)
-    while let next = ready.pop()?.node {
+    while let next = ready.popMin()?.node {
       order.append(next)
       for dependent in next.dependents where isMember(dependent) {
         dependent.waiting -= 1
-        if dependent.waiting == 0 { ready.push(TieBreak(node: dependent)) }
+        if dependent.waiting == 0 { ready.insert(TieBreak(node: dependent)) }
       }
     }
     return order

@@ -1,4 +1,6 @@
+import Corestore
 import Glibc
+import SystemPackage
 import ToolKit
 
 /// Reads a file in blocks for a drive.
@@ -43,13 +45,9 @@ final class FileReader {
   /// Returns the next block; nil at the end.
   func next() throws(ToolError) -> [UInt8]? {
     var block = [UInt8](repeating: 0, count: blockByteCount)
-    var count = 0
-    while count < blockByteCount {
-      let got = block.withUnsafeMutableBytes { read(descriptor, $0.baseAddress.map { $0 + count }, $0.count - count) }
-      if got < 0, errno == EINTR { continue }
-      guard got >= 0 else { throw .system("cannot read \(path)", errno) }
-      if got == 0 { break }
-      count += got
+    let count: Int
+    do { count = try block.withUnsafeMutableBytes { try FileDescriptor(rawValue: descriptor).fill($0) } } catch {
+      throw .system("cannot read \(path)", error.systemCode)
     }
     if count > 0 { return count == blockByteCount ? block : Array(block[..<count]) }
     var status = stat()

@@ -59,11 +59,9 @@ final class FolderSource: MirrorSource {
       throw ToolError(.usage, "\(place) leads to a folder that contains it", hint: "--exclude leaves it out")
     }
     defer { openFolders.remove(resolved) }
-    guard let directory = opendir(place) else { throw ToolError.system("cannot read the folder \(place)", errno) }
-    defer { closedir(directory) }
-    while let item = readdir(directory) {
-      let name = withUnsafeBytes(of: item.pointee.d_name) { Array($0.prefix { $0 != 0 }) }
-      if name == [0x2e] || name == [0x2e, 0x2e] || Self.isLeftOut(name) { continue }
+    let descriptor = open(place, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    guard descriptor >= 0 else { throw ToolError.system("cannot read the folder \(place)", errno) }
+    for name in try Folder(descriptor: descriptor).names(place) where !Self.isLeftOut(name) {
       guard let text = String(validating: name, as: UTF8.self), !name.contains(UInt8(ascii: "\\")) else {
         throw ToolError(
           .usage, "\(place)/\(String(decoding: name, as: UTF8.self)) cannot be in a drive",

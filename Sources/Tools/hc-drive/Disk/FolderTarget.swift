@@ -1,6 +1,8 @@
 import ByteCoding
+import Corestore
 import Glibc
 import Hyperdrive
+import SystemPackage
 import ToolKit
 
 /// A folder on the disk into which files of a drive are written.
@@ -115,14 +117,18 @@ final class FolderTarget {
     let mode: mode_t = file.entry.isExecutable ? 0o777 : 0o666
     let descriptor = openat(folder.descriptor, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode)
     guard descriptor >= 0 else { throw ToolError.system("cannot write \(file.path)", errno) }
-    defer { close(descriptor) }
     let output = Output(descriptor: descriptor, name: "\(file.path)")
-    var reader = try file.content?.reader()
-    while let block = try reader?.next() {
-      try output.write(block)
-      onBytes(block.count)
-    }
-    try output.flush()
+    do {
+      // A network file system may report a full disk only when the file is closed.
+      try FileDescriptor(rawValue: descriptor).closeAfter {
+        var reader = try file.content?.reader()
+        while let block = try reader?.next() {
+          try output.write(block)
+          onBytes(block.count)
+        }
+        try output.flush()
+      }
+    } catch let error as Errno { throw ToolError.system("cannot write \(file.path)", error.rawValue) }
   }
 
   /// What a link of the drive is on the disk. The drive's root is the target folder.
@@ -169,17 +175,10 @@ final class FolderTarget {
     var reader = try file.content?.reader()
     var buffer: [UInt8] = []
     while let block = try reader?.next() {
-      if buffer.count < block.count { buffer = [UInt8](repeating: 0, count: block.count) }
-      var count = 0
-      while count < block.count {
-        let got = buffer.withUnsafeMutableBytes {
-          read(descriptor, $0.baseAddress.map { $0 + count }, block.count - count)
-        }
-        guard got > 0 else { return false }
-        count += got
-      }
-      guard buffer.withUnsafeBytes({ $0.baseAddress.map { memcmp($0, block, count) } ?? 0 }) == 0 else { return false }
-      onBytes(count)
+      if buffer.count != block.count { buffer = [UInt8](repeating: 0, count: block.count) }
+      let count = try? buffer.withUnsafeMutableBytes { try FileDescriptor(rawValue: descriptor).fill($0) }
+      guard count == block.count, memcmp(buffer, block, block.count) == 0 else { return false }
+      onBytes(block.count)
     }
     return true
   }
@@ -188,7 +187,8 @@ final class FolderTarget {
   func files() throws -> [DrivePath] {
     var found: [DrivePath] = []
     func scan(_ folder: Folder, _ path: DrivePath) throws {
-      for name in folder.names() where !arriving.contains(String(decoding: name, as: UTF8.self)) {
+      for name in try folder.names(self.path + path.description)
+      where !arriving.contains(String(decoding: name, as: UTF8.self)) {
         guard let text = String(validating: name, as: UTF8.self),
           let child = try? DrivePath(path.description + "/" + text, convention: .unix)
         else { continue }
@@ -231,15 +231,10 @@ final class Folder {
     }
   }
 
-  func names() -> [[UInt8]] {
-    guard let directory = fdopendir(dup(descriptor)) else { return [] }
-    defer { closedir(directory) }
-    rewinddir(directory)
-    var names: [[UInt8]] = []
-    while let item = readdir(directory) {
-      let name = withUnsafeBytes(of: item.pointee.d_name) { Array($0.prefix { $0 != 0 }) }
-      if name != [0x2e], name != [0x2e, 0x2e] { names.append(name) }
+  /// The names in the folder, which messages call `path`.
+  func names(_ path: String) throws(ToolError) -> [[UInt8]] {
+    do { return try FileDescriptor(rawValue: descriptor).names() } catch {
+      throw .system("cannot read the folder \(path)", error.systemCode)
     }
-    return names
   }
 }

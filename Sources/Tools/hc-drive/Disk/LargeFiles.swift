@@ -3,6 +3,7 @@ import Corestore
 import Glibc
 import Hypercore
 import Hyperdrive
+import SystemPackage
 import ToolKit
 
 /// The large files of a drive that lie in the target folder only: their blocks arrive in the files, and the store reads
@@ -171,14 +172,9 @@ final class LargeFiles {
         continue
       }
       let block = try log.block(at: index)
-      var offset = off_t(try log.byteOffset(of: index) - start)
-      var rest = block[...]
-      while !rest.isEmpty {
-        let count = rest.withUnsafeBytes { pwrite(receiver.descriptor, $0.baseAddress, $0.count, offset) }
-        if count < 0, errno == EINTR { continue }
-        guard count > 0 else { throw ToolError.system("cannot write \(receiver.place.file.path)", errno) }
-        rest = rest.dropFirst(count)
-        offset += off_t(count)
+      let offset = Int64(try log.byteOffset(of: index) - start)
+      do { try FileDescriptor(rawValue: receiver.descriptor).writeAll(toAbsoluteOffset: offset, block) } catch {
+        throw ToolError.system("cannot write \(receiver.place.file.path)", error.systemCode)
       }
       onBytes(block.count)
     }

@@ -1,4 +1,5 @@
 import CompactEncoding
+import DequeModule
 import HypercoreCrypto
 import ProtomuxRPC
 import ToolKit
@@ -53,8 +54,7 @@ final class CallRunner {
   private let loop: TransportLoop
   private var rotation: ServerRotation
   private var window = CallWindow()
-  private var input: [(CallRequest, weight: Int)] = []
-  private var inputStart = 0
+  private var input: Deque<(request: CallRequest, weight: Int)> = []
   private var inputIsOver = false
   private var inputError: ToolError?
   private var link = Link.none
@@ -93,7 +93,7 @@ final class CallRunner {
         events = []
         continue
       }
-      if window.count == 0, inputIsOver, inputStart == input.count { break }
+      if window.count == 0, inputIsOver, input.isEmpty { break }
       events = mailbox.take(until: nextTime)
     }
     if let inputError { throw inputError }
@@ -144,16 +144,9 @@ final class CallRunner {
 
   private func admit(_ now: UInt64) {
     var released = 0
-    while inputStart < input.count, window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount {
-      window.admit(input[inputStart].0, deadline: now + settings.timeoutMilliseconds)
-      released += input[inputStart].weight
-      inputStart += 1
-    }
-    // While input arrives faster than calls are sent, the list is never empty. So remove finished requests once they
-    // are half of it.
-    if inputStart * 2 >= input.count {
-      input.removeFirst(inputStart)
-      inputStart = 0
+    while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
+      window.admit(next.request, deadline: now + settings.timeoutMilliseconds)
+      released += next.weight
     }
     mailbox.release(released)
   }

@@ -1,3 +1,4 @@
+import DequeModule
 import Glibc
 import ToolKit
 
@@ -7,8 +8,7 @@ struct CallWindow {
   private var output: [UInt8] = []
   private var written = 0
   /// Calls passed to the command, in the order in which it must answer them.
-  private var calls: [CommandCall] = []
-  private var answeredCount = 0
+  private var calls: Deque<CommandCall> = []
   /// When the command could start on the first unanswered call.
   private var turn = ContinuousClock.now
   private(set) var hasAnswered = false
@@ -18,11 +18,11 @@ struct CallWindow {
   private static let windowByteCount = 1 << 20
 
   var hasRoom: Bool {
-    calls.count - answeredCount < Self.windowCallCount && output.count - written < Self.windowByteCount
+    calls.count < Self.windowCallCount && output.count - written < Self.windowByteCount
   }
   var hasOutput: Bool { written < output.count }
   var nextDeadline: ContinuousClock.Instant? {
-    answeredCount < calls.count ? turn + calls[answeredCount].timeout : nil
+    calls.first.map { turn + $0.timeout }
   }
 
   mutating func add(_ call: CommandCall) {
@@ -31,7 +31,7 @@ struct CallWindow {
       written = 0
     }
     output += LineProtocol.request(call)
-    if answeredCount == calls.count { turn = .now }
+    if calls.isEmpty { turn = .now }
     calls.append(call)
   }
 
@@ -70,20 +70,12 @@ struct CallWindow {
   mutating func failFirst(_ failure: CommandFailure) { popFirst()?.fail(failure) }
 
   private mutating func popFirst() -> CommandCall? {
-    guard answeredCount < calls.count else { return nil }
-    defer {
-      turn = .now
-      answeredCount += 1
-      if answeredCount * 2 > calls.count {
-        calls.removeFirst(answeredCount)
-        answeredCount = 0
-      }
-    }
-    return calls[answeredCount]
+    turn = .now
+    return calls.popFirst()
   }
 
   mutating func takeCalls() -> [CommandCall] {
-    defer { (calls, answeredCount) = ([], 0) }
-    return Array(calls[answeredCount...])
+    defer { calls = [] }
+    return Array(calls)
   }
 }

@@ -1,3 +1,4 @@
+import DequeModule
 import Synchronization
 
 /// Answers the calls of one method outside the event loop.
@@ -29,12 +30,11 @@ enum CommandLimits {
 
 /// A first-in, first-out queue with a limit on calls and bytes.
 struct CallQueue {
-  private var calls: [CommandCall] = []
-  private var head = 0
+  private var calls: Deque<CommandCall> = []
   private var byteCount = 0
 
-  var count: Int { calls.count - head }
-  var first: CommandCall? { count == 0 ? nil : calls[head] }
+  var count: Int { calls.count }
+  var first: CommandCall? { calls.first }
 
   /// Adds a call. Returns false when the queue is full.
   mutating func append(_ call: CommandCall) -> Bool {
@@ -47,18 +47,13 @@ struct CallQueue {
   }
 
   mutating func popFirst() -> CommandCall? {
-    guard let call = first else { return nil }
-    head += 1
+    guard let call = calls.popFirst() else { return nil }
     byteCount -= call.value.count
-    if head * 2 > calls.count {
-      calls.removeFirst(head)
-      head = 0
-    }
     return call
   }
 
   mutating func removeAll() -> [CommandCall] {
     defer { self = CallQueue() }
-    return Array(calls[head...])
+    return Array(calls)
   }
 }
