@@ -366,10 +366,17 @@ let package = Package(
         "Hypercore", "Corestore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase",
         "AutobaseClassic", "UDX", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC", "Replication", "Registry",
       ], path: "Tests/Formats", swiftSettings: settings),
-    // What released versions had and stored, see CONTRIBUTING.md.
+    // What released versions had and stored, seen as from another package; see Tests/Released/README.md.
     .testTarget(
-      name: "ReleasedTests", dependencies: ["TestSupport", "JSON"], path: "Tests/Released",
-      exclude: ["5c7c3a2"], swiftSettings: settings),
+      name: "ReleasedTests",
+      dependencies: [
+        "TestSupport", "Autobase", "AutobaseClassic", "AutobaseOrder", "ByteCoding", "CompactEncoding", "Corestore",
+        "DHTRPC", "DynamicCoding", "ExactText", "GraphDrawing", "HyperDB", "HyperDHT", "Hyperbee", "Hypercore",
+        "HypercoreArchive", "HypercoreCrypto", "Hyperdispatch", "Hyperdrive", "Hyperschema", "IndexEncoder", "JSON",
+        "Pipelines", "Protomux", "ProtomuxRPC", "Registry", "RegistryClient", "RegistryNode", "Replication",
+        "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
+      ], path: "Tests/Released", exclude: ["5c7c3a2", "e2594789", "README.md", "functions", "list", "record"],
+      packageAccess: false, swiftSettings: settings),
     tests("Network/HTTP", ["Transport"]),
     tests(
       "Service/RegistryHTTP",

@@ -3,14 +3,10 @@ import TestSupport
 import Testing
 
 /// Data that a released version has stored can be opened, without loss. The files were made with the tools of that
-/// version.
+/// version. What only one release has stored, such as drives, is opened by its scripts.
 @Suite struct ReleasedDataTests {
   private func copy(_ release: Release, into folder: TemporaryDirectory) throws {
-    for path in try release.files() {
-      let parent = path.split(separator: "/").dropLast().joined(separator: "/")
-      if !parent.isEmpty { _ = try Command("mkdir", ["-p", folder.file(parent)]).run() }
-      try folder.write(path, release.read(path))
-    }
+    _ = try Command("cp", ["-R", release.path("store"), folder.path]).run()
     // Secrets that others can read are refused.
     _ = try Command("chmod", ["-R", "go=", folder.path]).run()
   }
@@ -30,7 +26,7 @@ import Testing
   @Test(arguments: Release.all) func storeOpensWhole(_ release: Release) throws {
     let folder = TemporaryDirectory()
     try copy(release, into: folder)
-    let entries = String(decoding: try release.read("entries.ndjson"), as: UTF8.self)
+    let entries = try release.text("entries.ndjson")
     #expect(try run("hdb-view", ["scan", "--json"], in: folder) == entries)
     #expect(try run("hc-log", ["cat", "events"], in: folder) == "one\ntwo\nthree\n")
     #expect(try run("hc-log", ["cat", "cut"], in: folder) == "a\nb\ne\n")
@@ -42,10 +38,10 @@ import Testing
     #expect(try run("hdb-view", ["scan", "--json"], in: folder) == entries)
   }
 
-  /// The store of a release stays one that the release can read, until a file is left outside of it.
-  @Test(arguments: Release.all) func storeKeepsItsVersionUntilFilesLieOutside(_ release: Release) throws {
+  /// A store of format 1 stays one that the first release can read, until a file is left outside of it.
+  @Test func storeKeepsItsVersionUntilFilesLieOutside() throws {
     let folder = TemporaryDirectory()
-    try copy(release, into: folder)
+    try copy(Release(name: "5c7c3a2"), into: folder)
     func version() throws -> String {
       try Command("sqlite3", ["-readonly", folder.file("store/store.db"), "PRAGMA user_version"]).run().text
     }
@@ -63,23 +59,23 @@ import Testing
 
   @Test(arguments: Release.all) func backupIsRestored(_ release: Release) throws {
     let folder = TemporaryDirectory()
-    try folder.write("backup.hcb", release.read("backup.hcb"))
-    _ = try run("registry-admin", ["restore", "backup.hcb"], in: folder)
-    let entries = String(decoding: try release.read("entries.ndjson"), as: UTF8.self)
+    _ = try run("registry-admin", ["restore", release.path("backup.hcb")], in: folder)
+    let entries = try release.text("entries.ndjson")
     #expect(try run("hdb-view", ["scan", "--json"], in: folder) == entries)
   }
 
   @Test(arguments: Release.all) func archiveAndStreamsAreTaken(_ release: Release) throws {
     let folder = TemporaryDirectory()
-    for name in ["logs.hca", "stream.ndjson", "stream.frames"] { try folder.write(name, release.read(name)) }
-    _ = try run("hc-log", ["import", "logs.hca"], in: folder)
+    _ = try run("hc-log", ["import", release.path("logs.hca")], in: folder)
     let logs = try run("hc-log", ["ls", "--json"], in: folder).split(separator: "\n").map {
       try JSON(parsing: $0.description)
     }
     #expect(logs.count == 2)
+    let contents = try logs.map { try run("hc-log", ["cat", $0.text("key")], in: folder) }
+    #expect(contents.sorted() == ["a\nb\ne\n", "one\ntwo\nthree\n"])
     for name in ["stream.ndjson", "stream.frames"] {
       _ = try run("hc-log", ["create", name], in: folder)
-      _ = try run("hc-log", ["append", "--stream", name, name], in: folder)
+      _ = try run("hc-log", ["append", "--stream", name, release.path(name)], in: folder)
       #expect(try run("hc-log", ["cat", name], in: folder) == "a\nb\ne\n")
     }
   }

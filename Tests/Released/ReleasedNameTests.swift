@@ -1,96 +1,103 @@
-import JSON
 import TestSupport
 import Testing
 
-/// A program written against a released version keeps working: every public declaration of the library products, and
-/// every command and option of the tools, is still there.
-///
-/// `changed.txt` beside the list names declarations that were replaced because their results were wrong.
+/// A program written against a released version still builds and starts: every product brings the modules that it
+/// brought, every module the declarations that it had, and every tool has its commands and options.
 @Suite struct ReleasedNameTests {
-  /// The modules that the library products offer.
-  private static let modules = [
-    "JSON", "ByteCoding", "DynamicCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
-    "HypercoreArchive", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "AutobaseOrder", "Autobase",
-    "AutobaseClassic", "GraphDrawing", "Protomux", "ProtomuxRPC", "Registry", "Replication", "Transport",
-  ]
+  private static func list(_ arguments: [String]) throws -> [String] {
+    let result = try Command(
+      "\(checkout)/Tests/Released/list", arguments, environment: ["INHERITED": "1"], timeoutMilliseconds: 600_000
+    ).run()
+    guard result.status == 0 else { throw CommandError("list \(arguments[0]): \(result.messages)") }
+    return result.lines
+  }
 
-  /// Public declarations as `Type.member(label:) | declaration`, with the members that a type has from its protocols.
-  private func declarations() throws -> (names: Set<String>, all: Set<String>) {
-    let folder = TemporaryDirectory()
-    // The modules are built beside the tests, wherever the tools come from.
-    let root = #filePath.split(separator: "/").dropLast(3).reduce("") { $0 + "/" + $1 }
-    let build = root + "/.build/debug"
-    let maps = try Command(
-      "/bin/sh",
-      ["-c", "ls \(build)/C*.build/module.modulemap \(root)/.build/checkouts/*/Sources/*/include/module.modulemap"]
-    ).run().lines.filter { !$0.contains("Benchmark") }
-    var options = maps.flatMap { ["-Xcc", "-fmodule-map-file=\($0)"] }
-    for module in ["CSodium", "CSQLite", "CZstd", "CStatx", "CMalloc", "CLeafHash"] {
-      options += ["-I", "\(root)/Sources/C/\(module)"]
+  /// The lines of a list of names, by their module.
+  private static func modules(_ lines: [String]) -> [String: [String]] {
+    var modules: [String: [String]] = [:]
+    var module = ""
+    for line in lines {
+      if line.hasPrefix("[") { module = String(line.dropFirst().dropLast()) }
+      modules[module, default: []] += line.hasPrefix("[") ? [] : [line]
     }
-    let target = try JSON(parsing: Command("swift", ["-print-target-info"]).run().text)
-    let triple = try target.at("target").text("triple")
-    var names: Set<String> = []
-    var all: Set<String> = []
-    for module in Self.modules {
-      let result = try Command(
-        "swift",
-        [
-          "symbolgraph-extract", "-module-name", module, "-target", triple, "-I", build + "/Modules",
-          "-minimum-access-level", "public", "-skip-inherited-docs", "-output-dir", folder.path,
-        ] + options
-      ).run()
-      try #require(result.status == 0, "\(module): \(result.messages)")
-    }
-    for path in try Command("find", [folder.path, "-name", "*.json"]).run().lines {
-      for symbol in try JSON(parsing: readFile(path)).list("symbols") {
-        let name = try symbol.list("pathComponents").compactMap(\.string).joined(separator: ".")
-        let fragments = symbol["declarationFragments"]?.array ?? []
-        let words = fragments.compactMap { $0["spelling"]?.string }.joined().split(whereSeparator: \.isWhitespace)
-        names.insert(name)
-        all.insert("\(name) | \(words.joined(separator: " "))")
+    return modules
+  }
+
+  /// What `import` of each module gives: the module, and all that it passes on, as `Module` or `Module.Type`.
+  private static func imports(of modules: some Sequence<String>) throws -> [String: Set<String>] {
+    var passed: [Substring: [String]] = [:]
+    for line in try Command("grep", ["-r", "--include=*.swift", "^@_exported ", "Sources"], folder: checkout).run()
+      .lines
+    {
+      // One of the folders of the file is named after its module.
+      let name = String(line.split(separator: " ").last ?? "")
+      for folder in line.prefix(while: { $0 != ":" }).split(separator: "/").dropFirst(2) {
+        passed[folder, default: []].append(name)
       }
     }
-    return (names, all)
+    func closure(_ name: String) -> [String] { [name] + passed[name[...], default: []].flatMap(closure) }
+    return Dictionary(modules.map { ($0, Set(closure($0))) }) { first, _ in first }
   }
 
-  @Test(arguments: Release.all) func declarationsAreThere(_ release: Release) throws {
-    let (names, all) = try declarations()
-    let changed = try Set(release.lines("changed.txt"))
-    var aliases: [String: String] = [:]
-    for line in all {
-      let words = line.split(separator: " ").map(String.init)
-      if words.count == 6, words[2] == "typealias", words[4] == "=" { aliases[words[3]] = words[5] }
-    }
-    let missing = try release.lines("names.txt").filter { line in
-      guard !all.contains(line), !changed.contains(line) else { return false }
-      let path = line.prefix { $0 != " " }
-      // The members of a type that has another name now are those of that type.
-      guard let alias = aliases[String(path.prefix { $0 != "." })] else { return true }
-      return !names.contains(alias + path.drop { $0 != "." })
-    }
-    #expect(missing.isEmpty, "\(missing.count): \(missing.prefix(50).joined(separator: "\n"))")
+  private func expectNone(_ missing: [String], in release: Release, at place: SourceLocation = #_sourceLocation) {
+    let count = missing.count
+    let first = missing.prefix(50).joined(separator: "\n")
+    #expect(count == 0, "missing of \(release.name):\n\(first)", sourceLocation: place)
   }
 
-  private func options(_ command: JSON, _ parents: [String] = []) throws -> Set<String> {
-    let path = parents + [try command.text("commandName")]
-    let arguments = command["arguments"]?.array ?? []
-    var options: Set<String> = arguments.isEmpty ? [path.joined(separator: " ")] : []
-    for name in arguments.flatMap({ $0["names"]?.array ?? [] }) {
-      let dashes = try name.text("kind") == "long" ? "--" : "-"
-      options.insert((path + [dashes + (try name.text("name"))]).joined(separator: " "))
+  @Test func productsBringTheirModules() throws {
+    let present = Set(try Self.list(["products", checkout]))
+    for release in Release.all {
+      expectNone(try release.lines("products.txt").filter { !present.contains($0) }, in: release)
     }
-    for child in command["subcommands"]?.array ?? [] { try options.formUnion(self.options(child, path)) }
-    return options
   }
 
-  @Test(arguments: Release.all) func commandsAndOptionsAreThere(_ release: Release) throws {
-    var present: Set<String> = []
-    for tool in ["hc-log", "ab-linearize", "hdb-view", "rpc-serve", "rpc-call", "registry-admin"] {
-      let help = try Command(Command.tool(tool), ["--experimental-dump-help"]).run()
-      try present.formUnion(options(JSON(parsing: help.text).at("command")))
+  @Test func commandsAndOptionsAreThere() throws {
+    let present = Set(try Self.list(["options", Command.toolFolder]))
+    for release in Release.all {
+      expectNone(try release.lines("options.txt").filter { !present.contains($0) }, in: release)
     }
-    let missing = try release.lines("options.txt").filter { !present.contains($0) }
-    #expect(missing.isEmpty, "\(missing.joined(separator: "\n"))")
+  }
+
+  @Test func modulesHaveTheirDeclarations() throws {
+    let released = try Release.all.map { Self.modules(try $0.lines("names.txt")) }
+    let imports = try Self.imports(of: released.flatMap(\.keys))
+    let needed = Set(imports.values.joined().map { String($0.prefix { $0 != "." }) })
+    let today = Self.modules(try Self.list(["names", checkout] + needed.sorted()))
+    let paths = Set(today.values.joined().map(Self.path))
+
+    for (release, modules) in zip(Release.all, released) {
+      var missing: [String] = []
+      for (module, lines) in modules {
+        let visible = Set(imports[module, default: []].flatMap { Self.declarations(of: $0, in: today) })
+        let aliases = Self.aliases(visible)
+        for line in lines where !visible.contains(line) {
+          // A type may have another name now, if the old one is an alias: then it has the members of that type.
+          let path = Self.path(line)
+          let type = path.prefix { $0 != "." }
+          if let alias = aliases[type], paths.contains(alias + path.dropFirst(type.count)) { continue }
+          missing.append("\(module): \(line)")
+        }
+      }
+      expectNone(missing.sorted(), in: release)
+    }
+  }
+
+  private static func path(_ line: String) -> Substring { line.prefix { $0 != " " } }
+
+  /// The declarations of a `Module`, or of a `Module.Type`.
+  private static func declarations(of name: String, in modules: [String: [String]]) -> [String] {
+    let parts = name.split(separator: ".")
+    let lines = modules[String(parts[0]), default: []]
+    return parts.count == 1 ? lines : lines.filter { path($0).prefix { $0 != "." } == parts[1] }
+  }
+
+  /// The types that the aliases at the top level stand for.
+  private static func aliases(_ lines: Set<String>) -> [Substring: Substring] {
+    var aliases: [Substring: Substring] = [:]
+    for words in lines.map({ $0.split(separator: " ") }) where words.count == 6 && words[2] == "typealias" {
+      aliases[words[0]] = words[5]
+    }
+    return aliases
   }
 }
