@@ -46,7 +46,12 @@ import Testing
 
     let (lost, silent) = (try await carla.localKey(), KeyIdentifier.encode(try await carla.localKey()))
     try carla.crash()
-    for node in [anna, ben] { try node.waitUntilSilent(1) }
+    // Once the connection has ended, the command waits until it is known that carla is silent.
+    try eventually("the loss is noticed") {
+      try anna.admin("rotate", "--dry-run", "ben", "dora").messages.contains("nothing would become final")
+    }
+    #expect(try anna.admin("status", "--json").text.contains(#""presence":"silent""#))
+    try ben.waitUntilSilent(1)
     // Without carla and ben, anna would be alone.
     for arguments in [["rotate", "ben", "dora"], ["rotate", "--live", "ben", "dora"], ["remove-writer", "ben"]] {
       let result = try anna.admin(arguments)
