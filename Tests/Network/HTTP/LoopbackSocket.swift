@@ -29,6 +29,7 @@ final class LoopbackSocket {
     var buffer = [UInt8](repeating: 0, count: 65_536)
     while true {
       let count = recv(descriptor, &buffer, buffer.count, 0)
+      if count < 0, errno == EINTR { continue }
       if count < 0, errno != ECONNRESET { return nil }
       if count <= 0 { return String(decoding: all, as: UTF8.self) }
       all += buffer[..<count]

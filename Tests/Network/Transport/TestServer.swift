@@ -128,6 +128,7 @@ final class RawSocket {
       let count = bytes.withUnsafeBytes {
         send(descriptor, $0.baseAddress.unsafelyUnwrapped + offset, bytes.count - offset, Int32(MSG_NOSIGNAL))
       }
+      if count < 0, errno == EINTR { continue }
       if count <= 0 { return false }
       offset += count
     }
@@ -138,6 +139,7 @@ final class RawSocket {
   func read(_ count: Int = 65_536) -> [UInt8]? {
     var bytes = [UInt8](repeating: 0, count: count)
     let result = recv(descriptor, &bytes, count, 0)
+    if result < 0, errno == EINTR { return read(count) }
     if result < 0 { return errno == EAGAIN ? nil : [] }
     return Array(bytes[..<result])
   }

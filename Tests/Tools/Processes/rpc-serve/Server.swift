@@ -150,6 +150,7 @@ final class PeerSocket {
     var rest = bytes[...]
     while !rest.isEmpty {
       let count = rest.withUnsafeBytes { send(descriptor, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+      if count < 0, errno == EINTR { continue }
       if count <= 0 { return }
       rest = rest.dropFirst(count)
     }
@@ -159,6 +160,7 @@ final class PeerSocket {
   func read() -> [UInt8]? {
     var bytes = [UInt8](repeating: 0, count: 65_536)
     let count = recv(descriptor, &bytes, bytes.count, 0)
+    if count < 0, errno == EINTR { return read() }
     if count < 0 { return errno == EAGAIN ? nil : [] }
     return Array(bytes[..<count])
   }
