@@ -105,7 +105,7 @@ import Testing
     let members = try drive.members(of: folder)
     let names = members.map { String(decoding: $0.name, as: UTF8.self) }
     #expect(members.count == Set(files.map { $0.parts[folder.parts.count] }).count, "\(name) \(folder)")
-    #expect(try members.filter { $0.file != nil }.count == files.count { $0.parts.count == folder.parts.count + 1 })
+    #expect(members.filter { $0.file != nil }.count == files.count { $0.parts.count == folder.parts.count + 1 })
     // The reference names `foo` twice around `foo-bar`, and leaves out the file `cut0` beside the folder `cut`.
     let theirs = Set(try expected.list("readdir").compactMap(\.string))
     #expect(theirs.isSubset(of: names), "\(name) \(folder)")

@@ -49,7 +49,7 @@ extension Row {
       limit: "the same in a view of a few nodes"
     ) { workspace in
       func grow(_ nodes: Int) throws -> () throws -> Void {
-        let inputs = try linkedInputs(nodes: nodes).inputs
+        let (inputs, _) = try linkedInputs(nodes: nodes)
         let base = ClassicAutobase(inputs: inputs, autostart: true)
         try base.view?.update()
         let value = [UInt8](repeating: 0x61, count: 32)
