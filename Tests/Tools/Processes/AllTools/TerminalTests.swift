@@ -7,15 +7,17 @@ import TestSupport
 import Testing
 
 /// Untrusted text on a terminal and in a pipe: names of logs, values, errors of peers.
-@Suite(.timeLimit(.minutes(3))) struct TerminalTests {
+@Suite struct TerminalTests {
   /// A control sequence introducer, a bidirectional mark, and a zero-width space.
   private static let foreign = "a\u{9b}2J\u{202e}\u{200b}b"
   private static let spelled = #"\u009b2J\u202e\u200bb"#
 
   /// Runs a command line on a terminal without colours.
   private func terminal(_ store: Store, _ line: String) throws -> String {
-    try store.shell("export TERM=dumb COLUMNS=200; script -qec \"$(cat <<'END'\n\(line)\nEND\n)\" /dev/null </dev/null")
-      .text
+    try store.shell(
+      "export SHELL=/bin/sh TERM=dumb COLUMNS=200; script -qec \"$(cat <<'END'\n\(line)\nEND\n)\" /dev/null </dev/null"
+    )
+    .text
   }
 
   private func isSafe(_ text: String) -> Bool {
@@ -65,7 +67,7 @@ import Testing
     let key = KeyIdentifier.encode(Fixed32())
     let entry = #"{"name":"x","driveKey":"\#(key)","type":"\#(Self.foreign)"}"#
     #expect(try server.call("put-entry", entry).status == 0)
-    let call = "rpc-call --server '\(server.name)'"
+    let call = "rpc-call --timeout 2m --server '\(server.name)'"
     for line in [
       "\(call) get-entry '{\"name\":\"x\"}'", "\(call) --json get-entry '{\"name\":\"x\"}'", "\(call) list-entries",
       "echo '{\"name\":\"x\"}' | \(call) --batch get-entry", "printf '\(Self.foreign)' | \(call) --raw echo",

@@ -184,16 +184,23 @@ import Testing
 
   @Test func watchReportsChangesOfTheOrder() throws {
     let (ann, bob) = try pair()
-    let watch = try ann.store.command("hdb-view", ["watch", "--json", "--timeout", "20s", "--at", "0"]).start()
+    let watch = try ann.store.command("hdb-view", ["watch", "--json", "--at", "0"]).start()
     try ann.fill(5)
     try watch.wait { output, _ in output.contains("model-0004") }
     try bob.fill(8, from: 100)
     try ann.receive(from: bob)
-    try watch.wait { output, _ in output.contains("model-0107") }
+    let history = try ann.view("history", "--json").lines
+    #expect(history.contains { $0.contains("model-0107") })
+    try watch.wait { output, _ in (try? replayed(output)) == history }
     watch.signal(SIGTERM)
+    #expect(try replayed(watch.finish().text) == history)
+  }
+
+  /// The changes that remain of the output of `watch` after its truncations.
+  private func replayed(_ output: String) throws -> [String] {
     var told: [UInt64: JSON] = [:]
-    for line in try watch.finish().lines {
-      let change = try JSON(parsing: line)
+    for line in output.split(separator: "\n") {
+      let change = try JSON(parsing: String(line))
       if change["op"] == "truncate" {
         let length = try change.number("length")
         told = told.filter { $0.key < length }
@@ -201,8 +208,7 @@ import Testing
         told[try change.number("seq")] = change
       }
     }
-    let history = try ann.view("history", "--json").lines
-    #expect(told.sorted { $0.key < $1.key }.map { $0.value.text() } == history)
+    return told.sorted { $0.key < $1.key }.map { $0.value.text() }
   }
 
   /// A scan either prints one state of the view, or reports that the order has changed.

@@ -1,0 +1,83 @@
+import TestSupport
+import Testing
+
+/// Disks that are full or read-only. Not every machine lets a test mount one.
+@Suite struct DiskTests {
+  /// The command prefix with which a test can mount a file system: as root or in a user namespace; nil when it cannot.
+  private static let mount: String? = ["unshare -m", "unshare -Urm"].first { way in
+    let folder = TemporaryDirectory()
+    defer { withExtendedLifetime(folder) {} }
+    return (try? Command("sh", ["-c", "\(way) mount -t tmpfs none ."], folder: folder.path).run().status) == 0
+  }
+
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func fullDiskLosesNothing() throws {
+    let store = Store()
+    let result = try store.shell(
+      """
+      mkdir disk store
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=2m none disk
+        export HYPERTOOLS_STORE=disk/store
+        hc-log create events >/dev/null
+        yes "a line of text that fills the disk" | head -n 200000 | hc-log append events --acks >acks
+        echo status $?
+        hc-log verify && echo sound
+        length=$(hc-log info --json events | jq .length)
+        [ "$length" -ge "$(tail -n 1 acks)" ] && echo complete
+      '
+      """)
+    #expect(result.text == "status 7\nsound\ncomplete\n", "\(result.messages)")
+    #expect(result.messages.contains("no space left"))
+  }
+
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func appendingContinuesAfterAFullDisk() throws {
+    let store = Store()
+    let lines = (0..<60_000).map { "\($0) and a text that fills the disk sooner\n" }.joined()
+    try store.folder.write("lines", Array(lines.utf8))
+    let result = try store.shell(
+      """
+      mkdir disk
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=3m none disk
+        export HYPERTOOLS_STORE=disk/store
+        hc-log create events >/dev/null
+        hc-log append events <lines 2>first; echo $?
+        hc-log info --json events | jq .length
+        mount -o remount,size=60m disk
+        hc-log append events --skip $(grep -o "skip [0-9]*" first | cut -d " " -f 2) <lines; echo $?
+        hc-log cat events | cmp - lines && echo same
+        mount -o remount,size=$(($(df --output=used -k disk | tail -n 1) / 1024 + 4))m disk
+        ab-linearize append --input input --create <lines 2>second; echo $?
+        mount -o remount,size=100m disk
+        tail -n "$(grep -o "+[0-9]*" second)" lines | ab-linearize append --input input; echo $?
+        ab-linearize causal --input input --text | tac | cut -d " " -f 3- | cut -c 1-9 | uniq -d
+        ab-linearize clock --input input
+      '
+      """)
+    let first = String(decoding: try readFile(store.folder.file("first")), as: UTF8.self)
+    #expect(first.hasPrefix("hc-log: error: no space left for disk/store/store.db\n") && !first.contains("try again"))
+    let count = try #require(first.firstMatch(of: #/([0-9]+) records are in events/#).flatMap { Int($0.1) }, "\(first)")
+    #expect(count > 0)
+    #expect(result.lines == ["7", "\(count)", "0", "same", "7", "0", "input:60000"], "\(result.messages)")
+  }
+
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func readOnlyDiskIsReported() throws {
+    let store = try Store.withLog(["one"])
+    try store.sql("PRAGMA wal_checkpoint(TRUNCATE)")
+    let result = try store.shell(
+      """
+      \(Self.mount!) bash -c '
+        mount --bind store store && mount -o remount,ro,bind store
+        hc-log cat events; echo $?
+        echo two | hc-log append events; echo $?
+        hc-log create more; echo $?
+      '
+      """)
+    #expect(result.text == "one\n0\n7\n7\n", "\(result.messages)")
+    #expect(result.messages.contains("cannot be written"))
+    #expect(try store.log("cat", "events").text == "one\n")
+  }
+}
