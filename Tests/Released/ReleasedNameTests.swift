@@ -70,11 +70,14 @@ import Testing
       var missing: [String] = []
       for (module, lines) in modules {
         let visible = Set(imports[module, default: []].flatMap { Self.declarations(of: $0, in: today) })
-        let aliases = Self.aliases(visible)
+        let (aliases, own) = (Self.aliases(visible), Set(lines.map(Self.path)))
         for line in lines where !visible.contains(line) {
-          // A type may have another name now, if the old one is an alias: then it has the members of that type.
           let path = Self.path(line)
           let type = path.prefix { $0 != "." }
+          // A member that the module added to the type of another one may be with that type now.
+          let owner = modules.first { $0.key != module && $0.value.contains { Self.path($0) == type } }?.key
+          if let owner, path != type, !own.contains(type), today[owner]?.contains(line) == true { continue }
+          // A type may have another name now, if the old one is an alias: then it has the members of that type.
           if let alias = aliases[type], paths.contains(alias + path.dropFirst(type.count)) { continue }
           missing.append("\(module): \(line)")
         }
