@@ -8,10 +8,9 @@ import Transport
 
 /// A server for tests of callers: a registry in memory, and methods named after their effect.
 ///
-/// `rpc-test-server ADDRESS [SETTING=VALUE]…`, settings: `seed` of its key pair (a number), `allow` (a key that may
-/// write; all callers without it), `die` (ends after that many answers, without sending those of the last batch), `ask`
-/// (a method that the server calls at each client that connects; it prints the result). Prints `KEY@ADDRESS` once it
-/// listens.
+/// `rpc-test-server ADDRESS [SETTING=VALUE]…`, settings: `seed` of its key pair (a number), `die` (ends after that many
+/// answers, without sending those of the last batch), `ask` (a method that the server calls at each client that connects;
+/// it prints the result). Prints `KEY@ADDRESS` once it listens.
 @main
 struct TestServer {
   static func main() async throws {
@@ -25,7 +24,6 @@ struct TestServer {
       guard parts.count == 2 else { exit(2) }
       switch parts[0] {
       case "seed": seed = UInt64(parts[1]) ?? 0
-      case "allow": service.writer = try KeyIdentifier.decode(parts[1])
       case "ask": asked.append(parts[1])
       case "die": service.answersLeft = Int(parts[1])
       default: exit(2)
@@ -57,7 +55,6 @@ struct TestServer {
 
 /// Answers out of a dictionary. Used on the event loop only, once it serves.
 final class MemoryRegistry: RPCService, @unchecked Sendable {
-  var writer: Fixed32?
   var answersLeft: Int?
   private var entries: [String: Entry] = [:]
 
@@ -79,23 +76,12 @@ final class MemoryRegistry: RPCService, @unchecked Sendable {
 
   private func answer(_ call: RPCCall) throws -> RPCOutcome {
     let value = call.request.value.span.bytes
-    if let method = RegistryMethod.named(call.request.method), method.need != .read, let writer {
-      guard call.peer.publicKey == writer else {
-        throw RPCError.requestFailed(.init("Not authorized", code: "NOT_AUTHORIZED"))
-      }
-    }
     switch call.request.method {
     case "put-entry":
       let entry = try Entry(decoding: value)
       entries[entry.name] = entry
       return .value([])
-    case "delete-entry":
-      entries[try EntryName(decoding: value).name] = nil
-      return .value([])
     case "get-entry": return .value(EntryResult(entries[try EntryName(decoding: value).name]).encoded())
-    case "get-entry-by-drive-key":
-      let key = try DriveKey(decoding: value).key
-      return .value(EntryResult(entries.values.first { $0.driveKey == key }).encoded())
     case "list-entries":
       let request = try ListRequest(decoding: value)
       let found = entries.values.sorted { $0.name < $1.name }.filter { $0.name > request.after ?? "" }

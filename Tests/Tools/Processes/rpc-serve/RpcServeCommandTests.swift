@@ -79,8 +79,9 @@ import Transport
     // The report comes with the first message for which there is room again.
     try await eventually("the report") {
       try await server.client().close()
-      let text = "messages were dropped: nothing read them"
-      return (try? server.process.wait(timeoutMilliseconds: 200) { _, errors in errors.contains(text) }) != nil
+      // Searching the long text within the wait would use up its time before anything is read.
+      try? server.process.wait(timeoutMilliseconds: 100) { _, _ in false }
+      return server.process.errors.firstRange(of: "messages were dropped: nothing read them".utf8) != nil
     }
     try server.stop()
   }
