@@ -84,11 +84,11 @@ import Testing
 
   /// The number of blocks in the output; they must count up from 1 without gaps.
   private func storedCount() throws -> Int {
-    let blocks = try store.log("cat", "--json", "out").records.filter { $0["type"] == "block" }
+    let blocks = try store.shell(#"hc-log cat --json out | jq -r 'select(.type == "block").value'"#).lines
     let wrong = blocks.indices.first { index in
       // The value is the last member of a block, after its length.
       let value = Array("\(index + 1)".utf8)
-      return blocks[index]["value"]?.string?.hasSuffix(Hex.encode([UInt8(value.count)] + value)) != true
+      return !blocks[index].hasSuffix(Hex.encode([UInt8(value.count)] + value))
     }
     #expect(wrong == nil, "of \(blocks.count) blocks")
     return blocks.count

@@ -35,7 +35,10 @@ import Testing
     }
     #expect(cluster[0].node.base.local?.length == length)
     #expect(try cluster[0].admin("confirm", cluster[1].name, cluster[2].name).status == 0)
-    #expect(try cluster[0].admin("remove-writer", cluster[2].name).status == 0)
+    // The command waits a while for votes, which never come.
+    let removed = try cluster[0].store.run(
+      "registry-admin", ["remove-writer", cluster[2].name], environment: ["HYPERTOOLS_TIME_SCALE": "0.1"])
+    #expect(removed.status == 0, "\(removed.messages)")
     try server.stop()
   }
 
