@@ -38,9 +38,7 @@ func tests(_ path: String, _ dependencies: [Target.Dependency] = []) -> Target {
 func tool(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .executableTarget(
     name: name,
-    dependencies: [
-      "ToolKit", argumentParser,
-    ] + dependencies,
+    dependencies: ["ToolKit", argumentParser] + dependencies,
     path: "Sources/Tools/" + name, swiftSettings: settings)
 }
 
@@ -64,7 +62,7 @@ let package = Package(
     product("Autobase", ["Autobase", "AutobaseOrder"]),
     product("AutobaseClassic", ["AutobaseClassic"]),
     product("GraphDrawing", ["GraphDrawing", "AutobaseClassic"]),
-    product("ProtomuxRPC", ["ProtomuxRPC", "Protomux"]),
+    product("ProtomuxRPC", ["ProtomuxRPC", "Protomux", "HypercoreCrypto"]),
     product("Registry", ["Registry", "JSON"]),
     product("RegistryNode", ["RegistryNode"]),
     product("RegistryClient", ["RegistryClient", "Registry"]),
@@ -82,6 +80,7 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-system", from: "1.4.0"),
   ],
   targets: [
+    // C: the headers of libraries.
     .systemLibrary(
       name: "CSodium", path: "Sources/C/CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
     .systemLibrary(
@@ -98,51 +97,35 @@ let package = Package(
     library("Bytes/IndexEncoder", ["ByteCoding"]),
     library("Bytes/Pipelines"),
 
-    // Signed logs.
+    // Logs: signed, in a store, in one file.
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
     library("Logs/Hypercore", ["ByteCoding", "HypercoreCrypto"]),
     library(
       "Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore", systemPackage]),
-
-    // Databases on a log.
-    library("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
-    library("Data/Hyperschema", ["ByteCoding", "JSON", "CompactEncoding"]),
-    library("Data/Hyperdispatch", ["ByteCoding", "JSON", "CompactEncoding", "Hyperschema"]),
-    library(
-      "Data/HyperDB",
-      ["ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema"]),
-
-    library(
-      "Data/SchemaJSON", ["ByteCoding", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
-
-    // Folders of files.
-    library(
-      "Data/Hyperdrive",
-      ["JSON", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
-
-    // Many logs, one order.
-    library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore", heap]),
-    library(
-      "Order/Autobase",
-      ["ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
-
-    library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase", "GraphDrawing"]),
-
-    // Logs and stores in one file.
     library(
       "Logs/HypercoreArchive",
       ["ByteCoding", "JSON", "Pipelines", "CZstd", "HypercoreCrypto", "Hypercore", "Corestore", systemPackage]),
 
-    // Modules that were merged into others. Each only passes on the one that has its declarations now.
-    library("Bytes/Former/ExactText", ["ByteCoding"]),
-    library("Bytes/Former/DynamicCoding", ["CompactEncoding"]),
-    library("Logs/Former/ZstdFrames", ["HypercoreArchive"]),
-    library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
+    // Data: databases and folders on a log.
+    library("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore"]),
+    library("Data/Hyperschema", ["ByteCoding", "JSON", "CompactEncoding"]),
+    library("Data/Hyperdispatch", ["ByteCoding", "JSON", "CompactEncoding", "Hyperschema"]),
+    library(
+      "Data/HyperDB", ["ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema"]),
+    library("Data/SchemaJSON", ["ByteCoding", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
+    library(
+      "Data/Hyperdrive",
+      ["JSON", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
 
-    // Orders of nodes as text and pictures.
+    // Order: many logs, one order.
+    library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore", heap]),
+    library(
+      "Order/Autobase",
+      ["ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
+    library("Order/AutobaseClassic", ["ByteCoding", "Hypercore", "Autobase", "GraphDrawing"]),
     library("Order/GraphDrawing", ["ByteCoding", "Autobase"]),
 
-    // The wire.
+    // Network.
     library("Network/UDX", ["ByteCoding"]),
     library("Network/DHTRPC", ["ByteCoding", "HypercoreCrypto"]),
     library("Network/HyperDHT", ["ByteCoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
@@ -154,23 +137,15 @@ let package = Package(
       "Network/Transport",
       [
         "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
-        "Replication", nioCore,
-        nioPosix, logging,
+        "Replication", nioCore, nioPosix, logging,
       ]),
-
     library(
       "Network/StoreNode", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Replication", "Transport"]),
-
-    // HTTP: messages without sockets, and the sockets.
     library(
       "Network/HTTP",
-      [
-        "ByteCoding", "Transport", nioCore,
-        nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"),
-        logging,
-      ]),
+      ["ByteCoding", "Transport", nioCore, nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"), logging]),
 
-    // The registry and what the tools share.
+    // Service: the registry.
     library("Service/RegistryCalls", ["JSON", "CompactEncoding", "Hyperschema", "Hyperdispatch", "HyperDB"]),
     library(
       "Service/Registry",
@@ -191,19 +166,10 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTP",
       ]),
-    library(
-      "Tools/Shared/ToolKit",
-      [
-        "ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto",
-        argumentParser,
-      ]),
 
-    library(
-      "Tools/Shared/RecordStream",
-      [
-        "JSON", "ByteCoding", "HypercoreCrypto", "ToolKit",
-        argumentParser,
-      ]),
+    // Tools, and what they share.
+    library("Tools/Shared/ToolKit", ["ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),
+    library("Tools/Shared/RecordStream", ["JSON", "ByteCoding", "HypercoreCrypto", "ToolKit", argumentParser]),
     library(
       "Tools/Shared/StoreToolKit",
       [
@@ -211,21 +177,16 @@ let package = Package(
         "RecordStream", argumentParser,
       ]),
     library(
-      "Tools/Shared/ApplyProgram",
-      ["ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
+      "Tools/Shared/ApplyProgram", ["ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
     library("Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit"]),
     library(
       "Tools/Shared/TransportToolKit",
-      [
-        "ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging,
-        argumentParser,
-      ]),
+      ["ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging, argumentParser]),
     library(
       "Tools/Shared/ReplicationToolKit",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
-        "ToolKit", "StoreToolKit", "TransportToolKit",
-        argumentParser,
+        "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     tool(
       "hc-log",
@@ -246,14 +207,12 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "HypercoreArchive", "Registry", "RegistryNode",
         "StoreToolKit", "RegistryToolKit",
       ]),
-
     tool(
       "ab-linearize",
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
         "HypercoreArchive", "GraphDrawing", "Registry", "RecordStream", "StoreToolKit", "ApplyProgram",
       ]),
-
     tool(
       "hdb-view",
       [
@@ -274,10 +233,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
         "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", deque,
       ]),
-    tool(
-      "dht-node",
-      ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
-
+    tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.
     .target(
       name: "every-tool",
@@ -285,22 +241,16 @@ let package = Package(
         "hc-log", "hc-drive", "registry-admin", "ab-linearize", "hdb-view", "rpc-serve", "rpc-call", "dht-node",
       ], path: "Sources/Tools/Shared/every-tool", swiftSettings: settings),
 
-    // The benchmarks; `scripts/bench` builds them as the tools are built.
-    .systemLibrary(name: "CLimits", path: "Tests/Benchmarks/CLimits", pkgConfig: "sqlite3"),
-    .executableTarget(
-      name: "bench",
-      dependencies: [
-        "CLimits", "Hypercore", "HypercoreCrypto", "CompactEncoding", "Autobase", "AutobaseClassic", "Corestore",
-        "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "ProtomuxRPC", "Registry", "Replication",
-        "Transport", "UDX",
-      ],
-      path: "Tests/Benchmarks/bench", swiftSettings: settings),
+    // Modules that were merged into others. Each only passes on the one that has its declarations now.
+    library("Bytes/Former/ExactText", ["ByteCoding"]),
+    library("Bytes/Former/DynamicCoding", ["CompactEncoding"]),
+    library("Logs/Former/ZstdFrames", ["HypercoreArchive"]),
+    library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
 
-    // Tests.
+    // What tests share.
     .target(
       name: "TestSupport", dependencies: ["JSON", "CompactEncoding"], path: "Tests/Support/TestSupport",
-      swiftSettings: settings
-    ),
+      swiftSettings: settings),
     // Proofs and manifests as the vectors write them.
     .target(
       name: "HypercoreTestSupport",
@@ -312,8 +262,107 @@ let package = Package(
       path: "Tests/Support/ApplyTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
     .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
+    // A server that callers can be tried against.
+    .executableTarget(
+      name: "rpc-test-server",
+      dependencies: ["CompactEncoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry", "RegistryNode"],
+      path: "Tests/Support/rpc-test-server", swiftSettings: settings),
+    .executableTarget(
+      name: "store-helper", dependencies: ["Hypercore", "Corestore"], path: "Tests/Support/store-helper",
+      swiftSettings: settings),
+
+    // Tests of modules.
     tests("Bytes/ByteCoding"),
     tests("Bytes/JSON"),
+    tests("Bytes/CompactEncoding", ["JSON"]),
+    tests("Bytes/IndexEncoder", ["JSON", "CompactEncoding"]),
+    tests("Bytes/Pipelines"),
+    tests("Logs/Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
+    tests("Logs/HypercoreCrypto", ["JSON", "CompactEncoding"]),
+    tests(
+      "Logs/Corestore",
+      [
+        systemPackage, "HypercoreTestSupport", "TestDisk", "JSON", "CompactEncoding", "Pipelines", "CSQLite",
+        "HypercoreCrypto", "Hypercore", "store-helper",
+      ]),
+    tests("Logs/HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
+    tests("Data/Hyperschema", ["JSON", "CompactEncoding"]),
+    tests("Data/Hyperdispatch", ["JSON", "CompactEncoding", "Hyperschema"]),
+    tests(
+      "Data/HyperDB", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Corestore", "Hyperbee", "Hyperschema"]),
+    tests(
+      "Data/Hyperdrive",
+      [
+        "HypercoreTestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
+        "Hyperbee",
+      ]),
+    tests("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore"]),
+    tests("Order/GraphDrawing", ["JSON", "CompactEncoding", "HypercoreCrypto", "Autobase", "AutobaseClassic"]),
+    tests(
+      "Order/Autobase",
+      ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
+    tests(
+      "Order/AutobaseClassic",
+      ["TestDisk", "JSON", "CompactEncoding", "Hypercore", "Corestore", "Hyperbee", "Autobase"]),
+    tests("Network/HTTP", ["Transport"]),
+    tests("Network/UDX", ["JSON", "CompactEncoding"]),
+    tests("Network/Protomux", ["JSON", "CompactEncoding"]),
+    tests(
+      "Network/Transport",
+      [
+        "CompactEncoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC", nioCore, nioPosix,
+        logging,
+      ]),
+    tests("Network/StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
+    tests("Network/HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
+    tests("Network/Hyperswarm", ["JSON", "ByteCoding", "HypercoreCrypto", "HyperDHT", "SimulationKit"]),
+    tests("Network/ProtomuxRPC", ["JSON", "CompactEncoding", "HypercoreCrypto", "Protomux"]),
+    tests("Network/DHTRPC", ["JSON", "CompactEncoding"]),
+    tests(
+      "Network/Replication",
+      [
+        "HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore",
+        "AutobaseClassic", "Protomux",
+      ]),
+    tests(
+      "Service/RegistryHTTP",
+      [
+        "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
+        "HTTP",
+      ]),
+    tests(
+      "Service/Registry",
+      [
+        "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Hyperschema", "Hyperdispatch", "HyperDB",
+        "Autobase",
+      ]),
+    tests(
+      "Service/RegistryNode",
+      [
+        "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
+        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
+      ]),
+    tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
+    tests(
+      "Tools/Shared/ApplyProgram",
+      ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
+    .testTarget(
+      name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
+      path: "Tests/Tools/Parts/rpc-call", swiftSettings: settings),
+    .testTarget(
+      name: "DHTNodeToolTests", dependencies: ["ByteCoding", "DHTRPC", "ToolKit", "TransportToolKit", "dht-node"],
+      path: "Tests/Tools/Parts/dht-node", swiftSettings: settings),
+
+    // Tests of the whole.
+    // The benchmarks; `scripts/bench` builds them as the tools are built.
+    .systemLibrary(name: "CLimits", path: "Tests/Benchmarks/CLimits", pkgConfig: "sqlite3"),
+    .executableTarget(
+      name: "bench",
+      dependencies: [
+        "CLimits", "Hypercore", "HypercoreCrypto", "CompactEncoding", "Autobase", "AutobaseClassic", "Corestore",
+        "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "ProtomuxRPC", "Registry", "Replication",
+        "Transport", "UDX",
+      ], path: "Tests/Benchmarks/bench", swiftSettings: settings),
     // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/fuzzing.md.
     .target(
       name: "FuzzTargets",
@@ -338,18 +387,6 @@ let package = Package(
     .testTarget(
       name: "SimulationTests", dependencies: ["SimulationKit"], path: "Tests/Simulation/Worlds", swiftSettings: settings
     ),
-    // A server that callers can be tried against.
-    .executableTarget(
-      name: "rpc-test-server",
-      dependencies: ["CompactEncoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "Registry", "RegistryNode"],
-      path: "Tests/Support/rpc-test-server", swiftSettings: settings),
-    .testTarget(
-      name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
-      path: "Tests/Tools/Parts/rpc-call",
-      swiftSettings: settings),
-    .testTarget(
-      name: "DHTNodeToolTests", dependencies: ["ByteCoding", "DHTRPC", "ToolKit", "TransportToolKit", "dht-node"],
-      path: "Tests/Tools/Parts/dht-node", swiftSettings: settings),
     // Runs the built tools; the modules make what they work on.
     .testTarget(
       name: "ToolsTests",
@@ -377,83 +414,6 @@ let package = Package(
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
       ], path: "Tests/Released", exclude: ["5c7c3a2", "e2594789", "README.md", "functions", "list", "record"],
       packageAccess: false, swiftSettings: settings),
-    tests("Network/HTTP", ["Transport"]),
-    tests(
-      "Service/RegistryHTTP",
-      [
-        "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
-        "HTTP",
-      ]),
-    tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
-    tests(
-      "Tools/Shared/ApplyProgram",
-      ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
-    tests("Bytes/CompactEncoding", ["JSON"]),
-    tests("Data/Hyperschema", ["JSON", "CompactEncoding"]),
-    tests(
-      "Service/Registry",
-      [
-        "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Hyperschema", "Hyperdispatch", "HyperDB",
-        "Autobase",
-      ]),
-    tests(
-      "Service/RegistryNode",
-      [
-        "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
-        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
-      ]),
-    tests("Data/Hyperdispatch", ["JSON", "CompactEncoding", "Hyperschema"]),
-    tests("Logs/Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
-    tests("Order/GraphDrawing", ["JSON", "CompactEncoding", "HypercoreCrypto", "Autobase", "AutobaseClassic"]),
-    tests(
-      "Order/Autobase",
-      ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee", "AutobaseOrder"]),
-    tests(
-      "Order/AutobaseClassic",
-      ["TestDisk", "JSON", "CompactEncoding", "Hypercore", "Corestore", "Hyperbee", "Autobase"]),
-    tests("Bytes/IndexEncoder", ["JSON", "CompactEncoding"]),
-    tests("Bytes/Pipelines"),
-    tests(
-      "Data/HyperDB", ["JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Corestore", "Hyperbee", "Hyperschema"]),
-    tests(
-      "Data/Hyperdrive",
-      [
-        "HypercoreTestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
-        "Hyperbee",
-      ]),
-    tests("Data/Hyperbee", ["JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore"]),
-    tests("Logs/HypercoreCrypto", ["JSON", "CompactEncoding"]),
-    tests("Network/UDX", ["JSON", "CompactEncoding"]),
-    tests("Network/Protomux", ["JSON", "CompactEncoding"]),
-    .executableTarget(
-      name: "store-helper", dependencies: ["Hypercore", "Corestore"], path: "Tests/Support/store-helper",
-      swiftSettings: settings
-    ),
-    tests(
-      "Logs/Corestore",
-      [
-        "HypercoreTestSupport", "TestDisk", "JSON", "CompactEncoding", "Pipelines", "CSQLite", "HypercoreCrypto",
-        "Hypercore", "store-helper",
-      ]),
-    tests("Logs/HypercoreArchive", ["CompactEncoding", "Hypercore", "Corestore", "store-helper"]),
-    tests(
-      "Network/Transport",
-      [
-        "CompactEncoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC",
-        nioCore, nioPosix,
-        logging,
-      ]),
-    tests("Network/StoreNode", ["CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Transport"]),
-    tests("Network/HyperDHT", ["JSON", "CompactEncoding", "HypercoreCrypto", "DHTRPC", "UDX"]),
-    tests("Network/Hyperswarm", ["JSON", "ByteCoding", "HypercoreCrypto", "HyperDHT", "SimulationKit"]),
-    tests("Network/ProtomuxRPC", ["JSON", "CompactEncoding", "HypercoreCrypto", "Protomux"]),
-    tests("Network/DHTRPC", ["JSON", "CompactEncoding"]),
-    tests(
-      "Network/Replication",
-      [
-        "HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore",
-        "AutobaseClassic", "Protomux",
-      ]),
   ],
   swiftLanguageModes: [.v6]
 )
