@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import RegistryNode
+import ToolKit
 
 /// Asks the running node of a store through the socket beside the store.
 extension LiveStatus {
@@ -21,8 +22,8 @@ extension LiveStatus {
     }
   }
 
-  /// How long a node may take to answer.
-  static let patienceMilliseconds: Int32 = 2_000
+  /// How long a node may take to answer. No scale shortens it: a busy node would count as stopped.
+  static let patienceMilliseconds: Int32 = max(2_000, TimeScale.scaled(2_000))
 
   static func ask(directory: String, timeoutMilliseconds: Int32 = patienceMilliseconds) -> Answer {
     guard NodeLock.holder(directory: directory) != nil, let descriptor = connect(directory, timeoutMilliseconds) else {
