@@ -190,7 +190,7 @@ import Testing
     defer { withExtendedLifetime(port) {} }
     // The system refuses these names without asking a name server.
     for address in [
-      port.address, .unix(path: folder.file("missing/socket")), .tcp(host: "no such host.invalid", port: 1),
+      port.tcp, .unix(path: folder.file("missing/socket")), .tcp(host: "no such host.invalid", port: 1),
       .tcp(host: "127.0.0..256", port: 1),
     ] {
       do {
@@ -217,7 +217,7 @@ import Testing
     let keyPair = KeyPair(seed: Fixed32())
     await #expect(throws: TransportError.handshakeTimeout(milliseconds: 100)) {
       try await RPCClient.connect(
-        on: loop, to: port.address, serverKey: keyPair.publicKey, keyPair: keyPair,
+        on: loop, to: port.tcp, serverKey: keyPair.publicKey, keyPair: keyPair,
         settings: settings)
     }
     await loop.shutdown()

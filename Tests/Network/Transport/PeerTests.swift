@@ -76,7 +76,7 @@ import Testing
       defer { withExtendedLifetime(port) {} }
       let first = try await Node(
         loops[0], keys[0],
-        peers: [PeerAddress(publicKey: keys[1].publicKey, address: port.address)])
+        peers: [PeerAddress(publicKey: keys[1].publicKey, address: port.tcp)])
       let second = try await Node(loops[1], keys[1], port: port.number, peers: [first.peer])
       first.start()
       second.start()
@@ -155,7 +155,7 @@ import Testing
     let keys = [KeyPair(using: &generator), KeyPair(using: &generator)]
     let port = try ReservedPort()
     defer { withExtendedLifetime(port) {} }
-    let address = PeerAddress(publicKey: keys[1].publicKey, address: port.address)
+    let address = PeerAddress(publicKey: keys[1].publicKey, address: port.tcp)
     let first = try await Node(loops[0], keys[0], peers: [address, address])
     first.start()
     try await eventually("a refused attempt") {

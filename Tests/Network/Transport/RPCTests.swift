@@ -146,7 +146,7 @@ import Testing
   @Test func drainingAnswersOpenCalls() async throws {
     let port = try ReservedPort()
     defer { withExtendedLifetime(port) {} }
-    let server = try await TestServer(addresses: [port.address])
+    let server = try await TestServer(addresses: [port.tcp])
     let client = try await server.client()
     let idle = try await server.client()
     async let call = client.call("later", [5])

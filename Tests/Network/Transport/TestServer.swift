@@ -150,3 +150,7 @@ final class RawSocket {
     return false
   }
 }
+
+extension ReservedPort {
+  var tcp: TransportAddress { .tcp(host: "127.0.0.1", port: number) }
+}

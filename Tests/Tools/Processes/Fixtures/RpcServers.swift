@@ -54,33 +54,6 @@ func rpcCommand(
   return Command(try Command.tool("rpc-call"), arguments, input: input, environment: variables, folder: folder)
 }
 
-/// A loopback port that the system gives to nobody else. It refuses connections, except while a server listens on it.
-final class ReservedPort: Sendable {
-  let descriptor: Int32
-  let number: Int
-
-  var address: String { "127.0.0.1:\(number)" }
-
-  init() throws {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    // This lets a server in that asks for the port by its number.
-    var isOn: Int32 = 1
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
-    var address = Listener.loopback(port: 0)
-    var size = socklen_t(MemoryLayout<sockaddr_in>.size)
-    let isBound = withUnsafeMutablePointer(to: &address) {
-      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        bind(descriptor, $0, size) == 0 && getsockname(descriptor, $0, &size) == 0
-      }
-    }
-    guard isBound else { throw CommandError("no port: error \(errno)") }
-    self.descriptor = descriptor
-    number = Int(UInt16(bigEndian: address.sin_port))
-  }
-
-  deinit { close(descriptor) }
-}
-
 /// Listens on a loopback port and calls a function for each connection, on a thread of its own.
 final class Listener: Sendable {
   private let reserved: ReservedPort

@@ -1,15 +1,13 @@
 import Glibc
-import TestSupport
-import Transport
 
 /// A loopback port that the system gives to nobody else. It refuses connections, except while a server listens on it.
-final class ReservedPort: Sendable {
-  let descriptor: Int32
-  let number: Int
+public final class ReservedPort: Sendable {
+  public let descriptor: Int32
+  public let number: Int
 
-  var address: TransportAddress { .tcp(host: "127.0.0.1", port: number) }
+  public var address: String { "127.0.0.1:\(number)" }
 
-  init() throws {
+  public init() throws {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
     // This lets a server in that asks for the port by its number.
     var isOn: Int32 = 1
