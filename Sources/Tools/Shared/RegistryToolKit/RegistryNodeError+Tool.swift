@@ -13,7 +13,7 @@ extension RegistryNodeError: ToolErrorConvertible {
       ToolError(
         .refused,
         "the store belongs to the registry \(KeyIdentifier.encode(found)), not to \(KeyIdentifier.encode(expected))",
-        hint: "leave --bootstrap out, or choose another folder with --storage")
+        hint: "leave --bootstrap out, or choose another folder with --store")
     case .notInitialized:
       ToolError(
         .negative, "the store holds no registry",

@@ -34,7 +34,7 @@ public struct UnreadMessage: ToolErrorConvertible {
     case .some:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: the base seems to be encrypted",
-        hint: "`ab-linearize` reads it with --encryption-key FILE, which holds the key of the base")
+        hint: "`ab-linearize` reads it with --encryption-key FILE, which holds the base's encryption key")
     case nil:
       return ToolError(
         .incompatible, "\(block) is not an Autobase message: \(error)",

@@ -117,7 +117,7 @@ final class FollowedBase {
       return try program?.perform(base, body) ?? body()
     } catch is ApplyPending {
       throw ToolError(
-        .temporary, "the order of nodes kept changing while the program ran",
+        .temporary, "the order of log entries kept changing while the program ran",
         hint: "a faster program can keep up with the writers")
     }
   }

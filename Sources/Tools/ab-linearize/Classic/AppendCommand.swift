@@ -106,7 +106,7 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "\(name) has only \(length) of \(entry.seq + 1) nodes: views wait for the others")
+        "\(name) has only \(length) of \(entry.seq + 1) log entries: views wait for the others")
     }
   }
 

@@ -86,7 +86,7 @@ struct InputReader {
       if known == nil, resolves, let log = try logs.log(entry.key) { try join(log) }
       guard let known, entry.length > known.length else { continue }
       Messages.warning(
-        "\(logs.text(entry.key)) has \(known.length) nodes; the checkpoint says that \(entry.length) were read")
+        "\(logs.text(entry.key)) has \(known.length) log entries; the checkpoint says that \(entry.length) were read")
     }
   }
 
@@ -144,7 +144,7 @@ struct InputReader {
         isResolved = true
       } else if warned.insert(entry.key).inserted {
         Messages.warning(
-          "node \(node.seq + 1) of \(logs.text(node.key)) has seen \(logs.text(entry.key)), which is not an input")
+          "log entry \(node.seq + 1) of \(logs.text(node.key)) has seen \(logs.text(entry.key)), which is not an input")
       }
     }
     return isResolved

@@ -11,16 +11,16 @@ struct CausalExplanationText {
   func write(_ item: CausalExplanation, to output: Output) throws {
     var table = Table()
     let newer = item.count - item.index - 1
-    table.add("node", "\(names(item.node)), node \(item.node.length) of \(options.text(item.node.key))")
-    table.add("place", "\(item.index) of \(item.count), \(newer) after it; this can change when nodes are added")
+    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
+    table.add("place", "\(item.index) of \(item.count), \(newer) after it; this can change when log entries are added")
     table.add("holds", item.valueLength.map { "\($0) bytes" } ?? "nothing: it only acknowledges")
     if let count = item.batch.count, count > 1 {
       table.add("batch", "\(item.batch.index + 1) of \(count) that stay together")
     }
     let refers = item.references.isEmpty ? "nothing: it begins a log" : names(item.references)
     table.add("refers to", refers)
-    table.add("has seen", "\(item.clock.operations) nodes")
-    table.add("its turn came", "when \(item.operations) nodes were left: the order is built from its end")
+    table.add("has seen", "\(item.clock.operations) log entries")
+    table.add("its turn came", "when \(item.operations) log entries were left: the order is built from its end")
     for (i, head) in item.heads.enumerated() {
       table.add(i == 0 ? "heads then" : "", names(head.node) + describe(head))
     }
@@ -33,16 +33,16 @@ struct CausalExplanationText {
   private func describe(_ head: CausalExplanation.Head) -> String {
     if let other = head.seenBy { return " waits: \(names(other)) has seen it" }
     guard let size = head.size else { return "" }
-    return " has seen \(size == 1 ? "1 node" : "\(size) nodes") that no other head has seen"
+    return " has seen \(size == 1 ? "1 log entry" : "\(size) log entries") that no other head has seen"
   }
 
   private func describe(_ item: CausalExplanation) -> String {
     switch item.reason {
     case .onlyCandidate: "it was the only head that no other head had seen"
     case .smallest(let next):
-      "it had seen the fewest such nodes, the next one \(next): short branches come last"
-    case .smallerKey: "others had seen equally few such nodes, and its key is the smallest (tie-break)"
-    case .batch(let end): "\(names(end)), the last node of its batch, was taken, and a batch stays together"
+      "it had seen the fewest such log entries, the next one \(next): short branches come last"
+    case .smallerKey: "others had seen equally few such log entries, and its key is the smallest (tie-break)"
+    case .batch(let end): "\(names(end)), the last log entry of its batch, was taken, and a batch stays together"
     }
   }
 }

@@ -10,7 +10,7 @@ struct ExplanationText {
 
   func write(_ item: NodeExplanation, to output: Output) throws {
     var table = Table()
-    table.add("node", "\(names(item.node)), node \(item.node.length) of \(options.text(item.node.key))")
+    table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
     table.add("place", "\(item.index), " + (item.isIndexed ? "final" : "for now"))
     table.add("holds", item.valueLength.map { "\($0) bytes" } ?? "nothing: it only acknowledges")
     if item.batch > 1 { table.add("batch", "\(item.batch - 1) more belong to its atomic batch") }
@@ -59,7 +59,8 @@ struct ExplanationText {
   private func describe(_ decision: OrderDecision, _ item: NodeExplanation, _ table: inout Table) {
     let decided = decision.nodes.map { names($0.node) }.joined(separator: ", ")
     if decision.nodes.contains(where: { $0.node == item.node }) {
-      table.add("final", decision.nodes.count == 1 ? "by itself" : "together with the other oldest nodes: \(decided)")
+      table.add(
+        "final", decision.nodes.count == 1 ? "by itself" : "together with the other oldest log entries: \(decided)")
     } else {
       table.add("final", "with \(decided), which has seen it")
     }
@@ -107,7 +108,7 @@ struct ExplanationText {
 
   private func describe(_ wait: NodeExplanation.Wait) -> String {
     switch wait {
-    case .link(let keys): "a node of an indexer (\(names(keys))) that has seen it"
+    case .link(let keys): "a log entry of an indexer (\(names(keys))) that has seen it"
     case .merge(let tails, let keys):
       "an indexer (\(names(keys))) to join the branches of \(names(tails)), and votes for that"
     case .votes(let node, let keys, let needed):

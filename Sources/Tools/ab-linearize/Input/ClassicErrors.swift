@@ -16,7 +16,7 @@ extension ClassicError: ToolErrorConvertible {
           + (seq < length ? "" : "; the log is known up to length \(length)"),
         hint: "`hc-log replicate` fetches it from peers; `read --no-wait` skips it")
     case .malformed(let key, let seq, let reason):
-      ToolError(.integrity, "block \(seq) of \(name(key)) is not a node: \(reason)")
+      ToolError(.integrity, "block \(seq) of \(name(key)) is not a log entry: \(reason)")
     case .unknownFormat(let key):
       ToolError(
         .incompatible, "\(name(key)) is not an input: its first block is not that of one",
@@ -28,7 +28,7 @@ extension ClassicError: ToolErrorConvertible {
       ToolError(.temporary, "\(name(key)) was truncated while it was read", hint: "try again")
     case .cycle(let keys):
       ToolError(
-        .integrity, "nodes depend on each other in a cycle: " + keys.map(name).joined(separator: ", "),
+        .integrity, "log entries depend on each other in a cycle: " + keys.map(name).joined(separator: ", "),
         hint: "the writer of one of these logs cheated: leave it out")
     case .notAnInput(let key): ToolError(.usage, "\(name(key)) is not an input", hint: "name it with --input")
     case .notWritable(let key):

@@ -23,8 +23,8 @@ extension NodeNames {
   func find(_ name: String) throws(ToolError) -> Checkout {
     guard let colon = name.lastIndex(of: ":"), let length = UInt64(name[name.index(after: colon)...]), length > 0 else {
       throw ToolError(
-        .usage, "\(Messages.escape(name)) is not a node",
-        hint: "write a node as KEY:LENGTH; the beginning of the key is enough"
+        .usage, "\(Messages.escape(name)) is not a log entry",
+        hint: "write a log entry as KEY:LENGTH; the beginning of the key is enough"
       )
     }
     let writer = String(name[..<colon])

@@ -31,7 +31,7 @@ extension ApplyError: ToolErrorConvertible {
   func toolError(_ name: (Fixed32) -> String) -> ToolError {
     let cause = (underlying as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(underlying)")
     return ToolError(
-      cause.status, "cannot apply node \(sequence + 1) of \(name(change)) and what follows it: \(cause.message)",
+      cause.status, "cannot apply log entry \(sequence + 1) of \(name(change)) and what follows it: \(cause.message)",
       hints: cause.hints)
   }
 }

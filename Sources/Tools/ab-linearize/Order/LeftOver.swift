@@ -23,7 +23,9 @@ enum LeftOver {
     return unreadable(node)
   }
 
-  private static func text(_ node: Checkout) -> String { "node \(node.length) of \(KeyIdentifier.encode(node.key))" }
+  private static func text(_ node: Checkout) -> String {
+    "log entry \(node.length) of \(KeyIdentifier.encode(node.key))"
+  }
 
   private static func unreadable(_ node: String) -> String {
     "\(node) cannot be placed: its batch is incomplete or its heads are wrong"

@@ -28,7 +28,7 @@ struct StatusText {
     let isDecided = !status.indexers.isEmpty
     summary.add("majority", isDecided ? "\(status.majority) of \(status.indexers.count)" : "not known")
     summary.add("heads", names(status.heads))
-    summary.add("not final yet", "\(status.tipLength) nodes")
+    summary.add("not final yet", "\(status.tipLength) log entries")
     var waits = status.waits
     if waits.isEmpty, more.isEmpty { waits = [.nothing] }
     let lines = waits.map { $0.text { options.text($0) } } + more.map(\.text)

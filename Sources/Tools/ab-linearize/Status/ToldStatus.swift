@@ -35,7 +35,7 @@ struct ToldStatus {
     guard let bootstrap = try search.bootstrap else {
       throw ToolError(
         .negative, "the log of the bootstrap writer is missing",
-        hint: "it is the log whose first node refers to no other node")
+        hint: "it is the log whose first log entry refers to no other one")
     }
     if let newest = keys.newest, let status = ToldStatus.replay(search, bootstrap, newest) {
       (self.status, unknown) = (status, [])

@@ -53,7 +53,7 @@ final class ViewBuilder {
     }
     guard isBroken else { return }
     Messages.warning(
-      "another program truncated or cleared blocks of \(name): rebuilding it from the first node")
+      "another program truncated or cleared blocks of \(name): rebuilding it from the first log entry")
   }
 
   private static func foreign(_ name: String, _ length: UInt64, _ made: UInt64) -> ToolError {
@@ -72,7 +72,8 @@ final class ViewBuilder {
     let place = position ?? 0
     if let index = node.index, index != place {
       throw ToolError(
-        .usage, "found node \(index), expected node \(place)", hint: "`ab-linearize order` writes nodes in order")
+        .usage, "found log entry \(index), expected log entry \(place)",
+        hint: "`ab-linearize order` writes log entries in order")
     }
     position = place + 1
     waiting.append(node)
@@ -91,7 +92,7 @@ final class ViewBuilder {
     let states = try log.locals().compactMap { try AppliedState(key: $0.key, value: $0.value) }
     guard let target = length == 0 ? AppliedState() : states.last(where: { $0.nodes == length }) else {
       throw ToolError(
-        .integrity, "the order has changed from node \(length) on, although these nodes were final",
+        .integrity, "the order has changed from log entry \(length) on, although these log entries were final",
         hint: "apply the whole order to a new log")
     }
     try change { try goBack(to: target) }
@@ -123,10 +124,10 @@ final class ViewBuilder {
     position = index
     guard index > 0 else { return }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
-      let held = isBroken ? "the log is being rebuilt" : "the log holds \(ahead.last?.nodes ?? 0) nodes"
+      let held = isBroken ? "the log is being rebuilt" : "the log holds \(ahead.last?.nodes ?? 0) log entries"
       throw ToolError(
-        .usage, "the order begins with node \(index), but no commit of the log ends there",
-        hint: "\(held); an order can always begin with the first node")
+        .usage, "the order begins with log entry \(index), but no commit of the log ends there",
+        hint: "\(held); an order can always begin with the first log entry")
     }
     state = found
     ahead = ahead.drop { $0.nodes <= index }

@@ -36,7 +36,7 @@ struct ApplyCommand: ParsableCommand {
     } catch let error as any ToolErrorConvertible {
       guard let builder, builder.applied > 0 else { throw error }
       throw PartlyDone(
-        error, done: "\(log) has the view of the first \(builder.state.nodes) nodes",
+        error, done: "\(log) has the view of the first \(builder.state.nodes) log entries",
         next: "apply the whole order again to continue")
     }
     try report(try builder ?? open(in: store), in: store)
@@ -62,7 +62,7 @@ struct ApplyCommand: ParsableCommand {
         try opened.truncate(to: truncation.length)
       case .block:
         throw ToolError(
-          .usage, "the records are blocks, not ordered nodes", hint: "`ab-linearize order --stdin` orders them")
+          .usage, "the records are blocks, not ordered log entries", hint: "`ab-linearize order --stdin` orders them")
       default: break
       }
     }
@@ -80,11 +80,11 @@ struct ApplyCommand: ParsableCommand {
 
   private func report(_ builder: ViewBuilder, in store: Corestore) throws {
     let (key, head) = try builder.head()
-    if !builder.hasBegun { Messages.warning("the order has no nodes, \(log) was not changed") }
+    if !builder.hasBegun { Messages.warning("the order has no log entries, \(log) was not changed") }
     let counts = builder.rule.counts
     let ignored = counts.filter { $0.key != .applied }.sorted { $0.key.rawValue < $1.key.rawValue }
     Messages.note(
-      "applied \(builder.applied) of \(builder.state.nodes) nodes, \(counts[.applied] ?? 0) operations; "
+      "applied \(builder.applied) of \(builder.state.nodes) log entries, \(counts[.applied] ?? 0) operations; "
         + "\(log) has \(head.length) blocks, tree hash \(head.rootHash)")
     for (outcome, count) in ignored { Messages.warning("ignored \(count) operations: \(outcome.text)") }
     guard options.json || stream.frames else { return }

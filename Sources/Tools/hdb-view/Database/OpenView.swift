@@ -106,7 +106,7 @@ final class OpenView {
     do { return try body() } catch LogError.blockNotAvailable(let index, let length) where index < length {
       throw missing("block \(index) of the view")
     } catch MerkleError.missingNode(let index) {
-      throw missing("node \(index) of the view's tree")
+      throw missing("tree node \(index) of the view")
     }
   }
 

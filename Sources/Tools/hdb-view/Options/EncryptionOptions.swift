@@ -25,7 +25,7 @@ struct EncryptionOptions: ParsableArguments {
   var viewName = RegistryView.name
 
   func validate() throws {
-    if file != nil, base == nil { throw ValidationError("--encryption-key needs --base, the key of the base") }
+    if file != nil, base == nil { throw ValidationError("--encryption-key needs --base, the base's key") }
     if file == nil, base != nil { throw ValidationError("--base needs --encryption-key") }
   }
 

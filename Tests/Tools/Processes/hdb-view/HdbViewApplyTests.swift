@@ -60,7 +60,7 @@ import Testing
       #expect(try apply(Array(records[..<end]), to: elsewhere).status == 0)
     }
     let again = try apply(records, to: elsewhere)
-    #expect(again.messages.contains("applied 0 of \(records.count) nodes"))
+    #expect(again.messages.contains("applied 0 of \(records.count) log entries"))
     try expectSame(info(registry.store), info(elsewhere))
     // New nodes alone are enough when the earlier ones were applied.
     try registry.fill(5, from: 50)
@@ -100,7 +100,7 @@ import Testing
       #expect(applied.status == 0 && applied.messages.contains("rebuilding it"), "\(applied.messages)")
       try expectSame(info(registry.store), info(elsewhere))
       #expect(try elsewhere.log("cat", "db-view").status == 0)
-      #expect(try apply(records, to: elsewhere).messages.contains("applied 0 of \(records.count) nodes"))
+      #expect(try apply(records, to: elsewhere).messages.contains("applied 0 of \(records.count) log entries"))
     }
     // Blocks that another program appended are not removed without a warning.
     let length = try #require(info(elsewhere)["length"]?.unsigned)

@@ -117,7 +117,7 @@ public final class DeterminismCheck: ApplyAnswering {
 
   private func difference(_ node: Checkout, _ a: ApplyResult, _ b: ApplyResult) -> ApplyProgramError {
     failure(
-      "for node \(node.length) of \(KeyIdentifier.encode(node.key)) it first returned \(a.text), then \(b.text)"
+      "for log entry \(node.length) of \(KeyIdentifier.encode(node.key)) it first returned \(a.text), then \(b.text)"
     )
   }
 
