@@ -17,7 +17,7 @@ enum Report {
     case .table:
       print(
         "\(processors) processors, load \(decimals(load, 1)), \(workspace.fileSystem); medians of \(rounds) rounds, ours and the limit in turns; "
-          + "ratio 1 is the limit itself" + (measuresProcessorTime ? "; a second of processor time" : ""))
+          + "above a ratio of 1, ours is the better" + (measuresProcessorTime ? "; a second of processor time" : ""))
       let peer = PeerProgram.path == nil ? "JavaScript" : "peer"
       print(line("", "ours", "limit", "ratio", "aim", peer, "the limit is"))
     }

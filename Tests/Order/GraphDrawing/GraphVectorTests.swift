@@ -18,7 +18,8 @@ import Testing
       .history("ann", "bob")
     let text = try picture(history)
     #expect(
-      text.contains("<title id=\"title\">A &amp; B</title>") && text.contains("<desc id=\"desc\">5 nodes of 2 writers"))
+      text.contains("<title id=\"title\">A &amp; B</title>")
+        && text.contains("<desc id=\"desc\">5 log entries of 2 writers"))
     #expect(text.contains("&lt;second&gt;") && text.contains("&amp;x"))
     let count = { (part: String) in text.components(of: part) }
     #expect(count("class=\"node ") == 5 && count("class=\"run\"") == 2)

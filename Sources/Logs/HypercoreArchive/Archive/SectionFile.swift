@@ -1,4 +1,3 @@
-
 /// The frames of an archive, which can be read in any order.
 final class SectionFile {
   private let source: any ArchiveSource

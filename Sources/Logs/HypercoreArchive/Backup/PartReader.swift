@@ -1,4 +1,3 @@
-
 /// Reads the frames of a backup. Errors name the part that is damaged.
 final class PartReader {
   /// The name of the current part, for error messages.

@@ -121,7 +121,7 @@ extension Autobase {
       if taken > 0 || !wantedWriters.isEmpty { continue }
       if queue.isEmpty { break }
       guard !localNodes.isEmpty else {
-        throw AutobaseError.corrupt("the local log holds nodes whose references are not stored here")
+        throw AutobaseError.corrupt("the local log holds entries whose references are not stored here")
       }
     }
     closeFlushedReaders()

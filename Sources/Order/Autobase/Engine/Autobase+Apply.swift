@@ -51,7 +51,7 @@ extension Autobase {
       let node = update.indexed[k]
       if node.batch > 1 { continue }
       shift(node)
-      guard record < tip.count else { throw AutobaseError.corrupt("records of applied nodes are missing") }
+      guard record < tip.count else { throw AutobaseError.corrupt("records of applied log entries are missing") }
       if tip[record].indexers {
         round.cut = k + 1
         return

@@ -31,8 +31,8 @@ extension ClassicError: CustomStringConvertible {
     switch self {
     case .unavailable(let key, let seq, let length):
       "entry \(seq) of input \(key) is not available: \(length) entries are known"
-    case .malformed(let key, let seq, let reason): "block \(seq) of \(key) is not a node: \(reason)"
-    case .unknownFormat(let key): "the first block of \(key) is neither a classic node nor an oplog message"
+    case .malformed(let key, let seq, let reason): "block \(seq) of \(key) is not a log entry: \(reason)"
+    case .unknownFormat(let key): "the first block of \(key) is neither a classic log entry nor an oplog message"
     case .truncated(let key): "input \(key) was truncated while it was being read: open a new stream"
     case .cycle(let keys):
       "the newest entries of these inputs depend on each other in a cycle: "

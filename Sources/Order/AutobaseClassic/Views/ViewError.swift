@@ -25,7 +25,7 @@ extension ViewError: CustomStringConvertible {
     case .appendOutsideApply: "a view can only be appended to inside apply; append to an input of the base instead"
     case .truncationOfView: "a view is truncated by its updates only"
     case .incompleteBatch(let key, let sequence):
-      "the batch around node \(sequence) of input \(key) is not complete; fetch the rest of it and update again"
+      "the batch around log entry \(sequence) of input \(key) is not complete; fetch the rest of it and update again"
     case .notAnOutput(let key):
       "the local output \(key) is an input, or holds something other than a view; give an empty log, or one with a stored view"
     case .outputChanged(let key):
@@ -52,5 +52,5 @@ public struct ApplyError: Error, CustomStringConvertible {
   }
 
   /// The error as one line of text for people.
-  public var description: String { "apply failed at node \(sequence) of input \(change): \(underlying)" }
+  public var description: String { "apply failed at log entry \(sequence) of input \(change): \(underlying)" }
 }

@@ -3,13 +3,13 @@ import ByteCoding
 extension GraphVector {
   var description: String {
     let final = graph.rows.count(where: \.isIndexed)
-    var text = "\(graph.rows.count) nodes of \(graph.lanes.count) writers in their order, from top to bottom"
+    var text = "\(graph.rows.count) log entries of \(graph.lanes.count) writers in their order, from top to bottom"
     let folded = graph.folds.reduce(0) { $0 + $1.nodes }
     if folded > 0 { text += ", and \(GraphText.number(folded)) more that are folded" }
     text +=
       ". Lanes: " + graph.lanes.prefix(50).map { "\(names($0.key)) (\($0.role.rawValue))" }.joined(separator: ", ")
     if graph.lanes.count > 50 { text += " and others" }
-    if graph.knowsFinal { text += ". \(final) of the nodes have their final place." }
+    if graph.knowsFinal { text += ". \(final) of them have their final place." }
     return text
   }
 

@@ -63,7 +63,7 @@ extension GraphVector {
     if row.batch > 1 { parts.append("\(row.batch - 1) more in its batch") }
     let heads = row.edges.filter { !$0.isImplied }.map(\.node)
     if !heads.isEmpty { parts.append("refers to " + names(heads)) }
-    if let yields = row.yields { parts.append("\(yields) nodes became final with it") }
+    if let yields = row.yields { parts.append("\(yields) log entries became final with it") }
     if row.isMerge { parts.append("joins branches of indexers") }
     if !row.votesFor.isEmpty { parts.append("votes for " + names(row.votesFor)) }
     return parts.joined(separator: "; ")

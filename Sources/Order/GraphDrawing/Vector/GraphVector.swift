@@ -72,7 +72,7 @@ public struct GraphVector {
     let marks =
       graph.knowsFinal
       ? "● indexer · ■ writer · ◆ decided on: what it has seen became final · hollow: ack · dashed: votes"
-      : "■ node · hollow: no value"
+      : "■ log entry · hollow: no value"
     try line("<text class=\"note\" x=\"10\" y=\"\(y(lines.count) + 8)\">\(marks)</text>")
     try line("</svg>")
   }
