@@ -249,6 +249,10 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   /// Whether the peer may be gone without a word: see ``ConnectionLink/isUnanswered``.
   var isUnanswered: Bool { link.isUnanswered }
 
+  /// Whether the connection has ended, or will once its input is read. From any thread; only on the event loop is the
+  /// system asked.
+  var hasEnded: Bool { isGone.load(ordering: .acquiring) || eventLoop.inEventLoop && link.hasEnded }
+
   private func updateReading() {
     guard closeReason == nil else { return }
     let pause = mux.isCongested || session?.isOverloaded == true
@@ -276,6 +280,13 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
 
   /// Closes the connection immediately. Output that the socket has not taken is lost.
   public func close() { fail(.closed) }
+
+  /// Closes the connection, and takes back what the peer has not received yet.
+  func abort() {
+    guard closeReason == nil else { return }
+    link.dropOutput()
+    close()
+  }
 
   /// To be called when a part of the session has finished what it had begun. Closes the connection if it is being
   /// drained and all parts have finished.

@@ -38,6 +38,7 @@ public enum TransportOverview {}
 /// The thread that runs the connections.
 public final class TransportLoop: Sendable {
   package let group: MultiThreadedEventLoopGroup
+  package let turns: Turns
   private let endpoint = Mutex<DHTEndpoint?>(nil)
 
   /// Finds the peers of which only the key is known: those at the address ``TransportAddress/dht``. Without it they cannot
@@ -60,7 +61,10 @@ public final class TransportLoop: Sendable {
   }
 
   /// Starts the thread. Ends the process when the system allows it no more files; see ``start()``.
-  public init() { group = MultiThreadedEventLoopGroup(numberOfThreads: 1) }
+  public init() {
+    group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+    turns = Turns(group.any())
+  }
 
   /// Ends the thread. Connections that are still open are dropped.
   public func shutdown() async {

@@ -176,7 +176,7 @@ public final class UDXStream {
   }
 
   /// Whether everything has arrived that the peer will ever send.
-  var hasRemoteEnded: Bool { remoteEnd.map { arrivals.expected.distance(after: $0) > 0 } ?? false }
+  package var hasRemoteEnded: Bool { remoteEnd.map { arrivals.expected.distance(after: $0) > 0 } ?? false }
 
   /// Announces what can be read, and the end once everything was read.
   func announceInput() {
@@ -210,6 +210,8 @@ public final class UDXStream {
   public var unsentByteCount: Int { Int(output.end - sentPosition) }
   /// The bytes that were written and that the peer has not acknowledged. They are in memory.
   public var unacknowledgedByteCount: Int { output.count }
+  /// The positions of these bytes in the stream.
+  package var outputPositions: Range<UInt64> { output.start..<output.end }
 
   /// The smoothed time of an answer, in milliseconds; nil before the first one.
   public var roundTripMilliseconds: UInt64? { flight.roundTrip.milliseconds }

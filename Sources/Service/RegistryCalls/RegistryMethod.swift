@@ -27,11 +27,28 @@ public struct RegistryMethod: Sendable {
     read("list-entries", .type("@registry/list-request"), .type("@registry/list-response")),
     read("status", .nothing, .type("@registry/status")),
     read("node-status", .nothing, .json),
+    read(waitSigned, .nothing, .nothing),
     write("add-writer", "@registry/writer", need: .admin),
     write("remove-writer", "@registry/writer", need: .admin),
   ]
 
   public static func named(_ name: String) -> RegistryMethod? { byName[name] }
+
+  /// The method that answers when all that the node has stored so far is final and signed.
+  package static let waitSigned = "wait-signed"
+
+  /// Whether a method of the registry may change it.
+  package static func writes(_ name: String) -> Bool { named(name).map { $0.need != .read } ?? false }
+
+  /// The longest name, type or owner of a new entry, in bytes. They are keys of the database, which every search
+  /// compares, and a name must fit into an address.
+  package static let maximumNameSize = 1_024
+
+  /// Why a node refuses a text as the name, type or owner of an entry; nil when it does not.
+  package static func excess(_ field: String, _ text: String?) -> String? {
+    guard let count = text?.utf8.count, count > maximumNameSize else { return nil }
+    return "\(field) has \(count) bytes, more than \(maximumNameSize)"
+  }
 
   /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.
   package static let maximumWriteSize = 1 << 20

@@ -52,6 +52,14 @@ public struct RegistryClient: Sendable {
     _ = try await connection.call("rename-entry", Renaming(name, to: newName).encoded())
   }
 
+  /// Returns when all that the node has stored so far is final and signed. No later write, at any node, can then come
+  /// before it in the order.
+  ///
+  /// - Throws: also an error with the code `NOT_SIGNED` when that takes the node longer than 30 seconds.
+  public func waitUntilSigned() async throws(RPCError) {
+    _ = try await connection.call(RegistryMethod.waitSigned, [], timeoutMilliseconds: 60_000)
+  }
+
   /// The entry with a name; nil when there is none.
   public func get(_ name: String) async throws(RPCError) -> Entry? {
     try await call("get-entry", EntryName(name), EntryResult.self).entry

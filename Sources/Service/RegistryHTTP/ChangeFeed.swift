@@ -21,7 +21,7 @@ public final class ChangeFeed: @unchecked Sendable {
   init(after position: ChangePosition?) { self.position = position }
 
   /// The size at which a portion of events ends, in bytes.
-  private static let portionByteCount = 64 << 10
+  package static let portionByteCount = 64 << 10
 
   /// Asks the node for the next events. The reply is their text, which is empty when there are none yet.
   public var question: RegistryService.Call {

@@ -16,10 +16,8 @@ struct EntryHistory: Sendable {
   private var end: UInt64
   private var changes: [JSON] = []
   private var byteCount = 0
-  private var lookCount = 0
-
-  private static let blockCount = 5_000
-  private static let maximumLookCount = 40
+  /// How many more blocks may be read.
+  private var blocksLeft = 200_000
 
   init(_ name: String, _ query: Parameters) throws(Refusal) {
     self.name = name
@@ -30,12 +28,18 @@ struct EntryHistory: Sendable {
   var step: Step { .look("history", look) }
 
   private func look(_ service: RegistryService) throws -> Look {
+    // A block takes half as long as an entry of a list.
+    let blockCount = service.share { work in
+      defer { work = 0 }
+      return min(2 * work, blocksLeft)
+    }
+    guard blockCount > 0 else { return .more(step) }
     let (found, end) = try service.node.view.database.changes(
       of: EntryCount.collection, .object([("name", .string(name))]), before: end, limit: limit - changes.count,
-      reading: Self.blockCount)
+      reading: blockCount)
     var history = self
     history.end = end
-    history.lookCount += 1
+    history.blocksLeft -= blockCount
     for change in found {
       let json = try change.json()
       history.changes.append(json)
@@ -43,7 +47,7 @@ struct EntryHistory: Sendable {
     }
     let isFull =
       end == 0 || history.changes.count >= limit || history.byteCount >= RegistryView.maximumPageSize
-      || history.lookCount == Self.maximumLookCount
+      || history.blocksLeft == 0
     guard isFull else { return .more(history.step) }
     if history.changes.isEmpty, end == 0 {
       throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no entry \(name), and no change of it")

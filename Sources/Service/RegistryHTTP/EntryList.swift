@@ -7,70 +7,75 @@ import RegistryNode
 
 /// Answers `GET /entries`: a page of entries, as `list-entries` replies.
 ///
-/// One look at the database checks a limited number of entries. When it finds too few, more looks follow, so that a
-/// search for rare words still answers with a whole page.
+/// It checks more entries than that method, so that a search for rare words still answers with a whole page.
 struct EntryList: Sendable {
-  private var request: ListRequest
-  private let search: TextSearch?
-  private var state: ViewState?
-  private let fields: HTTPFields
-  private let parameters: [(String, String)]
-  private var entries: [JSON] = []
-  private var byteCount = 0
-  private var lookCount = 0
+  private enum Source {
+    /// The state that the client has named.
+    case named(ViewState)
+    /// The state at the first look; nil before it.
+    case first(ViewState?)
+    /// The newest state at each look, since the order has changed under the search.
+    case newest
+  }
 
-  /// How often to look for one page: 200,000 entries, with the limit of `RegistryView.list`.
-  private static let maximumLookCount = 20
+  private var scan: EntryScan
+  private let search: TextSearch?
+  private var source = Source.first(nil)
+  private let fields: HTTPFields
+  /// What the address of the next page repeats.
+  private let parameters: [(String, String)]
+
+  private static let maximumCheckCount = 200_000
 
   init(_ query: Parameters, _ fields: HTTPFields) throws(Refusal) {
     self.fields = fields
-    request = ListRequest(
+    var request = ListRequest(
       type: query["type"], owner: query["owner"], after: query["after"], limit: try query.number("limit") ?? 0,
       reverse: try query.flag("reverse"))
     if let text = query["driveKey"] {
       guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("driveKey is a key, not \(text)") }
       request.driveKey = key
     }
-    search = query["search"].map { TextSearch($0) }
-    if let text = query["at"] { state = try ViewState(text) }
-    parameters = ["type", "owner", "driveKey", "search", "limit"].compactMap { name in query[name].map { (name, $0) } }
+    scan = EntryScan(request, maximumCheckCount: Self.maximumCheckCount)
+    search = try query["search"].map { text throws(Refusal) in try TextSearch(text) }
+    if let text = query["at"] { source = .named(try ViewState(text)) }
+    parameters =
+      ["type", "owner", "driveKey", "search", "limit"].compactMap { name in query[name].map { (name, $0) } }
+      + (request.reverse ? [("reverse", "true")] : [])
   }
 
   var step: Step { .look("list", look) }
 
   private func look(_ service: RegistryService) throws -> Look {
-    let (database, state) = try (state ?? ViewState(service.node)).database(service.node)
-    if EntityTag.isKnown(state.tag, to: fields) {
-      return .done(HTTPResponse(.notModified, ["ETag": state.tag]))
-    }
     var list = self
-    list.state = state
-    list.lookCount += 1
-    list.request.limit = UInt64(request.effectiveLimit - entries.count)
-    let found = try database.list(list.request, where: { search?.matches($0) ?? true })
-    for entry in found.entries {
-      list.entries.append(try EntryForm.json(entry))
-      list.byteCount += entry.encoded().count
-    }
-    list.request.after = found.next
-    let isFull =
-      found.next == nil || list.entries.count >= request.effectiveLimit
-      || list.byteCount >= RegistryView.maximumPageSize || list.lookCount == Self.maximumLookCount
-    // The limit of the whole page applies to the next look as well.
-    list.request.limit = request.limit
-    return isFull ? .done(list.response(state, next: found.next)) : .more(list.step)
-  }
-
-  private func response(_ state: ViewState, next: String?) -> HTTPResponse {
-    var object = JSONObject([("entries", .array(entries))])
-    if let next { object["next"] = .string(next) }
-    var response = HTTPResponse.json(.object(object), .ok, ["ETag": state.tag])
-    if let next {
-      let order = request.reverse ? [("reverse", "true")] : []
-      let all = parameters + order + [("after", next), ("at", "\(state)")]
+    let (database, state) = try list.open(service.node)
+    // A page from two states has no tag.
+    let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
+    if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
+    let page = try service.share { try list.scan.advance(in: database, work: &$0) { search?.matches($0) ?? true } }
+    guard let page else { return .more(list.step) }
+    var object = JSONObject([("entries", .array(try page.entries.map { try EntryForm.json($0) }))])
+    if let next = page.next { object["next"] = .string(next) }
+    var response = HTTPResponse.json(.object(object), .ok, tag)
+    if let next = page.next {
+      let all = parameters + [("after", next), ("at", "\(state)")]
       let query = all.map { "\($0)=\(RequestTarget.encode($1))" }.joined(separator: "&")
       response.fields["Link"] = "</entries?\(query)>; rel=\"next\""
     }
-    return response
+    return .done(response)
+  }
+
+  private mutating func open(_ node: RegistryNode) throws -> (RegistryView, ViewState) {
+    switch source {
+    case .named(let state):
+      let found = try state.database(node)
+      source = .named(found.1)
+      return found
+    case .first(let state?):
+      do { return try state.database(node) } catch is Refusal { source = .newest }
+    case .first(nil): source = .first(try ViewState(node))
+    case .newest: break
+    }
+    return (node.view, try ViewState(node))
   }
 }

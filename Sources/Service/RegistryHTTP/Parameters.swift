@@ -33,6 +33,15 @@ struct Parameters {
   /// How many changes or files a page may have.
   func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), ListRequest.maximumLimit)) }
 
+  /// The steps of a write, which end with its signatures when the client has asked for that.
+  func waiting(_ step: Step) throws(Refusal) -> Step {
+    switch self["wait"] {
+    case nil: return step
+    case "signed": return step.untilSigned
+    case let text?: throw .badRequest("wait is signed, not \(text)")
+    }
+  }
+
   /// Whether a parameter is on: `reverse`, `reverse=1` or `reverse=true`.
   func flag(_ name: String) throws(Refusal) -> Bool {
     switch values[ExactText(name)] {

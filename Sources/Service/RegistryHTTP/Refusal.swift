@@ -38,6 +38,8 @@ struct Refusal: Error {
       case "PRECONDITION_FAILED": .preconditionFailed
       // Another node may be able to.
       case "NOT_WRITABLE": .unavailable
+      // Not 503, after which clients and proxies repeat a request: the write is stored.
+      case RegistryFailure.notSigned.code: .gatewayTimeout
       case "AUTOBASE_ERROR": .serverError
       case "BAD_ENTRY", "BAD_KEY": .badRequest
       default: .conflict

@@ -71,6 +71,7 @@ enum Resource: Equatable {
     case .history: ["limit", "before"]
     case .drive: ["limit", "after"]
     case .changes: ["since"]
+    case .entry, .call: ["wait"]
     default: []
     }
   }

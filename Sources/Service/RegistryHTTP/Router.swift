@@ -48,7 +48,7 @@ public struct Router: Sendable {
     case .entries: return try EntryList(query, request.fields).step
     case .entry(let name):
       if ["PUT", "DELETE"].contains(request.method) { try need(.write, right, request) }
-      return EntryRequests(name: name, request: request, right: right).step
+      return try query.waiting(EntryRequests(name: name, request: request, right: right).step)
     case .history(let name): return try EntryHistory(name, query).step
     case .drive(let key):
       guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
@@ -64,7 +64,7 @@ public struct Router: Sendable {
     case .graph: return .draw
     case .call(let method):
       try need(RegistryMethod.named(method)?.need ?? .read, right, request)
-      return MethodCall(name: method, request: request, right: right).step
+      return try query.waiting(MethodCall(name: method, request: request, right: right).step)
     }
   }
 

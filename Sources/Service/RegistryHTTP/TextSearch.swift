@@ -1,11 +1,21 @@
 import Registry
+import RegistryNode
 
 /// Finds entries in which every word of a text occurs, whatever its case: in the name, the type, the owner or the
 /// description.
 struct TextSearch: Sendable {
   private let words: [[UInt8]]
 
-  init(_ text: String) { words = text.split(whereSeparator: \.isWhitespace).map { Self.folded(String($0)) } }
+  /// Each word is looked for in each entry.
+  private static let maximumWordCount = 32
+
+  init(_ text: String) throws(Refusal) {
+    try RegistryMethod.excess("search", text).map { reason throws(Refusal) in throw .badRequest(reason) }
+    words = text.split(whereSeparator: \.isWhitespace).map { Self.folded(String($0)) }
+    guard words.count <= Self.maximumWordCount else {
+      throw .badRequest("search has \(words.count) words, more than \(Self.maximumWordCount)")
+    }
+  }
 
   func matches(_ entry: Entry) -> Bool {
     let text = Self.folded("\(entry.name)\n\(entry.type)\n\(entry.owner ?? "")\n\(entry.description ?? "")")

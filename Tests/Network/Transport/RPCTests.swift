@@ -27,6 +27,21 @@ import Testing
     await server.stop()
   }
 
+  @Test func theServerLearnsWhichCallsWereGivenUp() async throws {
+    let server = try await TestServer()
+    let client = try await server.client()
+    client.call("later", [], timeoutMilliseconds: longTime) { _ in }
+    await #expect(throws: RPCError.timeout(milliseconds: 1)) {
+      try await client.call("later", [], timeoutMilliseconds: 1)
+    }
+    _ = try await client.call("echo", [])
+    #expect(server.service.deferred.withLock { $0.map(\.isAbandoned) } == [false, true])
+    client.close()
+    try await server.waitUntilAllHaveLeft()
+    #expect(server.service.deferred.withLock { $0.map(\.isAbandoned) } == [true, true])
+    await server.stop()
+  }
+
   @Test func pipelinedCallsArriveInBatches() async throws {
     let server = try await TestServer()
     let client = try await server.client()

@@ -27,6 +27,19 @@ import Testing
 
   private func entry(_ name: String) -> Entry { Entry(name: name, driveKey: drive, type: "text") }
 
+  @Test func aLongListTakesSeveralBatchesAndLeavesOthersTheirShare() throws {
+    let service = try service()
+    _ = service.respond(to: (0..<700).map { call("put-entry", entry("e\($0)")) })
+    var (long, short) = (call("list-entries", ListRequest(limit: 1000)), call("list-entries", ListRequest(), by: root))
+    let whole = service.respond(to: [long])
+    (long.progress, short.progress) = (CallProgress(), CallProgress())
+    let first = service.respond(to: [long, short, call("get-entry", EntryName("e1"))])
+    #expect(first[0] == .failure(.repliesAreLarge))
+    #expect(try ListResponse(decoding: first[1].get()).entries.count == 100)
+    #expect(try EntryResult(decoding: first[2].get()).entry?.name == "e1")
+    #expect(service.respond(to: [long]) == whole)
+  }
+
   @Test func batchReadsItsOwnWrites() throws {
     let service = try service()
     let results = service.respond(to: [

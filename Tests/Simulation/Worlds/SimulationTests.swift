@@ -25,6 +25,10 @@ import Glibc
   @Test(arguments: 1...5 as ClosedRange<UInt64>)
   func clustersSurviveAllFaults(seed: UInt64) { run(WorldSettings(seed: seed, minutes: 1)) }
 
+  @Test(arguments: [401, 402] as [UInt64]) func abandonedCallsUndoNothing(seed: UInt64) {
+    run(WorldSettings(seed: seed, minutes: 0.6, faults: .pause))
+  }
+
   @Test(arguments: [1, 2, 5])
   func clustersOfAnySizeAgree(nodeCount: Int) {
     run(WorldSettings(seed: 100 + UInt64(nodeCount), nodeCount: nodeCount, minutes: 0.3))

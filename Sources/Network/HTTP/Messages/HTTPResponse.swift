@@ -38,6 +38,7 @@ public enum HTTPStatus: Int, Sendable {
   case serverError = 500
   case notImplemented = 501
   case unavailable = 503
+  case gatewayTimeout = 504
 
   /// Whether a response with this status never has a body.
   public var hasNoBody: Bool { self == .noContent || self == .notModified }

@@ -32,6 +32,8 @@ final class HTTPConnection: ChannelInboundHandler {
   private var sentTime = NIODeadline.now()
   private var alarm: (time: NIODeadline, task: Scheduled<Void>)?
 
+  let probe = ClientProbe()
+
   init(_ server: HTTPServer.State) { self.server = server }
 
   var isOpen: Bool { context?.channel.isActive ?? false }
@@ -87,7 +89,16 @@ final class HTTPConnection: ChannelInboundHandler {
     let request = HTTPRequest(head.method.rawValue, head.uri, fields, body: body)
     body = []
     // Not at once: each answer delivers the next request, and a client may have sent thousands of them.
-    context?.eventLoop.assumeIsolated().execute { [self] in server.service.respond(to: HTTPExchange(request, self)) }
+    context?.eventLoop.assumeIsolated().execute { [self] in deliver(request) }
+  }
+
+  /// Drops a request that may write when its client has gone: the client may have repeated it elsewhere since.
+  private func deliver(_ request: HTTPRequest) {
+    switch ["GET", "HEAD", "OPTIONS"].contains(request.method) ? .waits : probe.look() {
+    case .waits: server.service.respond(to: HTTPExchange(request, self))
+    case .gone: close()
+    case .unknown: context?.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(5)) { [self] in deliver(request) }
+    }
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {

@@ -85,6 +85,7 @@ extension HTTPServer {
       try pipeline.configureHTTPServerPipeline(
         withErrorHandling: false, withEncoderConfiguration: .init(), withDecoderLimitConfiguration: limits)
       let connection = HTTPConnection(self)
+      try pipeline.addHandler(connection.probe, position: .first)
       connections[ObjectIdentifier(connection)] = connection
       try pipeline.addHandler(connection)
     }

@@ -20,6 +20,14 @@ public final class HTTPExchange {
   /// Whether the client is still there.
   public var isOpen: Bool { connection.isOpen }
 
+  /// Whether the client has gone, for work that takes long or has waited. Unlike ``isOpen``, this asks the system and
+  /// may ask the client. Ends the connection if so.
+  package func checkAbandoned() -> Bool {
+    guard connection.probe.look() == .gone else { return false }
+    connection.close()
+    return true
+  }
+
   /// Sends the whole answer.
   public func answer(_ response: HTTPResponse) { connection.answer(response) }
 

@@ -36,6 +36,10 @@ public final class DHTEndpoint: @unchecked Sendable {
   private var isClosing = false
   private var attempts: [ConnectTask: (Result<PeerConnection, ConnectError>) -> Void] = [:]
   private var links: [UInt32: StreamLink] = [:]
+  /// When this endpoint runs again at the latest, unless the process stands still. Nil while it does not matter.
+  private var nextRun: UInt64?
+  /// The links that wait for a sign of life since it did.
+  private var doubtedLinks: [StreamLink] = []
   private var servers: [Fixed32: Server] = [:]
   private var topics: [Fixed32: TopicListener] = [:]
   private var closed: EventLoopPromise<Void>?
@@ -100,6 +104,7 @@ public final class DHTEndpoint: @unchecked Sendable {
   private func advance() -> UInt64? {
     let now = DatagramSocket.now
     node.advance(to: now)
+    checkForStandstill(now)
     var isFull = false
     repeat {
       while let event = node.nextEvent() { handle(event) }
@@ -111,8 +116,17 @@ public final class DHTEndpoint: @unchecked Sendable {
         datagrams.bytes, ofSize: datagrams.datagramByteCount, to: datagrams.address)
       return !isFull
     }
-    guard isFull else { return node.nextDeadline }
-    return min(node.nextDeadline ?? .max, now + 1)
+    if nextRun ?? 0 <= now { nextRun = links.values.contains(where: \.isAccepted) ? now + Self.pulseMilliseconds : nil }
+    return [node.nextDeadline, nextRun, isFull ? now + 1 : nil].compactMap(\.self).min()
+  }
+
+  /// A standstill of twice this time is always noticed.
+  private static let pulseMilliseconds: UInt64 = 400
+
+  private func checkForStandstill(_ now: UInt64) {
+    let hasStoodStill = nextRun.map { now > $0 + Self.pulseMilliseconds } ?? false
+    if hasStoodStill { doubtedLinks = links.values.filter { $0.awaitSignOfLife() } }
+    doubtedLinks.removeAll { $0.takeSignOfLife() }
   }
 
   private func socket(_ number: UInt32) -> DatagramSocket {

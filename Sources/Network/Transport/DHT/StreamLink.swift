@@ -1,3 +1,4 @@
+internal import HypercoreCrypto
 internal import NIOCore
 internal import UDX
 
@@ -16,6 +17,8 @@ final class StreamLink: ConnectionLink {
   /// Nil after the connection was closed. What the stream tells from here on is for the connection.
   var connection: Connection?
   private var isReading = true
+  /// While input waits for a sign of life: the position up to which the peer must acknowledge the output.
+  private var awaitedPosition: UInt64?
   /// Writes that were not taken yet.
   private var waiting: [(Result<Void, any Error>) -> Void] = []
 
@@ -60,6 +63,10 @@ final class StreamLink: ConnectionLink {
 
   var isUnanswered: Bool { stream.unacknowledgedByteCount > 0 }
 
+  var hasEnded: Bool { stream.isClosed || stream.hasRemoteEnded }
+
+  func dropOutput() { stream.destroy() }
+
   func closeConnection() { connection?.close() }
 
   /// Forgets a closed connection whose peer does not answer its end.
@@ -67,6 +74,34 @@ final class StreamLink: ConnectionLink {
     guard connection == nil, !stream.isClosed else { return }
     stream.destroy()
     onOutput()
+  }
+
+  // MARK: After the process has stood still
+
+  /// Whether the peer has connected to this side, as callers do.
+  var isAccepted: Bool { connection?.role == .responder }
+
+  /// Holds the input back until the peer shows that it is still there. A caller that was killed meanwhile has not
+  /// said so, and its calls must not be carried out now.
+  ///
+  /// - Returns: whether it waits.
+  func awaitSignOfLife() -> Bool {
+    // An earlier question stands, or a node whose every turn is slow would never read.
+    if isAccepted, awaitedPosition == nil {
+      connection?.probe()
+      awaitedPosition = stream.outputPositions.upperBound
+    }
+    return awaitedPosition != nil
+  }
+
+  /// Passes the input on if the peer has answered.
+  ///
+  /// - Returns: whether the wait is over.
+  func takeSignOfLife() -> Bool {
+    guard hasEnded || stream.outputPositions.lowerBound >= awaitedPosition ?? 0 else { return false }
+    awaitedPosition = nil
+    deliver()
+    return true
   }
 
   // MARK: From the stream
@@ -83,7 +118,7 @@ final class StreamLink: ConnectionLink {
 
   private func deliver() {
     guard let connection else { return stream.read { _ in } }
-    guard isReading, stream.unreadByteCount > 0 else { return }
+    guard isReading, awaitedPosition == nil, stream.unreadByteCount > 0 else { return }
     stream.read { connection.read($0) }
     connection.readCompleted()
   }

@@ -22,8 +22,16 @@ protocol ConnectionLink: AnyObject {
   /// Whether the peer has not confirmed everything that was written. Always false where the system tells when a peer is
   /// gone.
   var isUnanswered: Bool { get }
+
+  /// Whether the peer has ended the link behind the bytes that were not passed on yet.
+  var hasEnded: Bool { get }
+
+  /// Makes ``close()`` drop what was not sent, so that the peer learns of the end before it has read the rest.
+  func dropOutput()
 }
 
 extension ConnectionLink {
   var isUnanswered: Bool { false }
+  var hasEnded: Bool { false }
+  func dropOutput() {}
 }

@@ -3,6 +3,7 @@ internal import NIOCore
 /// Carries a connection over a TCP or Unix socket.
 final class SocketLink: ConnectionLink {
   private let channel: any NIOCore.Channel
+  private lazy var state = SocketState(channel)
 
   init(_ channel: any NIOCore.Channel) { self.channel = channel }
 
@@ -13,6 +14,10 @@ final class SocketLink: ConnectionLink {
   func setReading(_ isReading: Bool) { try? channel.syncOptions?.setOption(.autoRead, value: isReading) }
 
   func end() { channel.close(mode: .output, promise: nil) }
+
+  var hasEnded: Bool { !channel.isActive || state?.hasInputEnded == true }
+
+  func dropOutput() { if channel.isActive { state?.resetAtClose() } }
 
   func close() { channel.close(promise: nil) }
 }

@@ -152,4 +152,7 @@ public final class RPCClient: Sendable {
   public func close() {
     connection.execute { connection in connection.close() }
   }
+
+  /// The same, and lets the server know at once, however many calls it has yet to read.
+  package func abort() { connection.execute { connection in connection.abort() } }
 }

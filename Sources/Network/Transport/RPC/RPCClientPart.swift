@@ -92,7 +92,11 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
   var nextDeadline: UInt64? { endpoint?.nextDeadline }
 
   func expire(at now: UInt64, on connection: Connection) {
-    finish(endpoint?.expire(at: now, on: &connection.mux) ?? [])
+    guard let channel = endpoint?.channel, let events = endpoint?.expire(at: now, on: &connection.mux) else { return }
+    for case .finished(let id, _) in events {
+      try? connection.mux.send(type: GivingUp.type, on: channel) { $0.uint(id) }
+    }
+    finish(events)
     closeIfDone(connection)
   }
 

@@ -5,12 +5,16 @@ internal import ProtomuxRPC
 /// loop.
 final class RPCDispatcher: @unchecked Sendable {
   private let service: any RPCService
+  let turns: Turns
   private var calls: [RPCCall] = []
   private var isScheduled = false
   /// The number of open connections. With only one, there is nothing to wait for.
   var connectionCount = 0
 
-  init(service: any RPCService) { self.service = service }
+  init(service: any RPCService, turns: Turns) {
+    self.service = service
+    self.turns = turns
+  }
 
   func add(_ call: RPCCall) { calls.append(call) }
 

@@ -50,7 +50,7 @@ public final class RPCServer: Sendable {
     parts: @escaping MakeParts = { _, _ in [] }
   ) async throws(TransportError) -> RPCServer {
     let settings = settings ?? RPCServerSettings(publicKey: keyPair.publicKey)
-    let dispatcher = RPCDispatcher(service: service)
+    let dispatcher = RPCDispatcher(service: service, turns: loop.turns)
     let makeSession: Listener.MakeSession = { peer, connection in
       guard settings.admits(peer) else { return nil }
       let calls = RPCServerPart(connection, peer: peer, settings: settings, dispatcher: dispatcher)

@@ -3,6 +3,7 @@ internal import HypercoreCrypto
 internal import NIOCore
 internal import Protomux
 internal import ProtomuxRPC
+internal import Synchronization
 
 final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   /// A reference cycle on purpose: the connection releases its session when it ends.
@@ -21,6 +22,13 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   /// Calls among them that the service wants to be asked again.
   private var postponed: [RPCCall] = []
   private var isAskingAgain = false
+  /// The calls that the caller has given up, while any call is unanswered.
+  private let givenUp = Mutex<Set<CallID>>([])
+
+  private struct CallID: Hashable {
+    let id: UInt64
+    let channel: MuxChannel
+  }
 
   init(_ connection: Connection, peer: Peer, settings: RPCServerSettings, dispatcher: RPCDispatcher) {
     self.connection = connection
@@ -46,6 +54,13 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     switch event {
     case .offered: return
     case .opened(let channel, let handshake): verify(handshake, of: channel)
+    case .message(let channel, GivingUp.type, let payload):
+      guard let message = try? GivingUp(decoding: payload.span.bytes), endpoints[channel]?.isAnswerOwed == true else {
+        return
+      }
+      givenUp.withLock {
+        if $0.count < 4 * maximumDeferredCount { $0.insert(CallID(id: message.id, channel: channel)) }
+      }
     case .message(let channel, let type, let payload):
       // This side makes no calls, so only requests can arrive.
       guard
@@ -55,6 +70,11 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
       dispatcher.add(RPCCall(peer: peer, request: request, part: self, channel: channel))
     case .closed(let channel, _): endpoints[channel] = nil
     }
+  }
+
+  func isAbandoned(_ id: UInt64, on channel: MuxChannel) -> Bool {
+    connection.hasEnded || connection.eventLoop.inEventLoop && endpoints[channel] == nil
+      || givenUp.withLock { $0.contains(CallID(id: id, channel: channel)) }
   }
 
   func owns(_ channel: MuxChannel) -> Bool { endpoints[channel] != nil }
@@ -93,6 +113,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     guard connection.closeReason == nil else { return }
     endpoints[channel]?.respond(to: id, result, on: &connection.mux)
     hasOutput = true
+    if !endpoints.values.contains(where: \.isAnswerOwed) { givenUp.withLock { $0 = [] } }
   }
 
   /// Answers a call whose outcome was deferred.
@@ -118,7 +139,8 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   private static let repeatedCount = 8
 
   func postpone(_ call: RPCCall) {
-    postponed.append(call)
+    // The oldest first: only a call that has its turn holds a part of its reply.
+    postponed.insert(call, at: postponed.lastIndex { $0.request.id <= call.request.id }.map { $0 + 1 } ?? 0)
     askAgainSoon()
   }
 
@@ -127,7 +149,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   private func askAgainSoon() {
     guard !postponed.isEmpty, !isAskingAgain else { return }
     isAskingAgain = true
-    connection.eventLoop.execute { [self] in
+    dispatcher.turns.add { [self] in
       isAskingAgain = false
       // When it is not, this is called again as soon as it is.
       guard connection.closeReason == nil, connection.isWritable else { return }

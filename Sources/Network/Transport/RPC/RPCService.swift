@@ -31,6 +31,13 @@ public struct RPCCall: Sendable {
   /// Whether the caller connected from this machine; see ``Connection/comesFromThisMachine``.
   public var comesFromThisMachine: Bool { part.connection.comesFromThisMachine }
 
+  /// Whether nobody waits for the answer any more: the caller has gone, or has said that it gave up. It may have
+  /// repeated the call elsewhere, and made newer ones. False for an event, for which nobody ever waits. From any thread.
+  package var isAbandoned: Bool { !request.isEvent && part.isAbandoned(request.id, on: channel) }
+
+  /// What the service has done so far. It stays with a call that is postponed.
+  package var progress: (any AnyObject & Sendable)?
+
   let part: RPCServerPart
   let channel: MuxChannel
 

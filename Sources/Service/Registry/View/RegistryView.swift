@@ -99,30 +99,19 @@ public final class RegistryView {
 
   /// One page of the entries that pass all filters of a request and another one; see ``list(_:)``.
   public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool) throws -> ListResponse {
-    let limit = request.effectiveLimit
+    var (scan, work) = (EntryScan(request), Int.max)
+    while true { if let page = try scan.advance(in: self, work: &work, where: isWanted) { return page } }
+  }
+
+  /// The records among which the entries of a request are.
+  func candidates(_ request: ListRequest) throws -> RecordIterator {
     let (name, filter) = Self.selection(request)
     var bounds = Bounds<Value>(gte: filter, lte: filter)
     if let after = request.after {
       let position = Self.join(filter, after)
       if request.reverse { bounds.lt = position } else { bounds.gt = position }
     }
-    var records = try database.find(name, bounds, reverse: request.reverse)
-    var entries: [Entry] = []
-    var last: String?
-    var size = Size()
-    var seen = 0
-    while let record = try records.next() {
-      if entries.count == limit || size.count >= Self.maximumPageSize || seen == Self.maximumScan {
-        return ListResponse(entries: entries, next: last)
-      }
-      seen += 1
-      guard let entry = Entry(record) else { continue }
-      last = entry.name
-      guard request.wants(entry), isWanted(entry) else { continue }
-      entries.append(entry)
-      entry.measure(&size)
-    }
-    return ListResponse(entries: entries)
+    return try database.find(name, bounds, reverse: request.reverse)
   }
 
   /// The index to search and its filter. Uses the filter that is likely to leave the fewest entries.

@@ -1,10 +1,11 @@
 import ByteCoding
 import Registry
+import RegistryCalls
 
 /// What a node does for a ``RegistryMethod``.
 enum MethodHandler: Sendable {
   /// Computes the reply to a request from the stored data.
-  typealias Answer = @Sendable (RegistryService, [UInt8]) throws -> [UInt8]
+  typealias Answer = @Sendable (RegistryService, RegistryService.Call) throws -> [UInt8]
   /// Decides which operations a request appends. ``WriteBatch`` checks them. The reply is empty.
   typealias Operations = @Sendable (inout WriteBatch, [UInt8]) throws -> [RegistryOperation]
 
@@ -32,7 +33,15 @@ enum MethodHandler: Sendable {
     "delete-entry": writing { (_, name: EntryName) in [.deleteEntry(name)] },
     "get-entry": reading { (view, request: EntryName) in EntryResult(try view.get(request.name)) },
     "get-entry-by-drive-key": reading { (view, request: DriveKey) in EntryResult(try view.get(driveKey: request.key)) },
-    "list-entries": reading { (view, request: ListRequest) in try view.list(request) },
+    "list-entries": .read { service, call in
+      let (request, view): (ListRequest, _) = (try decode(call.value), service.node.view)
+      guard let progress = call.progress else { return try view.list(request).encoded() }
+      return try service.share(of: call.caller) { try progress.list(request, in: view, work: &$0) }.encoded()
+    },
+    RegistryMethod.waitSigned: .read { service, call in
+      guard try (call.progress ?? CallProgress()).isSigned(by: service.node) else { throw RegistryFailure.notSigned }
+      return []
+    },
     "status": .read { service, _ in try service.status().encoded() },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
     "add-writer": writing { (_, writer: WriterKey) in [.addWriter(writer)] },
@@ -42,7 +51,7 @@ enum MethodHandler: Sendable {
   private static func reading<Request: CompactDecodable & SendableMetatype>(
     _ handler: @escaping @Sendable (RegistryView, Request) throws -> any CompactEncodable
   ) -> MethodHandler {
-    .read { service, bytes in try handler(service.node.view, decode(bytes)).encoded() }
+    .read { service, call in try handler(service.node.view, decode(call.value)).encoded() }
   }
 
   private static func writing<Request: CompactDecodable & SendableMetatype>(

@@ -16,6 +16,11 @@ public final class RegistryService {
     public var provenRight: RegistryRights.Need?
     /// What must hold for a call that writes; nil for nothing.
     public var condition: EntryCondition?
+    /// Whether the caller has gone or given up. The node then drops a call that writes: the caller may have repeated it
+    /// at another node, and made newer calls that it would undo.
+    package var isAbandoned: @Sendable () -> Bool = { false }
+    /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
+    package var progress: CallProgress?
     /// Answers the call instead of a method, which then only names it.
     var answer: MethodHandler.Answer?
 
@@ -56,6 +61,9 @@ public final class RegistryService {
   /// Name and version of the program, reported by `status`.
   public let software: String?
 
+  /// What each caller may still read in this batch; see ``share(of:_:)``.
+  private var shares: [Fixed32: Int] = [:]
+
   /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.
   public static let maximumOperationSize = RegistryMethod.maximumWriteSize
 
@@ -79,6 +87,7 @@ public final class RegistryService {
     var reads: [(index: Int, answer: MethodHandler.Answer)] = []
     var writes: [(index: Int, operations: MethodHandler.Operations)] = []
     var looksAtEntries = false
+    shares = [:]
     for (index, call) in calls.enumerated() {
       do throws(RegistryFailure) {
         if let answer = call.answer {
@@ -102,6 +111,7 @@ public final class RegistryService {
       for (index, operations) in writes {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
+          if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
           if let condition = calls[index].condition { try condition.check(batch.entry(condition.name)) }
           try batch.append(operations(&batch, calls[index].value))
         } catch let error as RegistryFailure {
@@ -131,12 +141,20 @@ public final class RegistryService {
     for (index, answer) in reads {
       results[index] = Result { () throws(RegistryFailure) in
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
-        let reply = try attempt { try answer(self, calls[index].value) }
+        let reply = try attempt { try answer(self, calls[index]) }
         byteCount += reply.count
         return reply
       }
     }
     return results
+  }
+
+  /// Lends out the work that a caller may still cause in this batch, in the unit of ``EntryScan``: about 10 ms in all.
+  /// Callers without a key share one amount.
+  package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
+    var work = shares[caller] ?? 512
+    defer { shares[caller] = work }
+    return try body(&work)
   }
 
   private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {

@@ -44,6 +44,11 @@ struct WriteBatch {
     switch operation {
     case .putEntry(let entry):
       if entry.name.isEmpty { throw RegistryFailure.refused("The entry has no name", code: "BAD_ENTRY") }
+      for (field, text) in [("name", entry.name), ("type", entry.type), ("owner", entry.owner)] {
+        try RegistryMethod.excess("The entry's " + field, text).map {
+          throw RegistryFailure.refused($0, code: "TOO_LARGE")
+        }
+      }
     case .deleteEntry:
       let doubt = try deletionDoubt ?? service.membersInDoubt?(operation)
       deletionDoubt = .some(doubt)

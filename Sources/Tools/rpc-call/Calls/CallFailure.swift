@@ -47,7 +47,7 @@ extension CallFailure {
 
   /// Codes of failures that may pass, with nothing wrong in the call: for example, the server's disk is full, or its
   /// commands are too busy.
-  private static let passing: Set = [FailureCode.storeError, "BUSY", "STOPPING"]
+  private static let passing: Set = [FailureCode.storeError, FailureCode.notSigned, "BUSY", "STOPPING"]
 
   /// The texts of refusals from nodes that send no code: the caller or the node lacks a right.
   private static let refusals: Set = [

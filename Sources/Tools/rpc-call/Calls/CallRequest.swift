@@ -6,6 +6,8 @@ struct CallRequest: Sendable {
   var line: UInt64 = 0
   /// Why there is nothing to send: this item of a batch is not a valid request.
   var problem: InputProblem?
+  /// Whether the call went to another server before, which may still carry it out.
+  var isRepeated = false
 }
 
 /// An item of a batch that is not a valid request.

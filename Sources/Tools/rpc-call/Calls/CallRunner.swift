@@ -2,6 +2,7 @@ import CompactEncoding
 import DequeModule
 import HypercoreCrypto
 import ProtomuxRPC
+import RegistryCalls
 import ToolKit
 import Transport
 import TransportToolKit
@@ -18,7 +19,10 @@ final class CallRunner {
     case inputEnded(ToolError?)
     case connected(Int, RPCClient, sent: CallWindow.Batch)
     case finished(Int, connection: Int, Result<[UInt8], RPCError>)
+    case signed([Int], connection: Int, Result<[UInt8], RPCError>)
     case disconnected(Int, TransportError)
+    /// The network has sent all that it was given.
+    case flushed
   }
 
   struct Settings: Sendable {
@@ -27,6 +31,13 @@ final class CallRunner {
     var method: String
     var timeoutMilliseconds: UInt64
     var retryCount: Int
+    /// Whether a call is done only when its write is final and signed.
+    var waitsUntilSigned = false
+    /// Whether other callers may have the same identity.
+    var hasKeptIdentity = false
+
+    /// Whether a call may change something, as any method of another service may.
+    var mayWrite: Bool { RegistryMethod.named(method)?.need != .read }
 
     /// The longest time for one attempt. With several servers, each attempt gets an equal share of the time limit.
     var attemptMilliseconds: UInt64 {
@@ -39,6 +50,16 @@ final class CallRunner {
     case waiting(until: UInt64)
     case connecting(until: UInt64)
     case open(RPCClient)
+  }
+
+  /// Why an attempt has failed.
+  private enum Cause {
+    /// The server said nothing in time. It may only stand still.
+    case timeout
+    case integrity
+    /// The server has proved its key, and then ended the connection.
+    case hangUp
+    case other
   }
 
   static let maximumCallCount = 256
@@ -61,6 +82,9 @@ final class CallRunner {
   /// The number of the latest connection. Events of earlier connections are ignored.
   private var connection = 0
   private var isIntegrityFailure = false
+  private var lastCause: Cause?
+  /// Whether the server was asked to say when the stored calls are signed.
+  private var isAskingForSignatures = false
   /// Why the last server could not be reached by its key.
   private var dhtFailure: DHTFailure?
   private var generator = SystemRandomNumberGenerator()
@@ -84,6 +108,7 @@ final class CallRunner {
         for event in events { try handle(event) }
         try advance()
       } catch {
+        flush()
         try take(window.takeAnswered())
         throw error
       }
@@ -97,6 +122,15 @@ final class CallRunner {
       events = mailbox.take(until: nextTime)
     }
     if let inputError { throw inputError }
+  }
+
+  /// Waits until the server was told of the end. Nobody does that for a stream of datagrams when the process exits.
+  private func flush() {
+    loop.execute { [loop, mailbox] in loop.execute { mailbox.post(.flushed) } }
+    let end = monotonicMilliseconds() + Self.graceMilliseconds
+    while monotonicMilliseconds() < end {
+      for case .flushed in mailbox.take(until: end) { return }
+    }
   }
 
   private var nextTime: UInt64 {
@@ -121,12 +155,10 @@ final class CallRunner {
   private func advance() throws(ToolError) {
     let now = monotonicMilliseconds()
     admit(now)
-    if let endTime, now >= endTime {
-      throw giveUp(.timeout(milliseconds: settings.timeoutMilliseconds), "no answer within \(time)")
-    }
+    if let endTime, now >= endTime { throw timeOut() }
     switch link {
     case .connecting(let until) where now >= until:
-      try linkFailed("no connection within \(settings.attemptMilliseconds) ms", isIntegrity: false)
+      try linkFailed("no connection within \(settings.attemptMilliseconds) ms", .timeout)
     case .waiting(let until) where now >= until: link = .none
     default: break
     }
@@ -136,7 +168,18 @@ final class CallRunner {
       let batch = window.unsent
       window.sent(batch)
       Self.send(batch, on: client, connection, settings, mailbox)
+      if settings.waitsUntilSigned, !isAskingForSignatures { askForSignatures(client) }
     default: break
+    }
+  }
+
+  /// This question has no limit of its own: another server would only store the same writes once more.
+  private func askForSignatures(_ client: RPCClient) {
+    let numbers = window.stored
+    guard !numbers.isEmpty else { return }
+    isAskingForSignatures = true
+    client.call(RegistryMethod.waitSigned, [], timeoutMilliseconds: nil) { [mailbox, connection] result in
+      mailbox.post(.signed(numbers, connection: connection, result))
     }
   }
 
@@ -195,15 +238,34 @@ final class CallRunner {
       inputIsOver = true
       inputError = error
     case .connected(let number, let client, let batch):
-      guard number == connection, case .connecting = link else { return client.close() }
+      guard number == connection, case .connecting = link else { return client.abort() }
       link = .open(client)
       window.sent(batch)
     case .finished(let number, let connection, let result): try finished(number, connection, result)
+    case .signed(let numbers, let connection, let result): if connection == self.connection { signed(numbers, result) }
     case .disconnected(let number, let reason):
       guard number == connection else { return }
       dhtFailure = reason.dhtFailure
-      try linkFailed(text(of: reason), isIntegrity: reason.isIntegrityFailure)
+      try linkFailed(text(of: reason), cause(reason))
+    case .flushed: break
     }
+  }
+
+  private func signed(_ numbers: [Int], _ result: Result<[UInt8], RPCError>) {
+    guard case .failure(var error) = result else {
+      isAskingForSignatures = false
+      for number in numbers { window.sign(number) }
+      return
+    }
+    // The end of the connection is a separate event.
+    if error.code == .channelClosed || error.code == .channelDestroyed { return }
+    isAskingForSignatures = false
+    if error.cause?.code == FailureCode.notSigned { return }
+    if error.code == RPCError.unknownMethod("").code {
+      error = .requestFailed(
+        .init("the server has stored the write, but cannot tell when it is signed", code: "CANNOT_WAIT"))
+    }
+    for number in numbers { _ = window.answer(number, .failure(error)) }
   }
 
   private func finished(_ number: Int, _ connection: Int, _ result: Result<[UInt8], RPCError>) throws(ToolError) {
@@ -213,13 +275,28 @@ final class CallRunner {
       case .channelClosed, .channelDestroyed: return
       case .timeoutExceeded:
         guard connection == self.connection else { return }
-        return try linkFailed("no answer within \(settings.attemptMilliseconds) ms", isIntegrity: false)
+        return try linkFailed("no answer within \(settings.attemptMilliseconds) ms", .timeout)
       default: break
       }
     }
-    if window.answer(number, result) {
-      rotation.answered()
-      isIntegrityFailure = false
+    if settings.waitsUntilSigned, case .success(let reply) = result {
+      // Only the server that has stored a write can say when it is signed.
+      guard connection == self.connection else { return }
+      window.store(number, reply)
+    } else if !window.answer(number, result) {
+      return
+    }
+    rotation.answered()
+    isIntegrityFailure = false
+    lastCause = nil
+  }
+
+  private func cause(_ reason: TransportError) -> Cause {
+    switch reason {
+    case _ where reason.isIntegrityFailure: .integrity
+    case .connectTimeout, .handshakeTimeout, .idleTimeout: .timeout
+    case _ where reason.dhtFailure == .noAnswer || reason.dhtFailure == .unreachable: .timeout
+    default: if case .open = link { .hangUp } else { .other }
     }
   }
 
@@ -231,34 +308,80 @@ final class CallRunner {
     }
   }
 
-  private func linkFailed(_ reason: String, isIntegrity: Bool) throws(ToolError) {
+  private func closeLink() {
     connection += 1
-    if case .open(let client) = link { client.close() }
+    if case .open(let client) = link { client.abort() }
     link = .none
-    window.rewind()
+    isAskingForSignatures = false
+  }
+
+  private func linkFailed(_ reason: String, _ cause: Cause) throws(ToolError) {
+    closeLink()
+    let doubtCount = window.inDoubt.count
     // A server may close an idle connection.
-    guard window.hasUnanswered else { return }
+    guard window.hasUnanswered else { return window.rewind() }
     let server = settings.servers[rotation.current]
     Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)")
-    isIntegrityFailure = isIntegrityFailure || isIntegrity
-    rotation.failed(isFinal: isIntegrity)
-    let failures = rotation.failureCount
-    guard failures <= settings.retryCount, !rotation.isExhausted else {
-      throw giveUp(.closed, failures == 1 ? "no answer" : "no answer in \(failures) attempts")
+    isIntegrityFailure = isIntegrityFailure || cause == .integrity
+    lastCause = cause
+    // The time limit ends a row of timeouts. Without retries, no call is made twice.
+    rotation.failed(
+      isFinal: cause == .integrity, isTimeout: cause == .timeout && (settings.retryCount > 0 || doubtCount == 0))
+    guard rotation.hardFailureCount <= settings.retryCount, !rotation.isExhausted else {
+      throw giveUp(.closed, rotation.failureCount == 1 ? "no answer" : "no answer in \(rotation.failureCount) attempts")
     }
+    if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
+    // One node keeps the order of its own log.
+    let mayUndo =
+      settings.mayWrite && doubtCount > 0 && settings.servers.contains { $0.peer.publicKey != server.peer.publicKey }
+    if mayUndo {
+      Messages.warning(
+        "\(server.place) may have stored what is now repeated (\(Self.calls(doubtCount))): "
+          + "it may take effect again later, and undo newer writes")
+    }
+    window.rewind(marksRepeats: mayUndo)
     let delay = rotation.delayMilliseconds(using: &generator)
     if delay > 0 { link = .waiting(until: monotonicMilliseconds() + delay) }
   }
 
+  private static func calls(_ count: Int) -> String { count == 1 ? "1 call" : "\(count) calls" }
+
+  private func timeOut() -> ToolError {
+    let timeout = RPCError.timeout(milliseconds: settings.timeoutMilliseconds)
+    guard let oldest = window.stored.first, oldest == window.inDoubt.first else {
+      return giveUp(timeout, "no answer within \(time)")
+    }
+    let text = "stored at \(settings.servers[rotation.current].place), but not signed within \(time)"
+    for number in window.stored {
+      _ = window.answer(number, .failure(.requestFailed(.init(text, code: FailureCode.notSigned))))
+    }
+    closeLink()
+    window.abandon(timeout)
+    return ToolError(
+      .temporary, "\(settings.method): \(text)",
+      hint: "it counts once a majority of the indexers votes; `rpc-call node-status` tells what the node waits for")
+  }
+
   private func giveUp(_ error: RPCError, _ text: String) -> ToolError {
-    window.abandon(error)
+    closeLink()
+    let doubtCount = window.abandon(error)
     if isIntegrityFailure, rotation.isExhausted {
       return ToolError(.integrity, text, hint: "check the key and the address of the server")
     }
-    let hint =
-      dhtFailure?.nextStep
-      ?? (settings.servers.count == 1 ? "is the server running? `rpc-call --ping` tells more" : nil)
-    return ToolError(.temporary, "\(settings.method): \(text)", hints: hint.map { [$0] } ?? [])
+    var hints = [dhtFailure?.nextStep ?? nextStep].compactMap(\.self)
+    if settings.mayWrite, doubtCount > 0 {
+      hints.append("what was sent without an answer (\(Self.calls(doubtCount))) may have taken effect, or may yet")
+    }
+    return ToolError(.temporary, "\(settings.method): \(text)", hints: hints)
+  }
+
+  private var nextStep: String? {
+    guard lastCause == .hangUp else {
+      return settings.servers.count == 1 ? "is the server running? `rpc-call --ping` tells more" : nil
+    }
+    guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
+    return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "
+      + "so callers that run at the same time need an --identity each"
   }
 }
 

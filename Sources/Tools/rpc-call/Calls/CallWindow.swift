@@ -2,11 +2,22 @@ import ProtomuxRPC
 
 /// The calls in progress. They are sent in order, answered in any order, and taken out in order.
 struct CallWindow {
+  private enum State {
+    case open
+    /// The server has replied, and has yet to say that the write is signed.
+    case stored([UInt8])
+    case answered(Result<[UInt8], RPCError>)
+  }
+
   private struct Slot {
-    let request: CallRequest
+    var request: CallRequest
     /// When the call times out, including all attempts.
     let deadline: UInt64
-    var result: Result<[UInt8], RPCError>?
+    var state = State.open
+
+    var isOpen: Bool { if case .open = state { true } else { false } }
+    var reply: [UInt8]? { if case .stored(let reply) = state { reply } else { nil } }
+    var result: Result<[UInt8], RPCError>? { if case .answered(let result) = state { result } else { nil } }
   }
 
   private var slots: [Slot] = []
@@ -27,7 +38,7 @@ struct CallWindow {
   /// Adds a call. An invalid request keeps its place in the order but is never sent.
   mutating func admit(_ request: CallRequest, deadline: UInt64) {
     guard request.problem == nil else {
-      return slots.append(Slot(request: request, deadline: deadline, result: .success([])))
+      return slots.append(Slot(request: request, deadline: deadline, state: .answered(.success([]))))
     }
     slots.append(Slot(request: request, deadline: deadline))
     unansweredCount += 1
@@ -46,7 +57,7 @@ struct CallWindow {
   /// All unanswered calls that were not sent on this connection yet.
   var unsent: Batch {
     var batch = Batch(end: first + slots.count)
-    for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.result == nil {
+    for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.isOpen {
       batch.numbers.append(number)
       batch.bodies.append(slot.request.body)
       batch.deadline = min(batch.deadline, slot.deadline)
@@ -59,23 +70,47 @@ struct CallWindow {
     sentEnd = max(sentEnd, nextToSend)
   }
 
+  /// The calls that were sent on this connection and have no answer. The server may have carried them out, or may yet.
+  var inDoubt: [Int] { (first..<nextToSend).filter { slots[$0 - first].result == nil } }
+
+  /// The calls that wait for signatures.
+  var stored: [Int] { (first..<nextToSend).filter { slots[$0 - first].reply != nil } }
+
   /// After a connection has ended, all unanswered calls must be sent again.
-  mutating func rewind() { nextToSend = first }
+  ///
+  /// - Parameter marksRepeats: whether it matters that those in doubt may be carried out twice.
+  mutating func rewind(marksRepeats: Bool = false) {
+    for number in inDoubt {
+      slots[number - first].state = .open
+      if marksRepeats { slots[number - first].request.isRepeated = true }
+    }
+    nextToSend = first
+  }
+
+  /// Keeps a reply until ``sign(_:)``.
+  mutating func store(_ number: Int, _ reply: [UInt8]) { slots[number - first].state = .stored(reply) }
+
+  mutating func sign(_ number: Int) { _ = slots[number - first].reply.map { answer(number, .success($0)) } }
 
   /// Stores an answer. Returns false when the call has one already.
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {
     guard number >= first, number < first + slots.count, slots[number - first].result == nil else { return false }
-    slots[number - first].result = result
+    slots[number - first].state = .answered(result)
     unansweredCount -= 1
     if case .success(let bytes) = result { byteCount += bytes.count }
     return true
   }
 
   /// Fails every unanswered call that was sent, and drops those that were never sent.
-  mutating func abandon(_ error: RPCError) {
+  ///
+  /// - Returns: how many have failed.
+  @discardableResult
+  mutating func abandon(_ error: RPCError) -> Int {
+    let before = unansweredCount
     for number in first..<max(first, min(sentEnd, first + slots.count)) { _ = answer(number, .failure(error)) }
     while slots.count > max(0, sentEnd - first) { byteCount -= slots.removeLast().request.body.count }
-    unansweredCount = 0
+    defer { unansweredCount = 0 }
+    return before - unansweredCount
   }
 
   /// Removes the answered calls at the front, up to the first unanswered one.

@@ -5,6 +5,8 @@ struct ServerRotation: Sendable {
   private(set) var current: Int
   /// Failures since the last answer.
   private(set) var failureCount = 0
+  /// Those of them that were more than a timeout.
+  private(set) var hardFailureCount = 0
 
   private let count: Int
   private var excluded: Set<Int> = []
@@ -19,15 +21,16 @@ struct ServerRotation: Sendable {
   var isExhausted: Bool { excluded.count == count }
 
   mutating func answered() {
-    failureCount = 0
+    (failureCount, hardFailureCount) = (0, 0)
     tried = []
   }
 
   /// Notes that the current server failed, and moves on to the next.
   ///
   /// - Parameter isFinal: whether never to call the failed server again.
-  mutating func failed(isFinal: Bool) {
+  mutating func failed(isFinal: Bool, isTimeout: Bool = false) {
     failureCount += 1
+    if !isTimeout { hardFailureCount += 1 }
     tried.insert(current)
     if isFinal { excluded.insert(current) }
     guard !isExhausted else { return }

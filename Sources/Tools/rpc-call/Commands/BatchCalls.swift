@@ -77,6 +77,7 @@ struct BatchCalls {
       if let name = request.name { object["name"] = .string(name) }
       for (name, member) in failure.members { object[name] = member }
     }
+    if request.isRepeated { object["repeated"] = true }
     return .object(object)
   }
 }

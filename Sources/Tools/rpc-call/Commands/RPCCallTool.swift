@@ -51,6 +51,9 @@ struct RPCCallTool: ToolCommand {
   @Option(name: .customLong("retries"), help: ArgumentHelp("How often to try again after a failure.", valueName: "n"))
   var retries = 3
 
+  @Flag(name: .customLong("wait-signed"), help: "Report a write as done only when it is final and signed.")
+  var waitsUntilSigned = false
+
   @Flag(name: .customLong("batch"), help: "Make a call for each line of standard input, like - instead of JSON.")
   var batch = false
 
@@ -163,7 +166,8 @@ struct RPCCallTool: ToolCommand {
     var generator = SystemRandomNumberGenerator()
     return CallRunner.Settings(
       servers: servers, identity: try identity.map(KeyFile.read) ?? KeyPair(using: &generator), method: method ?? "",
-      timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries)
+      timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
+      waitsUntilSigned: waitsUntilSigned, hasKeptIdentity: identity != nil)
   }
 
   private func loadSchema() throws(ToolError) -> Schema? {

@@ -34,7 +34,15 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
     guard exchange.isOpen else { return }
     switch step {
     case .answer(let response): exchange.answer(Router.complete(response))
-    case .ask(let call, let next): ask(call) { [self] in take(next($0), exchange) }
+    case .ask(var call, let next):
+      nonisolated(unsafe) let exchange = exchange
+      call.isAbandoned = { exchange.checkAbandoned() }
+      call.progress = CallProgress()
+      ask(call) { [self] result in
+        let step = next(result)
+        guard case .ask = step else { return take(step, exchange) }
+        loop.turns.add { [self] in if !exchange.checkAbandoned() { take(step, exchange) } }
+      }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
     case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }
     case .follow(let feed):
@@ -54,7 +62,9 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
       }
     }
     waiting.append(
-      NodeCalls.LateCall(call: call, reply: reply, postpone: { [unowned self] in ask(call, reply) }))
+      NodeCalls.LateCall(call: call, reply: reply) { [self] in
+        loop.turns.add { [self] in if !call.isAbandoned() { ask(call, reply) } }
+      })
   }
 
   /// Sends new changes to the clients that follow them. Call it whenever the view may have changed.

@@ -29,12 +29,14 @@ final class HTTPFeeds {
   /// Makes a call to the registry.
   var ask: ((RegistryService.Call, @escaping (Result<[UInt8], RegistryFailure>) -> Void) -> Void)?
   private let host: NodeHost
+  private let turns: Turns
   private var clients: [ObjectIdentifier: Client] = [:]
   private var seen: Fixed32?
   private var alarm: Alarm?
 
   init(_ host: NodeHost, on loop: TransportLoop) {
     self.host = host
+    turns = loop.turns
     alarm = Alarm(on: loop) { [unowned self] now in beat(now) }
   }
 
@@ -68,13 +70,20 @@ final class HTTPFeeds {
     client.isBehind = false
     ask?(client.feed.question) { [weak self] result in
       client.isAsking = false
+      guard let self else { return }
       switch result {
       case .success(let events):
+        // A fast client that begins far back would have the node to itself.
+        client.isAsking = events.count >= ChangeFeed.portionByteCount
         if !events.isEmpty {
           client.isBehind = true
           client.stream.write(events)
         }
-        self?.advance(client)
+        guard events.count >= ChangeFeed.portionByteCount else { return advance(client) }
+        turns.add { [weak self] in
+          client.isAsking = false
+          self?.advance(client)
+        }
       // The client comes back with its position, perhaps to another node.
       case .failure: client.stream.end()
       }

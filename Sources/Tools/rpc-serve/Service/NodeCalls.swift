@@ -10,7 +10,8 @@ import Transport
 /// The calls that the registry answers, either at once or after what they need has arrived.
 ///
 /// While another process writes to the store, calls that write wait, and all others are answered. A call that needs
-/// missing blocks of the view waits until they have arrived.
+/// missing blocks of the view waits until they have arrived, and `wait-signed` until the indexers have signed. Writes
+/// keep their order, whatever they wait for.
 ///
 /// Use it only on the event loop, except where a comment says otherwise.
 final class NodeCalls: @unchecked Sendable {
@@ -18,6 +19,7 @@ final class NodeCalls: @unchecked Sendable {
   /// Calls that wait until no other process is writing, in the order in which they arrived.
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
+  private var signing: [LateCall] = []
   private var isRetrying = false
   private var alarm: Alarm?
   /// Called when the state of the node may have changed.
@@ -57,6 +59,7 @@ final class NodeCalls: @unchecked Sendable {
     alarm = Alarm(on: loop) { [unowned self] _ in retryWriting() }
     host.onTurn = { [unowned self] in
       retryFetching()
+      answerSigned()
       onTurn?()
     }
     host.start(on: loop)
@@ -64,26 +67,35 @@ final class NodeCalls: @unchecked Sendable {
 
   func answer(_ calls: [RPCCall]) -> [RPCOutcome] {
     guard !calls.isEmpty else { return [] }
-    // Calls that waited come first, so that a caller's writes keep their order.
     let isReadingOnly = host.isWrittenByOthers
-    let earlier = isReadingOnly ? [] : take(&writing)
-    let results = ask(earlier.map(\.call) + calls.map { RegistryService.Call($0) }, isReadingOnly)
+    let asked = calls.map { RegistryService.Call($0) }
+    let earlier = isReadingOnly ? [] : takeWrites(before: asked)
+    let results = ask(earlier.map(\.call) + asked, isReadingOnly)
     for (late, result) in zip(earlier, results) { settle(late, result) }
-    return zip(calls, results[earlier.count...]).map { call, result in
+    return zip(zip(calls, asked), results[earlier.count...]).map { call, result in
+      if case .failure = result, postpone(LateCall(call.0, call.1), result) { return .deferred }
+      count(call.1, result)
       switch result {
       case .success(let value): return .value(value)
-      case .failure(let failure):
-        return postpone(LateCall(call), result) ? .deferred : .failure(RPCError(failure))
+      case .failure(let failure): return .failure(RPCError(failure))
       }
     }
   }
 
   /// Answers calls that came over another protocol, in one batch like those above.
   func answer(_ calls: [LateCall]) {
-    guard !calls.isEmpty else { return }
     let isReadingOnly = host.isWrittenByOthers
-    let all = (isReadingOnly ? [] : take(&writing)) + calls
+    let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
+    guard !all.isEmpty else { return }
     for (late, result) in zip(all, ask(all.map(\.call), isReadingOnly)) { settle(late, result) }
+  }
+
+  /// The writes that have waited, oldest first. They go ahead of new ones, or an old value would replace a newer one.
+  private func takeWrites(before calls: [RegistryService.Call]) -> [LateCall] {
+    // An attempt is expensive while blocks are missing.
+    guard !fetching.isEmpty, !writing.isEmpty || calls.contains(where: \.writes) else { return take(&writing) }
+    defer { fetching.removeAll(where: \.call.writes) }
+    return (fetching.filter(\.call.writes) + take(&writing)).sorted { $0.start < $1.start }
   }
 
   private func ask(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Result<[UInt8], RegistryFailure>] {
@@ -93,15 +105,19 @@ final class NodeCalls: @unchecked Sendable {
       host.service.respond(to: calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
     }
     host.answered(zip(calls, results).map { ($0.method, $1) })
-    if counts != nil { for (call, result) in zip(calls, results) { count(call, result) } }
     return results
   }
 
   private func count(_ call: RegistryService.Call, _ result: Result<[UInt8], RegistryFailure>) {
-    let isAnswer = if case .failure(let failure) = result { !failure.isPostponement } else { true }
-    guard isAnswer else { return }
-    let code = if case .failure(let failure) = result { failure.code } else { "OK" }
-    counts?[.init(method: call.method, code: code), default: 0] += 1
+    guard counts != nil else { return }
+    let kind: NodeFigures.CallKind =
+      switch result {
+      case .success: .init(method: call.method, code: "OK")
+      // Anybody can make up names, and each label would stay for ever.
+      case .failure(let failure):
+        .init(method: failure == .unknownMethod(call.method) ? "unknown" : call.method, code: failure.code)
+      }
+    counts?[kind, default: 0] += 1
   }
 
   private func take(_ calls: inout [LateCall]) -> [LateCall] {
@@ -111,8 +127,8 @@ final class NodeCalls: @unchecked Sendable {
 
   // MARK: Waiting
 
-  /// Number of calls that wait for another process or for blocks.
-  var waitingCount: Int { writing.count + fetching.count }
+  /// Number of calls that wait for another process, for blocks or for signatures.
+  var waitingCount: Int { writing.count + fetching.count + signing.count }
 
   /// How long the event loop has been busy with a batch of calls, if that is more than 100 ms. Can be read from any
   /// thread.
@@ -123,7 +139,12 @@ final class NodeCalls: @unchecked Sendable {
   }
 
   private func settle(_ late: LateCall, _ result: Result<[UInt8], RegistryFailure>) {
-    if !postpone(late, result) { late.reply(result) }
+    if !postpone(late, result) { reply(late, result) }
+  }
+
+  private func reply(_ late: LateCall, _ result: Result<[UInt8], RegistryFailure>) {
+    count(late.call, result)
+    late.reply(result)
   }
 
   /// Keeps a call for later if it can still succeed. Returns false if the call must be answered now.
@@ -134,6 +155,7 @@ final class NodeCalls: @unchecked Sendable {
       setAlarm()
     case .failure(.repliesAreLarge): late.postpone()
     case .failure(.missingBlock) where late.start + Self.patience > .now: fetching.append(late)
+    case .failure(.notSigned) where late.start + Self.patience > .now: signing.append(late)
     default: return false
     }
     return true
@@ -149,12 +171,9 @@ final class NodeCalls: @unchecked Sendable {
       let expired = writing[..<end]
       writing.removeFirst(end)
       let failure = host.givesUp(after: limit)
-      for late in expired { late.reply(.failure(failure)) }
+      for late in expired { reply(late, .failure(failure)) }
     }
-    if !writing.isEmpty, !host.isWrittenByOthers {
-      let calls = take(&writing)
-      for (late, result) in zip(calls, ask(calls.map(\.call), false)) { settle(late, result) }
-    }
+    answer([LateCall]())
     if !writing.isEmpty { setAlarm() }
   }
 
@@ -164,16 +183,28 @@ final class NodeCalls: @unchecked Sendable {
     guard !host.driver.isFetching || first.start + Self.patience <= .now else { return }
     isRetrying = true
     defer { isRetrying = false }
-    let calls = take(&fetching)
-    for (late, result) in zip(calls, ask(calls.map(\.call), host.isWrittenByOthers)) { settle(late, result) }
+    let calls = (take(&fetching) + take(&writing)).sorted { $0.start < $1.start }
+    answer(calls)
+  }
+
+  private func answerSigned() {
+    for late in take(&signing) {
+      switch try? late.call.progress?.isSigned(by: host.node) {
+      case true: reply(late, .success([]))
+      case false where late.start + Self.patience > .now && !late.call.isAbandoned(): signing.append(late)
+      case false: reply(late, .failure(.notSigned))
+      // The call itself finds out what is wrong.
+      default: late.postpone()
+      }
+    }
   }
 }
 
 extension NodeCalls.LateCall {
-  fileprivate init(_ call: RPCCall) {
-    self.init(
-      call: RegistryService.Call(call), reply: { call.reply($0.mapError { RPCError($0) }) },
-      postpone: { call.postpone() })
+  fileprivate init(_ call: RPCCall, _ asked: RegistryService.Call) {
+    var again = call
+    again.progress = asked.progress
+    self.init(call: asked, reply: { call.reply($0.mapError { RPCError($0) }) }, postpone: { again.postpone() })
   }
 }
 
@@ -182,7 +213,11 @@ extension RegistryService.Call {
     self.init(
       caller: call.peer.publicKey, isLocal: call.comesFromThisMachine, method: call.request.method,
       value: call.request.value)
+    isAbandoned = { call.isAbandoned }
+    progress = call.progress as? CallProgress ?? CallProgress()
   }
+
+  fileprivate var writes: Bool { RegistryMethod.writes(method) }
 }
 
 extension RPCError {

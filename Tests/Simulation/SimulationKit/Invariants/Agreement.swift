@@ -1,6 +1,8 @@
 import Autobase
 import CompactEncoding
+import HyperDB
 import Hypercore
+import IndexEncoder
 import Registry
 import RegistryNode
 
@@ -75,6 +77,17 @@ struct Agreement {
           throw Violation("\(node.name) lacks \(name), which n\(index) has acknowledged")
         }
       }
+    }
+  }
+
+  /// Throws unless the history of each caller's name is as promised. All nodes have the same one by now.
+  func checkHistories(_ callers: [Caller]) throws {
+    guard !callers.isEmpty, let (node, process) = bases().first else { return }
+    let changes = try reading(node) { try process.node.view.database.changes(.init()).collect() }
+    let isComplete = try process.node.base.status().views.first { $0.name == "_encryption" }?.length == 0
+    for caller in callers {
+      let history = changes.filter { $0.value["name"].string == caller.name }
+      try caller.check(history.map { $0.value["description"].string.flatMap { Int($0) } }, isComplete: isComplete)
     }
   }
 

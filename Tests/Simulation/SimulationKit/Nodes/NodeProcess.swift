@@ -49,14 +49,14 @@ final class NodeProcess {
   /// Answers a call at the end of the step, after all commits that it waits for.
   ///
   /// - Parameter answered: gets the length of the node's own log, or nil when the call was refused.
-  func call(_ method: String, _ value: [UInt8], answered: @escaping (UInt64?) -> Void) {
-    let result = service.respond(to: [.init(caller: Fixed32(), method: method, value: value)])
+  /// - Returns: whether the node has carried the call out.
+  @discardableResult
+  func call(_ call: RegistryService.Call, answered: @escaping (UInt64?) -> Void) -> Bool {
+    let isDone = (try? service.respond(to: [call])[0].get()) != nil
     let length = node.base.local?.length ?? 0
     driver.committed(at: now)
-    switch result[0] {
-    case .success: answers.append { answered(length) }
-    case .failure: answers.append { answered(nil) }
-    }
+    answers.append { answered(isDone ? length : nil) }
+    return isDone
   }
 
   // MARK: The loop

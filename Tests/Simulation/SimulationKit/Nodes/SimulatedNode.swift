@@ -25,6 +25,8 @@ final class SimulatedNode {
   var isLost = false
   /// Whether the disk was replaced by an old image.
   var isRewound = false
+  /// Whether the process stands still. What arrives meanwhile waits for it.
+  var isPaused = false { didSet { if oldValue, !isPaused { wake(at: world.scheduler.now) } } }
   /// Counts starts and ends of the process. Events for an earlier incarnation are ignored.
   private(set) var incarnation = 0
   private(set) var process: NodeProcess?
@@ -99,6 +101,7 @@ final class SimulatedNode {
     let now = world.scheduler.now
     incarnation += 1
     self.process = nil
+    isPaused = false
     withExtendedLifetime(process) { process.wiring.stop(isPowerCut: isPowerCut) }
     if isPowerCut {
       let lost = disk.cutPower(at: now) { Int.random(in: 0...$0, using: &generator) }
@@ -133,7 +136,7 @@ final class SimulatedNode {
   }
 
   private func step() throws {
-    guard let process else { return }
+    guard let process, !isPaused else { return }
     let now = world.scheduler.now
     if now < busyUntil { return wake(at: busyUntil) }
     stepCount += 1

@@ -54,6 +54,7 @@ final class FaultPlan {
     for node in world.living {
       node.disk.isFull = false
       setDisk(node, isSlow: false)
+      node.isPaused = false
       try node.start()
     }
   }
@@ -123,6 +124,12 @@ final class FaultPlan {
       guard client.isRunning else { return false }
       world.note("\(client.name) connects to \(server.name) once more")
       world.network.dial(from: client, to: server)
+      return true
+    case .pause:
+      guard let node = world.running.randomElement(using: &generator) else { return false }
+      world.note("\(node.name) stands still")
+      node.isPaused = true
+      later(3..<40) { node.isPaused = false }
       return true
     case .members: return try changeMembers()
     case .loss: return try lose()

@@ -31,12 +31,14 @@ public struct Faults: OptionSet, Sendable, Hashable {
   public static let wipe = Faults(rawValue: 1 << 12)
   /// So many indexers are lost or disconnected that the others have no majority and must replace them.
   public static let quorum = Faults(rawValue: 1 << 13)
+  /// A process stands still for a while, and callers repeat their calls at other nodes.
+  public static let pause = Faults(rawValue: 1 << 14)
 
   /// The names of the faults on the command line.
   public static let names: [(name: String, fault: Faults)] = [
     ("crash", .crash), ("power", .power), ("disconnect", .disconnect), ("partition", .partition), ("lag", .lag),
     ("slow", .slow), ("full", .full), ("skew", .skew), ("duplicate", .duplicate), ("members", .members),
-    ("loss", .loss), ("rewind", .rewind), ("wipe", .wipe), ("quorum", .quorum),
+    ("loss", .loss), ("rewind", .rewind), ("wipe", .wipe), ("quorum", .quorum), ("pause", .pause),
   ]
 
   public static let all = Faults(names.map(\.fault))

@@ -27,6 +27,7 @@ public final class World {
   lazy var load = Load(self, SeededGenerator(seed: generator.next()))
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
   lazy var faults = FaultPlan(self, SeededGenerator(seed: generator.next()))
+  private(set) var callers: [Caller] = []
 
   /// Receives each event as it happens.
   public var onEvent: ((String) -> Void)? {
@@ -82,6 +83,10 @@ public final class World {
     let life = scheduler.now + UInt64(settings.minutes * 60_000_000)
     load.begin(until: life)
     faults.begin(until: life)
+    if settings.faults.contains(.pause) {
+      callers = (0..<2).map { Caller("c\($0)", self, SeededGenerator(seed: generator.next())) }
+      for caller in callers { caller.begin(until: life) }
+    }
     try scheduler.run(until: life)
     let recovered = try recover()
     let steps = try rest()
@@ -113,6 +118,7 @@ public final class World {
     try wait(seconds: World.recoverySeconds, "all nodes agree") { try members.isIdle && Agreement(self).isReached() }
     let recovered = scheduler.now - start
     try Agreement(self).checkEntries(load)
+    try Agreement(self).checkHistories(callers)
     return recovered / 1_000_000
   }
 

@@ -30,6 +30,16 @@ import Testing
     }
   }
 
+  /// A JavaScript node ends the older of two connections with one key.
+  @Test func aServerThatHangsUpIsNotTakenForDown() throws {
+    let server = try RpcServer("die=0")
+    let identity = server.folder.file("identity")
+    try #require(try rpcCall(["--make-identity", identity]).status == 0)
+    let result = try server.call("--identity", identity, "--retries", "0", "echo")
+    #expect(result.status == 3 && result.messages.contains("an --identity each"), "\(result.messages)")
+    #expect(!result.messages.contains("is the server running?"))
+  }
+
   @Test func bytesPassUnchanged() throws {
     let server = try RpcServer()
     var generator = SeededGenerator(seed: 5)

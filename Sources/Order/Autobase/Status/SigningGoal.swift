@@ -1,0 +1,37 @@
+import AutobaseOrder
+import ByteCoding
+import Hypercore
+
+/// Tells when all values that a base had applied at one moment are final, and a quorum has signed the views with them.
+///
+/// The lengths of the views at that moment do not say it: a value that changes nothing yet may do so in another order.
+package struct SigningGoal: Sendable {
+  private enum Stage {
+    /// Waits until these nodes are final. They were not at this indexed length.
+    case final(heads: [Checkout], lookedAt: UInt64?)
+    /// Waits for the signatures of these lengths of the user views.
+    case signed(lengths: [UInt64])
+  }
+
+  private var stage: Stage
+
+  package init(_ base: Autobase) { stage = .final(heads: base.info.heads, lookedAt: nil) }
+
+  /// - Throws: `LogError.blockNotAvailable` while the records of members are missing after a fast-forward.
+  package mutating func isReached(by base: Autobase) throws -> Bool {
+    switch stage {
+    case .final(let heads, let lookedAt):
+      // An idle base ends with votes that never become final.
+      let isIdle = base.linearizer.tip.valueCount == 0
+      guard isIdle || lookedAt != base.indexedLength else { return false }
+      let length = isIdle ? base.system.length : base.indexedLength
+      guard try heads.allSatisfy({ try base.system.member($0.key, at: length)?.length ?? 0 >= $0.length }) else {
+        stage = .final(heads: heads, lookedAt: base.indexedLength)
+        return false
+      }
+      stage = .signed(lengths: base.userViews.map { base.indexedInfo.length(of: $0) })
+      return try isReached(by: base)
+    case .signed(let lengths): return zip(base.userViews, lengths).allSatisfy { $0.signedLength >= $1 }
+    }
+  }
+}
