@@ -17,6 +17,10 @@ public struct Settings: Sendable {
     case timeout
     /// Nodes of the DHT that is to be used.
     case dht
+    /// Who may read from a server over HTTP.
+    case httpRead = "http-read"
+    /// The address under which a proxy shows that server.
+    case httpURL = "http-url"
 
     /// The value when nothing is set; nil when each command has its own.
     public var standard: String? {
@@ -24,11 +28,11 @@ public struct Settings: Sendable {
       case .store: StoreLocation.standardPath
       case .sync: StoreLocation.Sync.full.rawValue
       case .dht: "none"
-      case .server, .timeout: nil
+      case .server, .timeout, .httpRead, .httpURL: nil
       }
     }
 
-    public var variable: String { "HYPERTOOLS_" + rawValue.uppercased() }
+    public var variable: String { "HYPERTOOLS_" + String(rawValue.uppercased().map { $0 == "-" ? "_" : $0 }) }
   }
 
   private let file: ConfigurationFile?
