@@ -9,6 +9,8 @@ public enum Step {
   case ask(RegistryService.Call, (Result<[UInt8], RegistryFailure>) -> Step)
   /// Send the changes that a feed returns, now and whenever the view has changed.
   case follow(ChangeFeed)
+  /// Answer with the output of the command of a method.
+  case run(method: String, value: [UInt8])
   /// Answer with a ``NodeGraph``.
   case draw
   /// Ask the other nodes what they wait for, and answer with what they say.

@@ -12,10 +12,12 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
   private let loop: TransportLoop
   private let feeds: HTTPFeeds
   private let painter: GraphPainter
+  private let commands: HTTPCommands
   private var waiting: [NodeCalls.LateCall] = []
 
-  init(_ calls: NodeCalls, access: Access, observer: any NodeObserver, on loop: TransportLoop) {
-    router = Router(access: access, observer: observer, sharesDrives: calls.host.sharesDrives)
+  init(_ calls: NodeCalls, router: Router, commands: HTTPCommands, on loop: TransportLoop) {
+    self.router = router
+    self.commands = commands
     self.calls = calls
     self.loop = loop
     feeds = HTTPFeeds(calls.host, on: loop)
@@ -25,6 +27,8 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
 
   func respond(to exchange: HTTPExchange) { take(router.step(for: exchange.request), exchange) }
 
+  func bodyByteCount(for head: HTTPRequest) -> Int? { router.bodyByteCount(for: head) }
+
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
     Router.refusal(status, code: code, reason)
   }
@@ -33,8 +37,9 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
     // The client has gone.
     guard exchange.isOpen else { return }
     switch step {
-    case .answer(let response): exchange.answer(Router.complete(response))
+    case .answer(let response): exchange.answer(router.complete(response, for: exchange.request))
     case .ask(let call, let next): ask(call) { [self] in take(next($0), exchange) }
+    case .run(let method, let value): commands.run(method, value) { [self] in take(.answer($0), exchange) }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
     case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }
     case .follow(let feed):

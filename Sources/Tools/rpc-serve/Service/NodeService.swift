@@ -9,9 +9,9 @@ import Transport
 /// Use it only on the event loop, except where a comment says otherwise.
 final class NodeService: RPCService, @unchecked Sendable {
   let registry: NodeCalls?
-  private let handlers: [ExactText: any CommandHandler]
+  let handlers: [ExactText: any CommandHandler]
   private let rights: RegistryRights
-  private let commandTimeout: Duration
+  let commandTimeout: Duration
   var connectionCount = 0 {
     didSet { registry?.host.service.peerCount = UInt64(connectionCount) }
   }
