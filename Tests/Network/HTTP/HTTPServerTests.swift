@@ -48,7 +48,7 @@ import Transport
   @Test func stalledRequestEnds() async throws {
     let (server, port) = try await start { $0.requestMilliseconds = 50 }
     let client = try LoopbackSocket(port: port)
-    client.write("POST / HTTP/1.1\r\nContent-Length: 10\r\n\r\nhalf")
+    client.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nhalf")
     let answer = try #require(client.readToEnd())
     #expect(answer.hasPrefix("HTTP/1.1 408 "))
     #expect(answer.hasSuffix("TIMEOUT"))
@@ -60,7 +60,7 @@ import Transport
     #expect(try LoopbackSocket(port: port).readToEnd() == "")
     try eventually("a request that is in time") {
       let client = try LoopbackSocket(port: port)
-      client.write("POST / HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+      client.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\necho")
       return try #require(client.readToEnd()).hasSuffix("\r\n\r\necho")
     }
     await server.drain(timeoutMilliseconds: 0)
@@ -78,7 +78,7 @@ import Transport
     try eventually("a request that is in time") {
       let next = try LoopbackSocket(port: port)
       client = next
-      next.write("POST /later HTTP/1.1\r\nContent-Length: 4\r\n\r\necho")
+      next.write("POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\necho")
       // As `nc -N` does.
       next.endInput()
       try eventually("the request is held or refused") { next.isReadable || !echo.held.withLock(\.isEmpty) }
@@ -94,7 +94,7 @@ import Transport
   @Test func furtherConnectionsAreClosed() async throws {
     let (server, port) = try await start { $0.connectionCount = 1 }
     let first = try LoopbackSocket(port: port)
-    first.write("POST / HTTP/1.1\r\nContent-Length: 1\r\n\r\n")
+    first.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\n")
     #expect(try LoopbackSocket(port: port).readToEnd() == "")
     first.write("x")
     first.endInput()
@@ -106,7 +106,8 @@ import Transport
     let (server, port) = try await start { $0.allBodiesByteCount = 5 }
     for body in ["12345", "123456", "12345"] {
       let client = try LoopbackSocket(port: port)
-      client.write("POST / HTTP/1.1\r\nConnection: close\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)")
+      client.write(
+        "POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)")
       let answer = try #require(client.readToEnd())
       #expect(answer.hasSuffix(body.utf8.count > 5 ? "BUSY" : body))
     }

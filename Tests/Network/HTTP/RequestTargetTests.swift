@@ -47,8 +47,9 @@ import Testing
   @Test func tagsAreCompared() {
     #expect(EntityTag.isKnown("\"a\"", to: ["If-None-Match": "\"b\", W/\"a\""]))
     #expect(EntityTag.isKnown("\"a\"", to: ["If-None-Match": "*"]))
-    #expect(!EntityTag.isKnown("\"a\"", to: ["If-None-Match": "a"]))
+    #expect(EntityTag.isKnown("\"a\"", to: ["If-None-Match": "W/\"a-gzip\""]))
+    #expect(!EntityTag.isKnown("\"a\"", to: ["If-None-Match": "\"a-b\", \"*\""]))
     #expect(!EntityTag.isKnown("\"a\"", to: [:]))
-    #expect(EntityTag.list(" \"a\" ,\t*") == ["\"a\"", "*"])
+    #expect(HTTPFields.items(" \"a\" ,\t*") == ["\"a\"", "*"])
   }
 }

@@ -22,6 +22,21 @@ public struct HTTPFields: Sendable {
     }
   }
 
+  /// The content codings that clients and proxies compress with.
+  public static let compressions = ["gzip", "deflate", "br", "zstd"]
+
+  /// The items of a value that is a list (RFC 9110 §5.6.1).
+  public static func items(_ value: String) -> [String] {
+    value.split(separator: ",").map { trimmed($0) }.filter { !$0.isEmpty }
+  }
+
+  /// A text without the spaces and tabs around it.
+  static func trimmed(_ text: Substring) -> String {
+    var bytes = text.utf8.drop { $0 == 0x20 || $0 == 0x09 }
+    while let last = bytes.last, last == 0x20 || last == 0x09 { bytes = bytes.dropLast() }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
   private static func isSame(_ a: String, _ b: String) -> Bool {
     a.utf8.count == b.utf8.count && zip(a.utf8, b.utf8).allSatisfy { lowercased($0) == lowercased($1) }
   }

@@ -33,11 +33,14 @@ public enum HTTPStatus: Int, Sendable {
   case preconditionFailed = 412
   case tooLarge = 413
   case targetTooLong = 414
+  case unsupportedMedia = 415
   case misdirected = 421
   case fieldsTooLarge = 431
   case serverError = 500
   case notImplemented = 501
   case unavailable = 503
+  case gatewayTimeout = 504
+  case versionNotSupported = 505
 
   /// Whether a response with this status never has a body.
   public var hasNoBody: Bool { self == .noContent || self == .notModified }

@@ -20,8 +20,8 @@ public struct RequestTarget: Sendable, Equatable {
   /// Splits the target of a request. The scheme and the host that requests to proxies have are left out.
   public init(_ target: String) throws(Failure) {
     var rest = target[...]
-    if let start = Self.schemes.first(where: { target.hasPrefix($0) }) {
-      rest = rest.dropFirst(start.count).drop { $0 != "/" && $0 != "?" }
+    if let authority = Self.authority(of: target) {
+      rest = target[authority.endIndex...]
       if rest.first != "/" { rest = "/" + rest }
     }
     let bytes = Array(rest.utf8)
@@ -35,7 +35,13 @@ public struct RequestTarget: Sendable, Equatable {
     }
   }
 
-  private static let schemes = ["http://", "https://"]
+  /// The host and port of a whole address; nil for a text that does not begin with `http://` or `https://`.
+  public static func authority(of target: String) -> Substring? {
+    guard target.utf8.first != UInt8(ascii: "/"),
+      let scheme = ["http://", "https://"].first(where: { target.prefix($0.count).lowercased() == $0 })
+    else { return nil }
+    return target.dropFirst(scheme.count).prefix { $0 != "/" && $0 != "?" }
+  }
 
   /// The text that percent-encoded UTF-8 stands for.
   ///

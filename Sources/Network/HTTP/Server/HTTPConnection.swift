@@ -22,7 +22,7 @@ final class HTTPConnection: ChannelInboundHandler {
   private var context: ChannelHandlerContext?
   private var phase = Phase.idle { didSet { phaseTime = .now() } }
   private var phaseTime = NIODeadline.now()
-  private var body: [UInt8] = []
+  private var body: RequestBody?
   /// The parts of the budget for bodies that the request, and answers that are not sent yet, use.
   private var requestByteCount = 0
   private var answerByteCount = 0
@@ -56,64 +56,58 @@ final class HTTPConnection: ChannelInboundHandler {
   private func begin(_ head: HTTPRequestHead) {
     phase = .receiving(head)
     setAlarm()
-    // The decoder reads nothing after a request that asks for another protocol.
-    let isLast = !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "upgrade")
-    if isLast { closesAfterAnswer = true }
-    if let size = head.headers.first(name: "content-length").flatMap({ Int($0) }), size > settings.bodyByteCount {
-      return refuseBody()
-    }
-    if head.headers.first(name: "expect")?.lowercased() == "100-continue", head.version != .http1_0 {
+    let checked: RequestHead
+    do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
+    if checked.isLast { closesAfterAnswer = true }
+    var body = RequestBody(checked.request, limit: settings.bodyByteCount)
+    if checked.bodyByteCount != 0 { body.narrow(to: server.service.bodyByteCount(for: checked.request)) }
+    if let size = checked.bodyByteCount, size > body.limit { return refuse(.bodyTooLarge(body.limit)) }
+    self.body = body
+    guard checked.waitsForContinue else { return }
+    if body.isKept {
       let go = HTTPResponseHead(version: .http1_1, status: .continue)
       context?.writeAndFlush(wrapOutboundOut(.head(go)), promise: nil)
+    } else {
+      // The client may send its body or not, so nothing can follow on this connection.
+      closesAfterAnswer = true
+      finish(head)
     }
   }
 
   private func take(_ buffer: ByteBuffer) {
-    guard body.count + buffer.readableBytes <= settings.bodyByteCount else { return refuseBody() }
-    guard server.reserve(buffer.readableBytes) else {
-      return refuse(.unavailable, "BUSY", "other requests must be answered first; try again")
-    }
+    guard let limit = body?.limit, let isKept = body?.isKept else { return }
+    guard body?.append(buffer.readableBytesView) == true else { return refuse(.bodyTooLarge(limit)) }
+    guard isKept else { return }
+    guard server.reserve(buffer.readableBytes) else { return refuse(.busy) }
     requestByteCount += buffer.readableBytes
-    body.append(contentsOf: buffer.readableBytesView)
-  }
-
-  private func refuseBody() {
-    refuse(.tooLarge, "TOO_LARGE", "the body of a request has at most \(settings.bodyByteCount) bytes")
   }
 
   private func finish(_ head: HTTPRequestHead) {
+    guard let request = body?.request else { return }
     phase = .answering(head)
-    let fields = HTTPFields(head.headers.map { (name: $0.name, value: $0.value) })
-    let request = HTTPRequest(head.method.rawValue, head.uri, fields, body: body)
-    body = []
+    body = nil
     // Not at once: each answer delivers the next request, and a client may have sent thousands of them.
     context?.eventLoop.assumeIsolated().execute { [self] in server.service.respond(to: HTTPExchange(request, self)) }
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
-    guard let error = error as? HTTPParserError else {
-      if case .ending = phase { return }
-      return context.close(promise: nil)
-    }
     if case .ending = phase { return }
-    switch error {
-    case .headerOverflow:
-      refuse(
-        .fieldsTooLarge, "TOO_LARGE",
-        "the header of a request has at most \(settings.fieldCount) fields with \(settings.fieldsByteCount) bytes")
-    case .invalidURL:
-      refuse(.badRequest, "BAD_REQUEST", "the address has a character that must be percent-encoded, as %C3%A9 for é")
-    default: refuse(.badRequest, "BAD_REQUEST", "this is no HTTP/1.1 request: \(error)")
+    guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
+    switch phase {
+    case .idle, .receiving: refuse(RequestFault(error, settings))
+    // The fault is in a body that the answer did not wait for.
+    case .answering, .streaming, .ending: break
     }
   }
 
   /// Answers a request that has not arrived whole, and ends the connection.
-  private func refuse(_ status: HTTPStatus, _ code: String, _ reason: String) {
+  private func refuse(_ fault: RequestFault) {
     var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
     if case .receiving(let begun) = phase { head = begun }
     phase = .answering(head)
+    body = nil
     closesAfterAnswer = true
-    answer(server.service.refusal(status, code: code, reason))
+    answer(server.service.refusal(fault.status, code: fault.code, fault.reason))
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -149,11 +143,18 @@ final class HTTPConnection: ChannelInboundHandler {
     if server.isDraining { closesAfterAnswer = true }
     var headers = HTTPHeaders(response.fields.all.map { ($0.name, $0.value) })
     headers.add(name: "Date", value: HTTPDate.now())
-    if let length, !response.status.hasNoBody { headers.add(name: "Content-Length", value: "\(length)") }
-    if closesAfterAnswer { headers.add(name: "Connection", value: "close") }
+    let isOld = request.version == .http1_0
+    if let length {
+      // Without a body, an answer to `HEAD` stands for a stream, whose length is unknown.
+      let hasLength = !response.status.hasNoBody && (length > 0 || request.method != .HEAD)
+      if hasLength { headers.add(name: "Content-Length", value: "\(length)") }
+    } else if !isOld {
+      headers.add(name: "Transfer-Encoding", value: "chunked")
+    }
+    // Unless it is told, a client of HTTP/1.0 waits for the end of the connection.
+    if closesAfterAnswer || isOld { headers.add(name: "Connection", value: closesAfterAnswer ? "close" : "keep-alive") }
     let status = HTTPResponseStatus(statusCode: response.status.rawValue)
-    let version = request.version == .http1_0 ? HTTPVersion.http1_0 : .http1_1
-    let head = HTTPResponseHead(version: version, status: status, headers: headers)
+    let head = HTTPResponseHead(version: isOld ? .http1_0 : .http1_1, status: status, headers: headers)
     context?.write(wrapOutboundOut(.head(head)), promise: nil)
   }
 
@@ -287,10 +288,7 @@ final class HTTPConnection: ChannelInboundHandler {
   private func expire() {
     alarm = nil
     guard let deadline, deadline <= .now() else { return setAlarm() }
-    if unsentCount == 0, case .receiving = phase {
-      return refuse(
-        .requestTimeout, "TIMEOUT", "the request did not arrive within \(settings.requestMilliseconds / 1_000) s")
-    }
+    if unsentCount == 0, case .receiving = phase { return refuse(.late(settings)) }
     context?.close(promise: nil)
   }
 }

@@ -78,12 +78,16 @@ extension HTTPServer {
         return channel.close(promise: nil)
       }
       var limits = NIOHTTPDecoderLimitConfiguration()
-      limits.maxHeaderFieldSize = settings.fieldsByteCount
-      limits.maxHeaderListSize = settings.fieldsByteCount
+      // The decoder does not tell a long target from long fields, so `RequestHead` checks the exact limit.
+      limits.maxHeaderFieldSize = 4 * settings.fieldsByteCount
+      limits.maxHeaderListSize = 4 * settings.fieldsByteCount
       limits.maxHeaderFieldCount = settings.fieldCount
+      // The encoder would give an answer to `HEAD` the end of a chunked body.
+      var encoding = HTTPResponseEncoder.Configuration()
+      encoding.automaticallySetFramingHeaders = false
       let pipeline = channel.pipeline.syncOperations
       try pipeline.configureHTTPServerPipeline(
-        withErrorHandling: false, withEncoderConfiguration: .init(), withDecoderLimitConfiguration: limits)
+        withErrorHandling: false, withEncoderConfiguration: encoding, withDecoderLimitConfiguration: limits)
       let connection = HTTPConnection(self)
       connections[ObjectIdentifier(connection)] = connection
       try pipeline.addHandler(connection)

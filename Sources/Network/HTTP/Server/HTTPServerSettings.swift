@@ -2,7 +2,7 @@
 public struct HTTPServerSettings: Sendable {
   /// The number of connections at a time; more are closed at once.
   public var connectionCount = 256
-  /// The size of the header fields of a request, in bytes.
+  /// The size of the target and the header fields of a request, in bytes.
   public var fieldsByteCount = 32 << 10
   /// The number of header fields of a request.
   public var fieldCount = 100

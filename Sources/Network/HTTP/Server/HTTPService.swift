@@ -1,10 +1,21 @@
 /// Answers the requests of an HTTP server. Called on the event loop.
 public protocol HTTPService: AnyObject, Sendable {
+  /// How large a body the service takes with a request of which only the head has arrived, in bytes.
+  ///
+  /// - Returns: nil when the answer does not depend on the body, as for a client without the right. The server then keeps
+  ///   nothing of the body, and passes the request on without it.
+  func bodyByteCount(for head: HTTPRequest) -> Int?
+
   /// Answers a request through the exchange, at once or later.
   func respond(to exchange: HTTPExchange)
 
   /// The response to a request that the server does not accept.
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse
+}
+
+extension HTTPService {
+  /// Every body that ``HTTPServerSettings/bodyByteCount`` allows.
+  public func bodyByteCount(for head: HTTPRequest) -> Int? { .max }
 }
 
 /// A request that waits for its answer. Belongs to the event loop. Answer it once, with one of the functions.

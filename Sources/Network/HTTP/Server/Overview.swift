@@ -13,6 +13,7 @@
 ///   and a connection ends after ``HTTPServerSettings/idleMilliseconds`` without one;
 /// * make the server keep an answer that it does not read: it must take some of it in every
 ///   ``HTTPServerSettings/stallMilliseconds``;
+/// * make the server keep a body that the service does not want: see ``HTTPService/bodyByteCount(for:)``;
 /// * send more than the limits of one request, or, with others, more than ``HTTPServerSettings/allBodiesByteCount``.
 ///
 /// A connection that is owed an answer stays open for as long as the answer takes.

@@ -95,10 +95,12 @@ import Transport
   @Test func clientsThatAskFirstMaySend() throws {
     let server = try server()
     let client = try WebClient(server.web())
-    client.write("PUT /entries/a HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n")
+    client.write(
+      "PUT /entries/a HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer \(Self.token)\r\n"
+        + "Expect: 100-continue\r\nContent-Length: \(Self.entry.utf8.count)\r\n\r\n")
     #expect(try client.head().status == 100)
-    client.write("x")
-    #expect(try client.answer().status == 401)
+    client.write(Self.entry)
+    #expect(try client.answer().status == 201)
     try server.stop()
   }
 
