@@ -1,4 +1,5 @@
 import CompactEncoding
+import HTTP
 import HypercoreCrypto
 import JSON
 import Registry
@@ -19,8 +20,8 @@ enum EntryForm {
   /// Reads the body of a request.
   ///
   /// - Parameter name: the name of the entry, which the body need not repeat.
-  static func entry(_ body: [UInt8], named name: String) throws(Refusal) -> Entry {
-    guard case .object(var object) = try parse(body), JSON.object(object).object != nil else {
+  static func entry(_ request: HTTPRequest, named name: String) throws(Refusal) -> Entry {
+    guard case .object(var object) = try JSONBody.parse(request), JSON.object(object).object != nil else {
       throw .badRequest("an entry is a JSON object: {\"driveKey\":KEY,\"type\":TEXT}")
     }
     if let other = object["name"], other != .string(name) {
@@ -36,12 +37,5 @@ enum EntryForm {
     } catch {
       throw .badRequest("this is no entry")
     }
-  }
-
-  /// Parses a body. Editors may have put a byte order mark before it.
-  static func parse(_ body: [UInt8]) throws(Refusal) -> JSON {
-    let text = body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(body[3...]) : body
-    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; it is JSON") }
-    do { return try JSON(parsingExactly: text) } catch { throw .badRequest("\(error)") }
   }
 }

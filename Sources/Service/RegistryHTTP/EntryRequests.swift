@@ -36,7 +36,7 @@ struct EntryRequests {
 
   private func put() -> Step {
     .continuing {
-      let entry = try EntryForm.entry(request.body, named: name)
+      let entry = try EntryForm.entry(request, named: name)
       let before = Before()
       let call = RegistryService.Call(
         right: right, method: "ensure-entry", value: entry.encoded(), condition: condition(before))
@@ -68,18 +68,18 @@ struct EntryRequests {
 
   /// Checks `If-Match` and `If-None-Match` in the transaction of the call.
   private func condition(_ before: Before) -> EntryCondition {
-    let wanted = EntityTag.list(request.fields["If-Match"])
-    let unwanted = EntityTag.list(request.fields["If-None-Match"])
+    let wanted = request.fields["If-Match"]
+    let unwanted = request.fields["If-None-Match"]
     let mustExist = request.method == "DELETE"
     return EntryCondition(name) { [name] (entry) throws(RegistryFailure) in
       before.exists = entry != nil
       let tag = entry.flatMap { try? Self.tag($0) }
-      if let wanted, !wanted.contains(where: { $0 == "*" ? tag != nil : $0 == tag }) {
+      if let wanted, !(tag.map { EntityTag.isNamed($0, in: wanted) } ?? false) {
         throw .refused(
           tag.map { "the entry \(name) has changed; its tag is now \($0)" } ?? "there is no entry \(name)",
           code: "PRECONDITION_FAILED")
       }
-      if let unwanted, let tag, unwanted.contains(where: { $0 == "*" || $0 == tag }) {
+      if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
         throw .refused("there already is an entry \(name)", code: "PRECONDITION_FAILED")
       }
       if mustExist, entry == nil { throw .refused("there is no entry \(name)", code: "NO_SUCH_ENTRY") }

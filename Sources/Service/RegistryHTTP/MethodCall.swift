@@ -1,3 +1,4 @@
+import ByteCoding
 import CompactEncoding
 import HTTP
 import HypercoreCrypto
@@ -11,12 +12,18 @@ struct MethodCall {
   let name: String
   let request: HTTPRequest
   let right: RegistryRights.Need
+  /// The methods that commands answer. Their requests and replies are any bytes.
+  let commands: [String]
 
   var step: Step {
     .continuing {
+      if commands.containsExactly(name) { return .run(method: name, value: request.body) }
       guard let method = RegistryMethod.named(name) else {
-        let known = RegistryMethod.all.map(\.name).joined(separator: ", ")
+        let known = (RegistryMethod.all.map(\.name) + commands).joined(separator: ", ")
         throw Refusal(.notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known)")
+      }
+      if method.need != .read, (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil {
+        throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of /entries/NAME do")
       }
       let call = RegistryService.Call(right: right, method: name, value: try value(method))
       return .ask(call) { result in .answering { try response(method, result.refusing()) } }
@@ -25,7 +32,7 @@ struct MethodCall {
 
   private func value(_ method: RegistryMethod) throws -> [UInt8] {
     guard case .type(let type) = method.request else { return [] }
-    var json = try EntryForm.parse(request.body)
+    var json = try JSONBody.parse(request)
     // Entries name this member in another way.
     if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
       object["driveKey"] = nil as JSON?

@@ -1,5 +1,4 @@
 import ByteCoding
-import HTTP
 import Registry
 
 /// The parameters of a query, each given at most once.
@@ -7,8 +6,9 @@ struct Parameters {
   private var values: [ExactText: String] = [:]
 
   /// - Parameter known: the names that have a meaning. Another one is probably a typing error, so it is refused.
-  init(_ target: RequestTarget, known: [String]) throws(Refusal) {
-    for (name, value) in target.parameters {
+  ///   Only `_` is not: libraries add it to get past caches.
+  init(_ parameters: [(name: String, value: String)], known: [String]) throws(Refusal) {
+    for (name, value) in parameters where name != "_" {
       guard known.contains(where: { $0.isExactly(name) }) else {
         throw .badRequest(
           known.isEmpty

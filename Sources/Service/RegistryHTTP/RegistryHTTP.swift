@@ -15,10 +15,10 @@
 /// | `/status`, `/health`, `/metrics` | GET | the node, for people, load balancers and Prometheus |
 /// | `/peers` | GET | what the other nodes wait for |
 /// | `/graph` | GET | the newest entries of all logs, as a drawing |
-/// | `/calls/METHOD` | POST | any method of the registry |
+/// | `/calls/METHOD` | POST | any method of the registry, or of a command |
 ///
 /// ``Access`` decides what a client may do. It also keeps pages of other origins from using the server through the
-/// browser of a user who can reach it.
+/// browser of a user who can reach it. Behind a proxy, all paths may stand below that of a ``PublicAddress``.
 ///
 /// A **state** of the view is written `LENGTH-HASH`: its length, and the first 16 digits of the hash of its Merkle tree.
 /// It is the `ETag` of lists, and the parameter `at` takes it.

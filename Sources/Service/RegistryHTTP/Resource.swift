@@ -64,6 +64,14 @@ enum Resource: Equatable {
     }
   }
 
+  /// Whether a query can ask for another answer. Where it cannot, it is ignored: monitors add parameters of their own.
+  var heedsQuery: Bool {
+    switch self {
+    case .entries, .entry, .history, .drive, .changes, .call: true
+    default: false
+    }
+  }
+
   /// The parameters that the query may have.
   var parameters: [String] {
     switch self {

@@ -10,8 +10,11 @@ public struct Router: Sendable {
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
+  private let commands: [String]
 
-  public init(access: Access, observer: any NodeObserver, sharesDrives: Bool = false) {
+  /// - Parameter commands: the methods that commands answer.
+  public init(access: Access, observer: any NodeObserver, sharesDrives: Bool = false, commands: [String] = []) {
+    self.commands = commands
     self.sharesDrives = sharesDrives
     self.access = access
     self.observer = observer
@@ -25,12 +28,26 @@ public struct Router: Sendable {
     }
   }
 
-  private func route(_ request: HTTPRequest) throws -> Step {
-    // `OPTIONS *` asks about the server as a whole.
-    if request.method == "OPTIONS", request.target == "*" { return .answer(Self.allow(["GET", "HEAD", "OPTIONS"])) }
+  /// The largest body of a client that may only read: all that such a call names is an entry.
+  private static let readerByteCount = 64 << 10
+
+  /// How large a body the answer to a request needs; nil when the head decides it.
+  public func bodyByteCount(for head: HTTPRequest) -> Int? {
+    guard ["PUT", "POST"].contains(head.method), let (resource, _) = try? find(head),
+      let right = try? access.right(of: head, needing: need(head, resource))
+    else { return nil }
+    if case .call(let name) = resource, !commands.containsExactly(name) {
+      guard case .type? = RegistryMethod.named(name)?.request else { return nil }
+    }
+    return right == .read ? Self.readerByteCount : .max
+  }
+
+  /// What a request is about, if that has the request's method.
+  private func find(_ request: HTTPRequest) throws -> (Resource, RequestTarget) {
     let target = try RequestTarget(request.target)
-    guard let resource = try Resource(path: target.path) else {
-      throw Refusal(.notFound, "NOT_FOUND", "there is no \(target.path); there are: \(Resource.paths)")
+    guard let resource = try Resource(path: access.address?.inner(target.path) ?? target.path) else {
+      let place = access.address.flatMap { $0.path.isEmpty ? nil : ", below \($0.path)" } ?? ""
+      throw Refusal(.notFound, "NOT_FOUND", "there is no \(target.path); there are\(place): \(Resource.paths)")
     }
     guard resource.methods.contains(request.method) else {
       throw Refusal(
@@ -38,17 +55,22 @@ public struct Router: Sendable {
         "\(target.path) takes \(resource.methods.joined(separator: ", ")), not \(request.method)",
         ["Allow": resource.methods.joined(separator: ", ")])
     }
+    return (resource, target)
+  }
+
+  private func route(_ request: HTTPRequest) throws -> Step {
+    // `OPTIONS *` asks about the server as a whole.
+    if request.method == "OPTIONS", request.target == "*" { return .answer(Self.allow(["GET", "HEAD", "OPTIONS"])) }
+    let (resource, target) = try find(request)
     if request.method == "OPTIONS" { return .answer(Self.allow(resource.methods)) }
     // The page itself tells nothing about the registry.
     if resource == .page { return .answer(Page.response(to: request)) }
-    let right = try access.right(of: request)
-    let query = try Parameters(target, known: resource.parameters)
+    let right = try access.right(of: request, needing: need(request, resource))
+    let query = try Parameters(resource.heedsQuery ? target.parameters : [], known: resource.parameters)
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .entries: return try EntryList(query, request.fields).step
-    case .entry(let name):
-      if ["PUT", "DELETE"].contains(request.method) { try need(.write, right, request) }
-      return EntryRequests(name: name, request: request, right: right).step
+    case .entry(let name): return EntryRequests(name: name, request: request, right: right).step
     case .history(let name): return try EntryHistory(name, query).step
     case .drive(let key):
       guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
@@ -62,9 +84,7 @@ public struct Router: Sendable {
     case .health: return health
     case .metrics: return metrics
     case .graph: return .draw
-    case .call(let method):
-      try need(RegistryMethod.named(method)?.need ?? .read, right, request)
-      return MethodCall(name: method, request: request, right: right).step
+    case .call(let method): return MethodCall(name: method, request: request, right: right, commands: commands).step
     }
   }
 
@@ -72,14 +92,10 @@ public struct Router: Sendable {
     HTTPResponse(.noContent, ["Allow": methods.joined(separator: ", ")])
   }
 
-  /// Checks the right here as well, to tell a client without a token from one with a wrong token.
-  private func need(_ need: RegistryRights.Need, _ right: RegistryRights.Need, _ request: HTTPRequest) throws(Refusal) {
-    guard !right.includes(need) else { return }
-    let name = need == .admin ? "admin" : "write"
-    guard request.fields["Authorization"] != nil else {
-      throw access.unauthorized("this needs a token with the right \(name): Authorization: Bearer TOKEN")
-    }
-    throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token has not the right \(name)")
+  /// The right that a request needs. The node checks it as well, but only after the body has been read.
+  private func need(_ request: HTTPRequest, _ resource: Resource) -> RegistryRights.Need {
+    guard case .call(let name) = resource else { return ["PUT", "DELETE"].contains(request.method) ? .write : .read }
+    return RegistryMethod.named(name)?.need ?? (commands.containsExactly(name) ? .write : .read)
   }
 
   private func changes(_ request: HTTPRequest, _ query: Parameters) throws -> Step {
@@ -117,6 +133,21 @@ public struct Router: Sendable {
     }
   }
 
+  /// What the client gets for the last step of its request.
+  public func complete(_ response: HTTPResponse, for request: HTTPRequest) -> HTTPResponse {
+    var response = response
+    // Writes check their conditions in their transaction.
+    if ["GET", "HEAD"].contains(request.method), [.ok, .notModified].contains(response.status),
+      let wanted = request.fields["If-Match"], !EntityTag.isNamed(response.fields["ETag"] ?? "", in: wanted)
+    {
+      return Self.refusal(.preconditionFailed, code: "PRECONDITION_FAILED", "If-Match does not name the present tag")
+    }
+    if let address = access.address, let link = response.fields["Link"], link.hasPrefix("</") {
+      response.fields["Link"] = "<" + address.path + link.dropFirst()
+    }
+    return Self.complete(response)
+  }
+
   /// A response with the fields that all responses have: browsers show it to no other origin, take it for nothing but
   /// what it is, and ask again before they use it a second time.
   public static func complete(_ response: HTTPResponse) -> HTTPResponse {
@@ -129,6 +160,6 @@ public struct Router: Sendable {
 
   /// The answer to a request that the server does not accept at all.
   public static func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
-    Refusal(status, code, reason).response
+    complete(Refusal(status, code, reason, code == "BUSY" ? ["Retry-After": "1"] : [:]).response)
   }
 }

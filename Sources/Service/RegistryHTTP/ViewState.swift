@@ -21,9 +21,9 @@ struct ViewState: Equatable, CustomStringConvertible {
   }
 
   init(_ text: String) throws(Refusal) {
-    let parts = text.split(separator: "-", omittingEmptySubsequences: false)
+    let parts = EntityTag.bare(text).split(separator: "-", omittingEmptySubsequences: false)
     guard parts.count <= 2, let length = UInt64(parts[0]), parts.count == 1 || parts[1].utf8.count == 16 else {
-      throw .badRequest("at is a length of the view, or an ETag without its quotation marks, not \(text)")
+      throw .badRequest("at is a length of the view, or an ETag, not \(text)")
     }
     self.init(length: length, hash: parts.count == 2 ? String(parts[1]) : nil)
   }

@@ -80,16 +80,7 @@ struct RPCServe: ToolCommand {
 
   @OptionGroup var dht: DHTOptions
 
-  @Option(
-    name: .customLong("http"),
-    help: ArgumentHelp("Also answer HTTP requests, for browsers and curl, on HOST:PORT.", valueName: "address"))
-  var http: HTTPAddress?
-
-  @Option(
-    name: .customLong("http-tokens"),
-    help: ArgumentHelp("The file with the tokens of HTTP clients that may write.", valueName: "file"),
-    completion: .file())
-  var tokenFile: String?
+  @OptionGroup var http: HTTPOptions
 
   @Option(
     name: .customLong("name"),
@@ -145,9 +136,8 @@ struct RPCServe: ToolCommand {
     if !(0...1_000_000 ~= acknowledgeThreshold) {
       throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
     }
-    if tokenFile != nil, http == nil { throw ValidationError("--http-tokens needs --http") }
     if keyFile != nil {
-      if http != nil { throw ValidationError("only one of --http and --key-file can be given") }
+      if http.listen != nil { throw ValidationError("only one of --http and --key-file can be given") }
       if !peers.isEmpty { throw ValidationError("only one of --peer and --key-file can be given") }
       if sharesDrives { throw ValidationError("only one of --drives and --key-file can be given") }
       if !shared.isEmpty { throw ValidationError("only one of --share and --key-file can be given") }
@@ -164,9 +154,10 @@ struct RPCServe: ToolCommand {
     let rights = try rights(nodes)
     if nodes.isEmpty, listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if nodes.isEmpty, let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
+    try http.check()
     if checksOnly { return }
     for address in addresses { try address.checkPlace() }
-    let web = try httpSetup()
+    let web = try http.setup()
     let connectionCount = maximumConnections + (web == nil ? 0 : HTTPServerSettings().connectionCount)
     try Descriptors.prepare(connections: connectionCount, withStore: keyFile == nil)
     let reporter = Reporter(isVerbose: verbose, isJSON: json)
@@ -222,21 +213,6 @@ struct RPCServe: ToolCommand {
     return RegistryRights(
       unnamedWriters: openWrite ? .all : isDecided ? .none : .onThisMachine, writers: Set(writers.map(\.key)),
       administrators: Set(administrators.map(\.key)))
-  }
-
-  /// Where HTTP requests are answered, and with which tokens. Other machines need one even to read.
-  private func httpSetup() throws -> HTTPSetup? {
-    guard let address = http?.address else { return nil }
-    try address.checkPlace()
-    guard tokenFile != nil || address.isLocal else {
-      throw ToolError(
-        .usage, "other machines can reach \(address), but no option names the tokens of those who may use it",
-        hints: [
-          "--http-tokens FILE names a file with lines like: read TOKEN who uses it",
-          "--http 127.0.0.1:8080 lets only this machine read, without a token",
-        ])
-    }
-    return HTTPSetup(address: address, tokens: try tokenFile.map { try TokenFile.read($0) } ?? [])
   }
 
   private func handlers(_ reporter: Reporter) throws -> [ExactText: any CommandHandler] {

@@ -61,6 +61,35 @@ import Testing
     #expect(try site.send("GET", "/entries", with: visit).status == .ok)
   }
 
+  @Test func publicAddressIsTheServersOwn() throws {
+    let site = try Site(address: "https://Models.example:8443/a/b/")
+    let own: HTTPFields = ["Host": "models.example.", "Origin": "https://models.example:8443"]
+    for path in ["/a/b", "/a/b/", "/a/b/entries", "/entries"] {
+      #expect(try site.send("GET", path, with: own).status == .ok, "\(path)")
+    }
+    #expect(try site.send("GET", "/a/bentries", with: own).status == .notFound)
+    for origin in ["http://models.example:8443", "https://models.example:8444", "https://x.models.example:8443"] {
+      #expect(try site.send("GET", "/entries", with: ["Host": "localhost", "Origin": origin]).code == "FOREIGN_ORIGIN")
+    }
+  }
+
+  /// What the head of a request is refused for, its body cannot change.
+  @Test func onlyBodiesThatCountAreTaken() throws {
+    let router = try Site().router
+    func size(_ method: String, _ target: String, _ token: String? = nil) -> Int? {
+      router.bodyByteCount(for: HTTPRequest(method, target, token.map { ["Authorization": "Bearer \($0)"] } ?? [:]))
+    }
+    for (method, target) in [("PUT", "/entries/a"), ("POST", "/calls/put-entry"), ("POST", "/calls/echo")] {
+      #expect(size(method, target) == nil)
+      #expect(size(method, target, "r".repeated(16)) == nil)
+      #expect(size(method, target, Site.writer) == .max)
+    }
+    #expect(size("POST", "/calls/get-entry") == 65_536)
+    for target in ["/calls/add-writer", "/calls/status", "/calls/none", "/entries", "/%"] {
+      #expect(size("POST", target, Site.writer) == nil)
+    }
+  }
+
   @Test func fileOfTokensIsRead() throws {
     let long = "x".repeated(16)
     #expect(

@@ -99,6 +99,9 @@ import Testing
     for mark in ["src=", "@import", "url(", "innerHTML", "document.write", "/*SCRIPT*/", "/*STYLE*/"] {
       #expect(!response.text.contains(mark), "\(mark)")
     }
+    // A proxy may show the page below a path: its one request begins with the page's own address.
+    #expect(response.text.split(separator: "fetch(").dropFirst().map { $0.hasPrefix("root + ") } == [true])
+    #expect(!response.text.contains("href=\"/"))
     let tag = try #require(response.fields["ETag"])
     #expect(try Site().send("GET", "/", with: ["If-None-Match": tag]).status == .notModified)
   }

@@ -30,7 +30,7 @@ final class Site {
   let observer: Observer
   let router: Router
 
-  init(isOpen: Bool = true) throws {
+  init(isOpen: Bool = true, address: String? = nil) throws {
     let node = try RegistryNode(Corestore.inMemory(primaryKey: Fixed32()))
     service = RegistryService(node, rights: RegistryRights(unnamedWriters: .none))
     service.describe = { Array("{\"viewLength\":1}".utf8) }
@@ -38,7 +38,8 @@ final class Site {
     let tokens = try AccessToken.list([
       "write \(Self.writer)", "admin \(Self.administrator)", "read \("r".repeated(16))",
     ])
-    router = Router(access: Access(tokens: tokens, isOpen: isOpen), observer: observer)
+    let access = Access(tokens: tokens, isOpen: isOpen, address: try address.map { try PublicAddress($0) })
+    router = Router(access: access, observer: observer, commands: ["echo"])
   }
 
   /// Follows the steps of a request to the answer.
@@ -50,7 +51,8 @@ final class Site {
     var step = router.step(for: request)
     while true {
       switch step {
-      case .answer(let response): return response
+      case .answer(let response): return router.complete(response, for: request)
+      case .run(_, let value): return HTTPResponse(.ok, body: value)
       case .ask(let call, let next): step = next(try #require(service.respond(to: [call]).first))
       case .follow: return Router.eventStream
       case .askPeers(let answer): return answer([])

@@ -51,7 +51,7 @@ extension Page {
         <div><img id="graph" alt="Graph of the newest entries"></div>
       </figure>
     </main>
-    <noscript><p>This page needs JavaScript. <code>curl</code> does not: try <code>/entries</code>.</p></noscript>
+    <noscript><p>This page needs JavaScript. <code>curl</code> does not: try <a href="entries">entries</a>.</p></noscript>
     <script>/*SCRIPT*/</script>
     </body>
     </html>

@@ -15,13 +15,19 @@ extension Page {
 
     // MARK: Requests
 
-    let token = sessionStorage.getItem("token") || "";
+    // A proxy may show the node below any path, and other nodes beside it.
+    const root = location.origin + location.pathname.replace(/\/+$/, "");
+    let token = sessionStorage.getItem("token " + root) || "";
     let admit = () => {};
+
+    // Under a name that the node was not told, reading needs a token, too.
+    const needsToken = async (reply) => reply.status === 401
+      || reply.status === 403 && (await reply.clone().json().catch(() => ({}))).code === "FOREIGN_HOST";
 
     function ask(path, fields = {}, signal) {
       const headers = token ? { Authorization: "Bearer " + token, ...fields } : fields;
-      return fetch(path, { headers, signal }).then((reply) => {
-        if (reply.status === 401) {
+      return fetch(root + path, { headers, signal }).then(async (reply) => {
+        if (await needsToken(reply)) {
           $("gate").hidden = false;
           if (headers.Authorization) $("token").labels[0].textContent = "The server does not know this token";
         }
@@ -45,8 +51,9 @@ extension Page {
 
     $("gate").addEventListener("submit", (event) => {
       event.preventDefault();
-      token = $("token").value.trim();
-      sessionStorage.setItem("token", token);
+      // No token has other characters, and a browser would not send them.
+      token = $("token").value.trim().replace(/[^!-~]/g, "?");
+      sessionStorage.setItem("token " + root, token);
       $("gate").hidden = true;
       admit();
       show();
@@ -324,7 +331,7 @@ extension Page {
         try {
           stream = new AbortController();
           const reply = await ask("/changes", last ? { "Last-Event-ID": last } : {}, stream.signal);
-          if (reply.status === 401) {
+          if (await needsToken(reply)) {
             await new Promise((done) => { admit = done; });
             continue;
           }

@@ -7,18 +7,19 @@ import Transport
 
 /// A call for a command, with its time limit.
 struct CommandCall: Sendable {
-  let call: RPCCall
+  /// The caller's key in z-base-32, or `http`.
+  let caller: String
+  let method: String
+  let value: [UInt8]
   /// How long the command may work on the call, and also how long the call may wait before that.
   let timeout: Duration
   let pending: PendingCount
-  private let arrival = ContinuousClock.now
+  /// Answers the caller. Called once, on any thread.
+  let answer: @Sendable (Result<[UInt8], RPCError>) -> Void
+  let arrival = ContinuousClock.now
 
   /// The latest time at which the command may start on the call.
   var latestStart: ContinuousClock.Instant { arrival + timeout }
-
-  var caller: String { KeyIdentifier.encode(call.peer.publicKey) }
-  var method: String { call.request.method }
-  var value: [UInt8] { call.request.value }
 
   /// The largest value of a reply, in bytes: the frame size that other implementations accept, minus the headers.
   static let maximumReplyByteCount = (4 << 20) - 1024
@@ -29,7 +30,15 @@ struct CommandCall: Sendable {
 
   private func finish(_ result: Result<[UInt8], RPCError>) {
     pending.remove()
-    call.reply(result)
+    answer(result)
+  }
+}
+
+extension CommandCall {
+  init(call: RPCCall, timeout: Duration, pending: PendingCount) {
+    self.init(
+      caller: KeyIdentifier.encode(call.peer.publicKey), method: call.request.method, value: call.request.value,
+      timeout: timeout, pending: pending, answer: { call.reply($0) })
   }
 }
 

@@ -51,6 +51,8 @@ final class CommandPool: CommandHandler {
     }
     for call in waiting { call.fail(.stopping) }
     for process in running { kill(-process, SIGKILL) }
+    // Their answers go to the event loop, which ends next.
+    for _ in 0..<300 where state.withLock({ $0.threadCount > 0 }) { usleep(5_000) }
   }
 
   /// Runs commands until no call is waiting.

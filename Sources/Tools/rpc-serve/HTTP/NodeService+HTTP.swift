@@ -10,27 +10,34 @@ import TransportToolKit
 /// Where the HTTP server listens, and for whom.
 struct HTTPSetup {
   var address: TransportAddress
-  var tokens: [AccessToken]
+  var access: Access
+  var permissions: SocketPermissions
 }
 
 extension NodeService {
   /// Starts to answer HTTP requests. Call this from the main thread, after the service has started.
   func listen(_ setup: HTTPSetup, on loop: TransportLoop, logger: Logger) throws(TransportError) -> HTTPServer {
     guard let registry else { preconditionFailure("only a registry answers HTTP requests") }
-    let isUnix = if case .unix = setup.address { true } else { false }
-    let access = Access(tokens: setup.tokens, isOpen: setup.address.isLocal, checksHost: !isUnix)
-    let face = HTTPFace(registry, access: access, observer: self, on: loop)
+    let commands = HTTPCommands(service: self, loop: loop)
+    let router = Router(
+      access: setup.access, observer: self, sharesDrives: registry.host.sharesDrives, commands: commands.methods)
+    let face = HTTPFace(registry, router: router, commands: commands, on: loop)
     loop.execute {
       registry.counts = [:]
       registry.onTurn = { face.viewMayHaveChanged() }
     }
-    return try waiting { () -> Result<HTTPServer, TransportError> in
+    let server = try waiting { () -> Result<HTTPServer, TransportError> in
       do throws(TransportError) {
         return .success(try await HTTPServer.start(on: loop, address: setup.address, service: face, logger: logger))
       } catch {
         return .failure(error)
       }
     }.get()
+    if case .unix(let path) = setup.address, let reason = setup.permissions.apply(to: path) {
+      waiting { await server.drain(timeoutMilliseconds: 0) }
+      throw .listenFailed(setup.address, reason: reason)
+    }
+    return server
   }
 }
 

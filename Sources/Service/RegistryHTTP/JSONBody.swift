@@ -1,0 +1,39 @@
+import HTTP
+import JSON
+
+/// Reads the body of a request as JSON.
+enum JSONBody {
+  /// Every request is an object with a few members. A parsed value takes many times the room of its text.
+  private static let maximumValueCount = 100
+
+  static func parse(_ request: HTTPRequest) throws(Refusal) -> JSON {
+    if let coding = request.fields["Content-Encoding"], HTTPFields.compressions.contains(coding.lowercased()) {
+      throw Refusal(
+        .unsupportedMedia, "BAD_REQUEST", "this server takes no compressed bodies", ["Accept-Encoding": "identity"])
+    }
+    guard request.fields["Content-Range"] == nil else { throw .badRequest("this server takes no part of a body") }
+    // Editors may have put a byte order mark before it.
+    let text = request.body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(request.body[3...]) : request.body
+    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; it is JSON") }
+    guard hasFewValues(text) else {
+      throw .badRequest("the body has more than \(maximumValueCount) values; a request is one object")
+    }
+    do { return try JSON(parsingExactly: text) } catch { throw .badRequest("\(error)") }
+  }
+
+  /// Counts without building: outside of strings, each value but the first follows a bracket or a comma.
+  private static func hasFewValues(_ text: [UInt8]) -> Bool {
+    var (count, isInString, isEscaped) = (1, false, false)
+    for byte in text {
+      switch byte {
+      case _ where isEscaped: isEscaped = false
+      case UInt8(ascii: "\\"): isEscaped = isInString
+      case UInt8(ascii: "\""): isInString.toggle()
+      case UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: ","): if !isInString { count += 1 }
+      default: break
+      }
+      if count > maximumValueCount { return false }
+    }
+    return true
+  }
+}

@@ -1,0 +1,48 @@
+import HTTP
+
+/// The address under which a proxy shows the server: `https://models.example.org/registry/`.
+///
+/// Only the operator can tell it. Fields such as `X-Forwarded-Host` are ignored, since any client can send them.
+public struct PublicAddress: Sendable {
+  let origin: Origin
+  /// The path without a slash at its end; empty for the root.
+  let path: String
+
+  /// Why a text is no such address.
+  public struct Failure: Error, CustomStringConvertible {
+    public let description: String
+  }
+
+  public init(_ text: String) throws(Failure) {
+    guard let authority = RequestTarget.authority(of: text) else {
+      throw Failure(description: "it begins with https:// or http://")
+    }
+    guard let origin = Origin(String(text[..<authority.endIndex])), !origin.host.isEmpty,
+      Self.consists(origin.host, of: "-._:[]"), !origin.host.contains(":") || origin.host.hasPrefix("[")
+    else { throw Failure(description: "its host is a name in ASCII or an IP address, with a port or without") }
+    var path = text[authority.endIndex...]
+    while path.last == "/" { path.removeLast() }
+    let segments = path.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
+    // Clients and proxies spell other characters in several ways.
+    guard Self.consists(String(path), of: "-._~/"), !segments.contains(where: { ["", ".", ".."].contains($0) }) else {
+      throw Failure(description: "its path has only letters, digits and -._~ between single slashes, and no query")
+    }
+    // Without this, `inner` could not tell whether the proxy has removed the path.
+    for own in [String(path), path + "/x"] where !path.isEmpty && (try? Resource(path: own)) != nil {
+      throw Failure(description: "the server has the path \(path) itself; choose another one")
+    }
+    self.origin = origin
+    self.path = String(path)
+  }
+
+  private static func consists(_ text: String, of others: String) -> Bool {
+    RequestTarget.encode(text, keeping: others).utf8.count == text.utf8.count
+  }
+
+  /// The server's own path for that of a request. Some proxies remove the public path, and others pass it on.
+  func inner(_ requested: String) -> String {
+    if requested == path { return "/" }
+    guard requested.utf8.starts(with: (path + "/").utf8) else { return requested }
+    return String(decoding: requested.utf8.dropFirst(path.utf8.count), as: UTF8.self)
+  }
+}

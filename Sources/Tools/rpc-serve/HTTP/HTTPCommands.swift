@@ -1,0 +1,39 @@
+import ByteCoding
+import HTTP
+import ProtomuxRPC
+import RegistryHTTP
+import Transport
+
+/// Passes the calls of HTTP clients to the commands of `--exec` and `--exec-lines`. Use it only on the event loop.
+struct HTTPCommands {
+  let service: NodeService
+  let loop: TransportLoop
+
+  var methods: [String] { service.handlers.keys.sorted().map(\.text) }
+
+  /// Calls one of ``methods`` for a client that may write.
+  func run(_ method: String, _ value: [UInt8], _ reply: @escaping (HTTPResponse) -> Void) {
+    // It only travels through the thread of the command, back to the event loop.
+    nonisolated(unsafe) let reply = reply
+    let call = CommandCall(
+      caller: "http", method: method, value: value, timeout: service.commandTimeout, pending: service.pending,
+      answer: { [loop] result in loop.execute { reply(Self.response(result)) } })
+    service.pending.add()
+    if service.handlers[method]?.submit(call) != true { call.fail(.busy) }
+  }
+
+  private static func response(_ result: Result<[UInt8], RPCError>) -> HTTPResponse {
+    switch result {
+    case .success(let output): return HTTPResponse(.ok, type: "application/octet-stream", output)
+    case .failure(let error):
+      let code = error.cause?.code ?? "COMMAND_FAILED"
+      let status: HTTPStatus =
+        switch code {
+        case "BUSY", "STOPPING": .unavailable
+        case "COMMAND_TIMEOUT": .gatewayTimeout
+        default: .serverError
+        }
+      return Router.refusal(status, code: code, error.cause?.message ?? error.message)
+    }
+  }
+}

@@ -1,0 +1,106 @@
+import ArgumentParser
+import RegistryHTTP
+import ToolKit
+import Transport
+import TransportToolKit
+
+/// Where HTTP requests are answered, and for whom.
+struct HTTPOptions: ParsableArguments {
+  /// Who may read. The server cannot tell the clients of a proxy from local ones, so there is no choice between them.
+  enum Readers: String, ExpressibleByArgument, CaseIterable {
+    case token
+    case anyone
+  }
+
+  @Option(
+    name: .customLong("http"),
+    help: ArgumentHelp("Also answer HTTP requests, for browsers and curl, on HOST:PORT.", valueName: "address"))
+  var listen: HTTPAddress?
+
+  @Option(
+    name: .customLong("http-tokens"),
+    help: ArgumentHelp("The file with the tokens of HTTP clients.", valueName: "file"),
+    completion: .file())
+  var tokenFile: String?
+
+  @Option(
+    name: .customLong("http-read"),
+    help: ArgumentHelp(
+      "Who may read over HTTP (default: token if other machines can reach the server, else this machine).",
+      valueName: "who"))
+  var readers: Readers?
+
+  @Option(
+    name: .customLong("http-url"),
+    help: ArgumentHelp("The address under which a proxy shows this server: https://HOST/PATH/.", valueName: "url"))
+  var url: String?
+
+  @Option(
+    name: .customLong("http-group"),
+    help: ArgumentHelp("Let this group use the Unix socket of --http.", valueName: "group"))
+  var group: SocketPermissions.Group?
+
+  @Option(
+    name: .customLong("http-mode"),
+    help: ArgumentHelp("The mode of that socket (default: 600, with a group 660).", valueName: "mode"))
+  var mode: SocketPermissions.Mode?
+
+  func validate() throws {
+    let ofSocket = [("--http-group", group != nil), ("--http-mode", mode != nil)]
+    let others = [("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil)]
+    for (name, isGiven) in ofSocket where isGiven && !isUnix { throw ValidationError("\(name) needs --http unix:PATH") }
+    for (name, isGiven) in others where isGiven && listen == nil { throw ValidationError("\(name) needs --http") }
+    if let group, group.number == nil { throw ValidationError("this machine has no group \(group.name)") }
+  }
+
+  private var isUnix: Bool { if case .unix? = listen?.address { true } else { false } }
+
+  /// Checks that the options and the settings fit together, without opening the file of tokens.
+  func check() throws { if let listen { _ = try access(at: listen.address, tokens: []) } }
+
+  /// Nil without `--http`.
+  func setup() throws -> HTTPSetup? {
+    guard let address = listen?.address else { return nil }
+    try address.checkPlace()
+    let tokens = try tokenFile.map { try TokenFile.read($0) } ?? []
+    return HTTPSetup(
+      address: address, access: try access(at: address, tokens: tokens),
+      permissions: SocketPermissions(group: group, mode: mode))
+  }
+
+  /// Other machines need a token even to read, unless the operator says otherwise.
+  private func access(at address: TransportAddress, tokens: [AccessToken]) throws -> Access {
+    let settings = try Settings()
+    let url = self.url ?? settings.value(.httpURL)
+    var publicAddress: PublicAddress?
+    if let url {
+      do { publicAddress = try PublicAddress(url) } catch {
+        let place = self.url == nil ? settings.place(of: .httpURL) : "--http-url"
+        throw ToolError(.usage, "\(place): not a public address: \(url)", hint: error.description)
+      }
+    }
+    let chosen = try chosenReaders(settings)
+    let reached = url ?? (address.isLocal ? nil : "\(address)")
+    let needsToken = chosen.map { $0 == .token } ?? (reached != nil)
+    if needsToken, tokenFile == nil {
+      let cause = reached.map { "other machines can reach \($0)" } ?? "the server needs a token for reading"
+      throw ToolError(
+        .usage, "\(cause), but no option names the tokens of those who may use it",
+        hints: [
+          "--http-tokens FILE names a file with lines like: read TOKEN who uses it",
+          "--http-read anyone lets all who can reach the server read",
+        ] + (address.isLocal ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
+    }
+    // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
+    let checksHost = !isUnix && (chosen == nil || publicAddress != nil)
+    return Access(tokens: tokens, isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
+  }
+
+  private func chosenReaders(_ settings: Settings) throws -> Readers? {
+    guard readers == nil, let text = settings.value(.httpRead) else { return readers }
+    guard let chosen = Readers(rawValue: text) else {
+      throw ToolError(.usage, "\(settings.place(of: .httpRead)): http-read is token or anyone, not \(text)")
+    }
+    return chosen
+  }
+}
