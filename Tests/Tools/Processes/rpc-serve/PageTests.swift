@@ -16,7 +16,8 @@ import Testing
       [
         "--headless", "--no-sandbox", "--disable-gpu", "--user-data-dir=\(profile.path)", "--enable-logging=stderr",
         // The browser would call its maker.
-        "--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+        "--disable-background-networking",
+        "--host-resolver-rules=MAP models.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
         "--virtual-time-budget=3000", "--dump-dom", address,
       ]
     ).run()
@@ -45,6 +46,17 @@ import Testing
     #expect(nodes.page.contains("src=\"blob:http://127.0.0.1:"))
     // Also nothing that the page's own policy forbids.
     #expect(models.messages + nodes.messages == "")
+    try server.stop()
+  }
+
+  @Test(.enabled("no browser is installed") { browser != nil }, arguments: [true, false])
+  func publicNameShowsModelsOrAsksForAToken(isKnown: Bool) throws {
+    let options = isKnown ? ["--http-url", "http://models.example/registry/", "--http-read", "anyone"] : []
+    let server = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0"] + options)
+    let port = try #require("\(server.web())".split(separator: ":").last)
+    let page = try load("http://models.example:\(port)/\(isKnown ? "registry" : "")", #require(Self.browser)).page
+    #expect(page.contains(">0 models") == isKnown)
+    #expect(page.contains("<form id=\"gate\">") == !isKnown)
     try server.stop()
   }
 }
