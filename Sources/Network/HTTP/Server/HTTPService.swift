@@ -1,10 +1,23 @@
+import NIOCore
+
 /// Answers the requests of an HTTP server. Called on the event loop.
 public protocol HTTPService: AnyObject, Sendable {
+  /// How large a body the service takes with a request of which only the head has arrived, in bytes.
+  ///
+  /// - Returns: nil when the answer does not depend on the body, as for a client without the right. The server then keeps
+  ///   nothing of the body, and passes the request on without it.
+  func bodyByteCount(for head: HTTPRequest) -> Int?
+
   /// Answers a request through the exchange, at once or later.
   func respond(to exchange: HTTPExchange)
 
   /// The response to a request that the server does not accept.
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse
+}
+
+extension HTTPService {
+  /// Every body that ``HTTPServerSettings/bodyByteCount`` allows.
+  public func bodyByteCount(for head: HTTPRequest) -> Int? { .max }
 }
 
 /// A request that waits for its answer. Belongs to the event loop. Answer it once, with one of the functions.
@@ -19,6 +32,9 @@ public final class HTTPExchange {
 
   /// Whether the client is still there.
   public var isOpen: Bool { connection.isOpen }
+
+  /// The opposite of ``isOpen``, for other threads.
+  package var hasEnded: @Sendable () -> Bool { { [channel = connection.channel] in channel?.isActive != true } }
 
   /// Whether the client has gone, for work that takes long or has waited. Unlike ``isOpen``, this asks the system and
   /// may ask the client. Ends the connection if so.

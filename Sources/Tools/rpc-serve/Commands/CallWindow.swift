@@ -26,6 +26,7 @@ struct CallWindow {
   }
 
   mutating func add(_ call: CommandCall) {
+    if call.isAbandoned() { return call.fail(.abandoned) }
     if written == output.count {
       output.removeAll(keepingCapacity: output.capacity <= Self.windowByteCount)
       written = 0

@@ -7,18 +7,21 @@ import Transport
 
 /// A call for a command, with its time limit.
 struct CommandCall: Sendable {
-  let call: RPCCall
+  /// The caller's key in z-base-32, or `http`.
+  let caller: String
+  let method: String
+  let value: [UInt8]
   /// How long the command may work on the call, and also how long the call may wait before that.
   let timeout: Duration
   let pending: PendingCount
-  private let arrival = ContinuousClock.now
+  /// Whether the caller has gone or given up. Called on any thread.
+  let isAbandoned: @Sendable () -> Bool
+  /// Answers the caller. Called once, on any thread.
+  let answer: @Sendable (Result<[UInt8], RPCError>) -> Void
+  let arrival = ContinuousClock.now
 
   /// The latest time at which the command may start on the call.
   var latestStart: ContinuousClock.Instant { arrival + timeout }
-
-  var caller: String { KeyIdentifier.encode(call.peer.publicKey) }
-  var method: String { call.request.method }
-  var value: [UInt8] { call.request.value }
 
   /// The largest value of a reply, in bytes: the frame size that other implementations accept, minus the headers.
   static let maximumReplyByteCount = (4 << 20) - 1024
@@ -29,7 +32,15 @@ struct CommandCall: Sendable {
 
   private func finish(_ result: Result<[UInt8], RPCError>) {
     pending.remove()
-    call.reply(result)
+    answer(result)
+  }
+}
+
+extension CommandCall {
+  init(call: RPCCall, timeout: Duration, pending: PendingCount) {
+    self.init(
+      caller: KeyIdentifier.encode(call.peer.publicKey), method: call.request.method, value: call.request.value,
+      timeout: timeout, pending: pending, isAbandoned: { call.isAbandoned }, answer: { call.reply($0) })
   }
 }
 
@@ -45,6 +56,8 @@ enum CommandFailure: Error {
   case busy
   /// The call waited too long and was never passed to the command.
   case unstarted
+  /// The caller had gone or given up before the command could start.
+  case abandoned
   /// The command ended before it answered.
   case ended
   /// The server is shutting down.
@@ -65,6 +78,7 @@ extension CommandFailure {
     case .tooLarge(let limit): Self.error("the command wrote more than \(limit) bytes", "TOO_LARGE")
     case .busy: Self.error("too many calls wait for the command", "BUSY")
     case .unstarted: Self.error("the call waited too long for the command, which has not seen it", "BUSY")
+    case .abandoned: Self.error("the caller has given up", "ABANDONED")
     case .ended: Self.error("the command ended before it answered", "COMMAND_FAILED")
     case .stopping: Self.error("the server is stopping", "STOPPING")
     case .malformed(let text): Self.error("the command wrote an invalid answer: \(text)", "COMMAND_FAILED")

@@ -51,6 +51,8 @@ final class CommandPool: CommandHandler {
     }
     for call in waiting { call.fail(.stopping) }
     for process in running { kill(-process, SIGKILL) }
+    // Their answers go to the event loop, which ends next.
+    for _ in 0..<300 where state.withLock({ $0.threadCount > 0 }) { usleep(5_000) }
   }
 
   /// Runs commands until no call is waiting.
@@ -75,6 +77,7 @@ final class CommandPool: CommandHandler {
   private func run(_ call: CommandCall) throws(CommandFailure) -> [UInt8] {
     let start = ContinuousClock.now
     if start >= call.latestStart { throw .unstarted }
+    if call.isAbandoned() { throw .abandoned }
     let environment = ["HYPERTOOLS_CALLER": call.caller, "HYPERTOOLS_METHOD": call.method]
     var child: ChildProcess
     do throws(ChildProcessError) {

@@ -9,9 +9,9 @@ import Transport
 /// Use it only on the event loop, except where a comment says otherwise.
 final class NodeService: RPCService, @unchecked Sendable {
   let registry: NodeCalls?
-  private let handlers: [ExactText: any CommandHandler]
+  let handlers: [ExactText: any CommandHandler]
   private let rights: RegistryRights
-  private let commandTimeout: Duration
+  let commandTimeout: Duration
   var connectionCount = 0 {
     didSet { registry?.host.service.peerCount = UInt64(connectionCount) }
   }
@@ -55,6 +55,8 @@ final class NodeService: RPCService, @unchecked Sendable {
     guard rights.allow(call.peer.publicKey, isLocal: call.comesFromThisMachine, .write) else {
       return .requestFailed(RPCError.Cause("Not authorized", code: "NOT_AUTHORIZED"))
     }
+    // Only this thread can ask the system.
+    if call.isAbandoned { return CommandFailure.abandoned.error }
     pending.add()
     if handler.submit(CommandCall(call: call, timeout: commandTimeout, pending: pending)) { return nil }
     pending.remove()
