@@ -84,6 +84,7 @@ final class Caller {
       process.call(call) { [self] length in
         guard !attempt.isGivenUp else { return }
         guard length == nil else {
+          world.note("\(node.name) says that \(name) is signed")
           attempt.state = .signed
           return next()
         }

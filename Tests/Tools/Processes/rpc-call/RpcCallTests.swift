@@ -127,8 +127,12 @@ import Testing
       let result = try rpcCall(
         ["--server", dying.name, "--server", live.name, "--batch", "put-entry"], input: Array(entries(0..<3000).utf8))
       #expect(result.status == 0, "\(result.messages)")
-      #expect(result.lines == (0..<3000).map { "{\"ok\":true,\"name\":\"model \($0)\"}" })
-      if result.messages.contains("rpc-call: warning: ") { return }
+      let lines = try result.lines.map { try JSON(parsing: Array($0.utf8)) }
+      #expect(lines.map { $0["name"]?.string } == (0..<3000).map { "model \($0)" })
+      #expect(lines.allSatisfy { $0["ok"] == true })
+      let hasFailedOver = result.messages.contains("rpc-call: warning: ")
+      #expect(lines.contains { $0["repeated"] == true } == hasFailedOver)
+      if hasFailedOver { return }
       #expect(round < 40, "the choice is random")
     }
   }
