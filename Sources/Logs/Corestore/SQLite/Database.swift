@@ -47,12 +47,13 @@ final class Database {
   init(
     path: String, mode: Mode, busyTimeoutMilliseconds: Int, fileSystem: String? = nil
   ) throws(StoreError) {
+    try SQLiteLibrary.check(opening: path)
     self.path = path
     fullPath = path
     self.mode = mode
     self.busyTimeoutMilliseconds = busyTimeoutMilliseconds
     self.fileSystem = fileSystem
-    var flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
+    var flags = SQLITE_OPEN_NOMUTEX
     var name = Self.fileName(path)
     switch mode {
     case .read: flags |= SQLITE_OPEN_READONLY
@@ -69,6 +70,8 @@ final class Database {
       sqlite3_close_v2(handle)
       throw error
     }
+    // Only these codes tell a failed sync from other errors. Versions before 3.37 ignore the flag that asks for them.
+    sqlite3_extended_result_codes(handle, 1)
     if let name = sqlite3_db_filename(handle, "main") { fullPath = String(cString: name) }
     sqlite3_busy_timeout(handle, Int32(busyTimeoutMilliseconds))
     hypertools_ignore_triggers(handle)

@@ -8,6 +8,8 @@ extension SQLiteStorage {
 
   static func open(_ directory: String, _ options: StoreOptions) throws(StoreError) -> Database {
     let path = directory + "/" + fileName
+    // Before any folder or file is made.
+    try SQLiteLibrary.check(opening: path)
     if options.create && !options.isReadOnly { try makePrivate(directory, options) }
     guard access(path, F_OK) == 0 || (options.create && !options.isReadOnly) else {
       if errno == ENOENT || errno == ENOTDIR { throw .missing(path: path) }

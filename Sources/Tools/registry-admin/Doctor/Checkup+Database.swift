@@ -4,8 +4,13 @@ import StoreToolKit
 import ToolKit
 
 extension Checkup {
-  /// Warns if this program uses a SQLite version that can lose commits.
+  /// Whether this program uses a SQLite version that is too old, or that can lose commits.
   static var library: Finding {
+    if let problem = SQLiteLibrary.problem {
+      return .fail(
+        "sqlite", .localIO, problem + "; the store is not checked",
+        hint: "install a newer SQLite, or a package of these tools, which contains its own")
+    }
     let version = SQLiteLibrary.version
     guard SQLiteLibrary.losesCommits else {
       return .ok("sqlite", "SQLite \(version) keeps everything that is committed")
