@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import Corestore
 import GraphDrawing
 import StoreToolKit
 import ToolKit
