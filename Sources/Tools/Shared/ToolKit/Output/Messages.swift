@@ -48,8 +48,8 @@ public enum Messages {
   }
 
   private static let options = MessageOptions.ofProcess
-  /// Whether the last message was left out, and so the hints that belong to it.
-  private static let isSilent = Mutex(false)
+  /// Whether hints are left out: all but those that follow an error.
+  private static let isSilent = Mutex(true)
 
   private static let unread = Mutex<UnreadOutput?>(nil)
 
