@@ -6,6 +6,6 @@ package enum FailureCode {
   /// The codes of valid calls that this caller or this node may not make, or that the current state does not allow.
   package static let refusals: Set = [
     "NOT_AUTHORIZED", "NOT_WRITABLE", "NOT_A_WRITER", "LAST_INDEXER", "MEMBER_IN_DOUBT", "NO_SUCH_ENTRY", "NAME_TAKEN",
-    "TOO_FEW_LEFT",
+    "TOO_FEW_LEFT", "TOO_MANY_INDEXERS",
   ]
 }

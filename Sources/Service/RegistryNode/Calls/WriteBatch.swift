@@ -48,7 +48,11 @@ struct WriteBatch {
       let doubt = try deletionDoubt ?? service.membersInDoubt?(operation)
       deletionDoubt = .some(doubt)
       try doubt.map { throw RegistryFailure($0) }
-    case .addWriter(let writer): _ = try key(writer)
+    case .addWriter(let writer):
+      _ = try key(writer)
+      if let excess = try TooManyIndexers(after: operations + [operation], in: service.node) {
+        throw RegistryFailure.refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
+      }
     case .removeWriter(let writer):
       try checkRemoval(key(writer))
       try service.membersInDoubt?(operation).map { throw RegistryFailure($0) }
