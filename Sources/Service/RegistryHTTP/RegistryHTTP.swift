@@ -12,7 +12,7 @@
 /// | `/entries/NAME/history` | GET | its changes |
 /// | `/drives/KEY` | GET | the files of its drive |
 /// | `/changes` | GET | all changes as they happen, as server-sent events |
-/// | `/status`, `/health`, `/metrics` | GET | the node, for people, load balancers and Prometheus |
+/// | `/status`, `/health`, `/ready`, `/metrics` | GET | the node, for people, load balancers and Prometheus |
 /// | `/peers` | GET | what the other nodes wait for |
 /// | `/graph` | GET | the newest entries of all logs, as a drawing |
 /// | `/calls/METHOD` | POST | any method of the registry |

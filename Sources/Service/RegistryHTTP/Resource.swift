@@ -11,6 +11,7 @@ enum Resource: Equatable {
   case status
   case peers
   case health
+  case ready
   case metrics
   case graph
   case call(String)
@@ -45,6 +46,7 @@ enum Resource: Equatable {
     case "/status": self = .status
     case "/peers": self = .peers
     case "/health": self = .health
+    case "/ready": self = .ready
     case "/metrics": self = .metrics
     case "/graph": self = .graph
     default: return nil
@@ -53,7 +55,7 @@ enum Resource: Equatable {
 
   static let paths =
     "/, /entries, /entries/NAME, /entries/NAME/history, /drives/KEY, /changes, /status, /peers, /health, "
-    + "/metrics, /graph, /calls/METHOD"
+    + "/ready, /metrics, /graph, /calls/METHOD"
 
   /// The methods that the resource has. `HEAD` comes with `GET`.
   var methods: [String] {

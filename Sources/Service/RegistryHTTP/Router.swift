@@ -59,7 +59,8 @@ public struct Router: Sendable {
         .answering { .json(try result.refusing()) }
       }
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
-    case .health: return health
+    case .health: return .read("health") { [observer] _ in Health.verdict(try observer.status()) }
+    case .ready: return .read("ready") { [observer] _ in Health.readiness(try observer.status()) }
     case .metrics: return metrics
     case .graph: return .draw
     case .call(let method):
@@ -92,19 +93,6 @@ public struct Router: Sendable {
   /// The head of the answer to ``Step/follow(_:)``.
   public static let eventStream = HTTPResponse(
     .ok, ["Content-Type": "text/event-stream", "Cache-Control": "no-store", "X-Accel-Buffering": "no"])
-
-  private var health: Step {
-    .read("health") { [observer] _ in
-      let waits = try observer.status().waits
-      let problems = waits.filter(\.isLasting)
-      guard let first = problems.first else { return .json(["status": "ok"]) }
-      return .json(
-        [
-          "status": .string(first.reason), "error": .string(problems.map(\.text).joined(separator: "; ")),
-          "code": .string(first.reason),
-        ], .unavailable)
-    }
-  }
 
   private var metrics: Step {
     .read("metrics") { [observer] service in
