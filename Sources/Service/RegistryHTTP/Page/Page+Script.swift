@@ -235,6 +235,10 @@ extension Page {
           make("strong", {}, waiting.length ? "This node waits for" : "This node waits for nothing"),
           ...waiting.map((wait) => make("p", {}, named(wait.text))),
           waiting.length ? null : make("p", { className: "soft" }, "Everything that it has is final and signed.")));
+        if (status.problems?.length) {
+          $("waits").prepend(make("div", { className: "card" }, make("strong", {}, "An operator must act"),
+            ...status.problems.map((problem) => make("p", {}, named(problem.text)))));
+        }
         const logs = new Map((status.logs || []).map((log) => [log.key, log]));
         const lengths = [...logs.values()].map((log) => log.length + "/" + log.percent).join();
         if (lengths !== drawnLengths) graph();
@@ -292,7 +296,8 @@ extension Page {
         const count = value("entries");
         const parts = [count.toLocaleString() + (count === 1 ? " model" : " models")];
         if (value("view_unsigned_blocks") > 0) parts.push("the newest changes are not final yet");
-        if (value("healthy") === 0) parts.push("the node needs help: see Nodes");
+        const problems = [...text.matchAll(/^hypertools_problems\{reason="(.*)"\}/gm)].map((found) => found[1]);
+        if (problems.length) parts.push("the node needs help (" + problems.join(", ") + "): see Nodes");
         if (!isLive) parts.push("not connected");
         if (!isNaN(count)) $("summary").textContent = parts.join(" · ");
       } catch {
