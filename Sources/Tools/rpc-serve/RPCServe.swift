@@ -184,7 +184,8 @@ struct RPCServe: ToolCommand {
     let keyPair = try registry?.keyPair ?? KeyFile.load(keyFile ?? "")
     let service = NodeService(
       registry: registry, handlers: try handlers(reporter), rights: rights, commandTimeout: .milliseconds(time))
-    let daemon = Daemon(service: service, reporter: reporter, termination: termination, statusRequests: statusRequests)
+    var daemon = Daemon(service: service, reporter: reporter, termination: termination, statusRequests: statusRequests)
+    daemon.givesWay = listen.isEmpty
     defer { service.stop() }
     try daemon.run(
       addresses: addresses, keyPair: keyPair, maximumConnectionCount: maximumConnections, drainMilliseconds: time,
