@@ -16,7 +16,16 @@ struct RunCommand: ParsableCommand {
 
   @Argument(
     parsing: .allUnrecognized,
-    help: ArgumentHelp("Options that are passed on to rpc-serve.", valueName: "rpc-serve options"))
+    help: ArgumentHelp(
+      "Options that are passed on to rpc-serve; `rpc-serve --help` lists all.",
+      discussion: """
+        --listen <address>    Listen here: HOST:PORT, unix:PATH, or only dht.
+        --peer <key@address>  Stay connected to this node of the registry.
+        --dht <nodes>         Find the other nodes in this DHT.
+        --name <name>         The name of this node, which all nodes see.
+        --http <address>      Also answer HTTP requests on HOST:PORT.
+        --allow-write <key>   Let callers with this key write.
+        """, valueName: "rpc-serve options"))
   var serverOptions: [String] = []
 
   func run() throws {

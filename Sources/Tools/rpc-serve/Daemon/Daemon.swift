@@ -15,6 +15,8 @@ struct Daemon {
   let reporter: Reporter
   let termination: Int32
   let statusRequests: Int32
+  /// Whether the address is the default, which gives way to another one. An address that the user named never does.
+  var givesWay = false
   /// Commits within this time are handled together.
   private static let pauseMilliseconds: Int32 = 5
 
@@ -43,9 +45,17 @@ struct Daemon {
     }
     service.start(on: loop, peers: keeper)
     let web = try http.map { try service.listen($0, on: loop, logger: logger) }
-    let started = start(loop, addresses, keyPair, settings, keeper)
+    var started = start(loop, addresses, keyPair, settings, keeper)
+    if givesWay, case .failure(.listenFailed(.tcp(let host, let port), let reason)) = started {
+      started = start(loop, [.tcp(host: host, port: 0)], keyPair, settings, keeper)
+      if case .success(let server) = started {
+        let isAlone = storeDirectory != nil && peers.isEmpty && nodes.isEmpty
+        reporter.gaveWay(.tcp(host: host, port: port), because: reason, to: server.addresses[0], isAlone: isAlone)
+      }
+    }
     if case .failure = started, let web { waiting { await web.drain(timeoutMilliseconds: 0) } }
     let server = try started.get()
+    LogTime.begin()
     keeper.start { peer, connection in server.session(with: peer, on: connection) }
     // Before the node's own addresses: scripts take the last line for the newest address of the node.
     if let web { reporter.listening(web.address) }

@@ -28,7 +28,18 @@ final class Reporter: Sendable {
   func listening(_ address: TransportAddress, key: Fixed32) {
     let server = "\(KeyIdentifier.encode(key))@\(address)"
     say("listening \(server)", ["event": "listening", "server": .string(server)], isBare: true)
-    LogTime.begin()
+  }
+
+  /// Reports that the default address cannot be used.
+  ///
+  /// - Parameter isAlone: whether the node has no way to find others. The address is usually taken by one of them.
+  func gaveWay(_ standard: TransportAddress, because reason: String, to address: TransportAddress, isAlone: Bool) {
+    notice(
+      "cannot listen on \(standard): \(reason); using \(address) this time, --listen names an address that stays",
+      event: "other-address")
+    guard isAlone, !isJSON else { return }
+    Messages.hint(
+      "to connect to another node, give --peer KEY@ADDRESS as that node prints it, or give both the same --dht")
   }
 
   /// Reports the address of the HTTP server.

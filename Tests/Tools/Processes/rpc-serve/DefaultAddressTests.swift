@@ -1,0 +1,55 @@
+import TestSupport
+import Testing
+
+/// Nodes without `--listen`. They run in a network of their own, where the default port is free.
+@Suite struct DefaultAddressTests {
+  private static let network: String? = ["unshare -n", "unshare -Urn"].first { way in
+    (try? Store().shell("\(way) ip link set lo up").status) == 0
+  }
+
+  private func run(_ script: String) throws -> Command.Result {
+    try Store().shell(
+      """
+      \(Self.network!) bash <<'end'
+      ip link set lo up
+      . "\(checkout)/Tests/Tools/functions"
+      key() { registry-admin status --storage $1 --json | jq -r .$2; }
+      window() { registry-admin run --storage "$@" >$1.log 2>&1 & await grep '^listening .*@' $1.log; }
+      \(script)
+      kill $(jobs -p); wait
+      end
+      """)
+  }
+
+  @Test(.enabled(if: network != nil, "a network needs root or user name spaces, and ip"))
+  func onlyTheDefaultGivesWay() throws {
+    let result = try run(
+      """
+      window one; window two --bootstrap $(key one baseKey)
+      grep -c '^listening .*@127.0.0.1:9737$' one.log
+      second=$(sed -n 's/^listening //p' two.log)
+      grep -c "cannot listen on 127.0.0.1:9737: address already in use; using ${second#*@} " two.log
+      grep -c 'hint: .*--peer' two.log
+      rpc-call --server $second --timeout 2m --ping >/dev/null; echo $?
+      registry-admin run --storage three --listen 127.0.0.1:9737 >/dev/null 2>&1; echo $?
+      """)
+    #expect(result.lines == ["1", "1", "1", "0", "7"], "\(result.messages)")
+  }
+
+  /// The three windows of docs/workshop.md.
+  @Test(.enabled(if: network != nil, "a network needs root or user name spaces, and ip"))
+  func workshopRunsAsTyped() throws {
+    let result = try run(
+      """
+      dht-node run 2>dht.log & await grep ^listening dht.log
+      export HYPERTOOLS_DHT=127.0.0.1
+      window one
+      for store in two three; do window $store --bootstrap $(key one baseKey); done
+      for store in two three; do
+        registry-admin add-writer --storage one $(key $store localKey) >/dev/null
+        await grep 'have become' $store.log && echo $store
+      done
+      """)
+    #expect(result.lines == ["two", "three"], "\(result.messages)")
+  }
+}
