@@ -72,6 +72,7 @@ struct Membership {
           .refused, "\(options.text(key)) is this node's server key or view key, not the key of a writer",
           hint: "give the local key that the new node prints")
       }
+      if let excess = try TooManyIndexers(after: [operation(key)], in: node) { throw excess }
     case .remove:
       switch try node.removalRefusal(of: key, isSilent: { nodes.presence($0) == .silent }) {
       case .notAWriter where try node.base.status().indexers.contains(key):

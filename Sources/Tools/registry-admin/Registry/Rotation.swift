@@ -102,6 +102,8 @@ extension RotateCommand {
         hint:
           "run `registry-admin add-writer \(options.text(new))`, and remove the old one once the new one is an indexer")
     }
+    let change: [RegistryOperation] = [.removeWriter(WriterKey(lost)), .addWriter(WriterKey(new))]
+    if let excess = try TooManyIndexers(after: change, in: node) { throw excess }
     plan.stages = Quorum.stages(
       replacing: lost, by: new, active: status.indexers, next: indexers,
       isKnown: members.contains { $0.key == new && $0.member.length > 0 },
