@@ -44,10 +44,13 @@ enum Metrics {
     metrics.add(
       "node_up", "Whether each node of the registry was heard of lately.",
       nodes.map { (labels($0.key), $0.presence == .up ? 1 : 0) })
-    let reasons = Set(status.waits.map(\.reason)).sorted()
-    metrics.add("waits", "What the node waits for.", reasons.map { ([("reason", $0)], 1) })
-    let isHealthy = !status.waits.contains(where: \.isLasting)
-    metrics.add("healthy", "Whether /health answers with 200.", isHealthy ? 1 : 0)
+    func reasons(_ waits: [NodeWait]) -> [(MetricsText.Labels, Int)] {
+      Set(waits.map(\.reason)).sorted().map { ([("reason", $0)], 1) }
+    }
+    metrics.add("waits", "What the node waits for.", reasons(status.waits + status.problems))
+    metrics.add("problems", "Why an operator must act.", reasons(status.problems))
+    metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
+    metrics.add("ready", "Whether /ready answers with 200.", Health.obstacles(status).isEmpty ? 1 : 0)
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }
 }

@@ -59,12 +59,11 @@ extension NodeDriver {
     }
     guard standing.presence != .up, let local = node.localKey else { return standing }
     // A node that sends no cards, or has stopped sending them, may still vote. Its vote shows that it was up after
-    // this node wrote the entries that the vote covers.
+    // this node wrote the entries that the vote covers. Of a node that has cards, a vote lasts no longer than a card.
+    let span = entry == nil ? settings.cards.voteMilliseconds : settings.cards.silenceMilliseconds
     let spoke = entry?.heardTime.map { $0 + 2 * settings.cards.renewalMilliseconds } ?? 0
     let seen = (try? node.base.lengthSeen(of: local, by: writer)) ?? 0
-    guard let time = writeTimes.time(before: seen), time >= spoke, time + settings.cards.voteMilliseconds > now else {
-      return standing
-    }
+    guard let time = writeTimes.time(before: seen), time >= spoke, time + span > now else { return standing }
     standing.presence = .up
     standing.silence = min(standing.silence ?? .max, now - min(time, now))
     return standing

@@ -70,6 +70,8 @@ public final class NodeDriver {
   /// Logs that peers were refused. Each is reported once.
   var refused: Set<Fixed32> = []
   var writeTimes = WriteTimes()
+  private(set) var standstill = Standstill()
+  private(set) var foreignPeers = ForeignPeers()
   /// Logs of peers without cards, until they are stored as confirmed.
   var answers: Set<Fixed32> = []
   /// Announcements of writers, until the base has processed them.
@@ -122,8 +124,14 @@ public final class NodeDriver {
   public func start(at now: UInt64) {
     replicator.onArrival = { [unowned self] in didStore() }
     replicator.admits = { [unowned self] _, discoveryKey in shares(discoveryKey) }
-    // A new peer may know of a longer log, which shows how far behind this node is.
-    replicator.onPeer = { [unowned self] _, _, change in if change == .opened { didStore() } }
+    replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
+    replicator.onPeer = { [unowned self] stream, _, change in
+      if change == .rejected { foreignPeers.rejected(on: stream) }
+      guard change == .opened else { return }
+      foreignPeers.opened(on: stream)
+      // A new peer may know of a longer log, which shows how far behind this node is.
+      didStore()
+    }
     for card in cards.introduce() { onEvent?(.introduced(card)) }
     joinTopic()
     advance(at: now)
@@ -343,6 +351,9 @@ public final class NodeDriver {
 
   private func tell(at now: UInt64) {
     writeTimes.note(node.base.local?.length ?? 0, at: now)
+    if let view = try? node.base.view(RegistryView.name) {
+      standstill.note(length: view.length, signedLength: view.signedLength, now: now)
+    }
     if !replicate() { retryTime = retryTime ?? now + settings.turnMilliseconds }
     fetchMissing()
     lookUp()

@@ -72,7 +72,7 @@ struct StatusCommand: ParsableCommand {
   /// For monitoring: reports each problem as a message, and ends with exit status 1 if there is any.
   private func check(_ report: NodeReport) throws {
     guard isCheck else { return }
-    let problems = report.problems(options)
+    let problems = report.problems
     for problem in problems { Messages.error(report.nodes.beside(problem.text)) }
     if !problems.isEmpty { throw ExitCode(ExitStatus.negative.rawValue) }
   }

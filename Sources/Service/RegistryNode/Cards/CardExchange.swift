@@ -26,7 +26,7 @@ public final class CardExchange {
     /// How long to wait for news of a node through other peers after its last connection ended.
     public var lossMilliseconds: UInt64 = 5_000
     /// For a node that sends no cards: how long after this node wrote an entry a vote for that entry shows that the
-    /// other node is up.
+    /// other node is up. Also how long changes may wait for votes before an operator must act.
     public var voteMilliseconds: UInt64 = 60_000
     public var maximumStrangerCount = 64
     /// The most signatures to check for one peer between two renewals.
@@ -109,7 +109,7 @@ public final class CardExchange {
   func closed(_ peer: CardPeer, now: UInt64) {
     peers.removeAll { $0 === peer }
     guard peer.isOpen else { return }
-    if let key = peer.remotePublicKey, !peers.contains(where: { $0.isOpen && $0.remotePublicKey == key }) {
+    if let key = peer.remotePublicKey, !isOpen(with: key) {
       table.lost(server: key, now: now)
     }
     guard !peers.contains(where: \.isOpen) else { return }
@@ -189,6 +189,9 @@ public final class CardExchange {
   }
 
   // MARK: Asking
+
+  /// Whether the peer with this server key has proved that it knows the registry's key.
+  func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
 
   public func presence(of writer: Fixed32, now: UInt64) -> NodePresence {
     if writer == author?.writer { return .up }

@@ -36,6 +36,8 @@ public struct LiveStatus: Sendable {
     /// The state of the connection, one line for people.
     public var state: String
     public var connectionCount: Int
+    /// Whether the operator has named the peer, and it has turned out to have nothing of the registry.
+    package var isForeign = false
 
     public init(name: String, isConnected: Bool, state: String, connectionCount: Int) {
       self.name = name
@@ -80,6 +82,8 @@ public struct LiveStatus: Sendable {
   public var search: NodeWait?
   /// Why the node cannot write to its store, or why it cannot continue.
   public var storeProblem: StoreProblem?
+  /// For how many milliseconds changes have waited while none was signed; nil unless that is longer than votes take.
+  var standstill: UInt64?
 }
 
 extension LiveStatus.StoreProblem: CustomStringConvertible {

@@ -1,4 +1,5 @@
 import Autobase
+package import ByteCoding
 import Hypercore
 import Replication
 
@@ -38,7 +39,15 @@ extension NodeDriver {
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
     }
     live.storeProblem = storeProblem
+    let waited = standstill.milliseconds(at: now)
+    if waited >= settings.cards.voteMilliseconds { live.standstill = waited }
     return try NodeStatus(node, live: live, others: others)
+  }
+
+  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
+  package func isForeign(_ server: Fixed32) -> Bool {
+    !cards.isOpen(with: server)
+      && replicator.streams.contains { $0.remotePublicKey == server && foreignPeers.contains($0) }
   }
 
   /// Why the node cannot continue, or why the last write failed.

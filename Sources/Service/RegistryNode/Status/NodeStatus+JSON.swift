@@ -18,6 +18,7 @@ extension NodeStatus {
       object["replicating"] = .integer(Int64(live.replicatingCount))
       object["turnedAway"] = .integer(Int64(live.turnedAwayCount))
       if let search = live.search { object["search"] = search.json(name) }
+      if let time = live.standstill { object["standstill"] = .integer(Int64(clamping: time)) }
       object["peers"] = .array(live.peers.map(\.json))
       object["logs"] = .array(live.logs.filter { $0.isOfRegistry || !isPublic }.map { $0.json(name) })
       if let problem = live.storeProblem {
@@ -28,6 +29,7 @@ extension NodeStatus {
     }
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
+    object["problems"] = .array(problems.map { $0.json(name) })
     return object
   }
 
@@ -44,6 +46,7 @@ extension LiveStatus {
     nodes = list("nodes") { Node($0) }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
+    standstill = json["standstill"]?.unsigned
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)
     }
@@ -88,7 +91,7 @@ extension LiveStatus.Peer {
   fileprivate var json: JSON {
     [
       "peer": .string(name), "connected": .bool(isConnected), "state": .string(state),
-      "connections": .integer(Int64(connectionCount)),
+      "connections": .integer(Int64(connectionCount)), "foreign": .bool(isForeign),
     ]
   }
 
@@ -96,6 +99,7 @@ extension LiveStatus.Peer {
     self.init(
       name: json["peer"]?.string ?? "", isConnected: json["connected"]?.bool ?? false,
       state: json["state"]?.string ?? "", connectionCount: Int(json["connections"]?.integer ?? 0))
+    isForeign = json["foreign"]?.bool ?? false
   }
 }
 

@@ -7,16 +7,16 @@ extension NodeStatus {
   func membershipWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
     guard let local = base.localKey, local != base.key else { return [] }
     if !isFounded {
-      return [NodeWait("bootstrap", "the registry's first log, which no peer has sent yet", from: [base.key])]
+      return [NodeWait(.bootstrap, "the registry's first log, which no peer has sent yet", from: [base.key])]
     }
     let own = base.writers.first(where: \.isLocal)
     if own?.isPendingIndexer == true {
-      return [NodeWait("first-node", "the first entry of its own log, which makes it an indexer", from: [local])]
+      return [NodeWait(.firstNode, "the first entry of its own log, which makes it an indexer", from: [local])]
     }
     let command = "run `\(admission ?? "registry-admin add-writer \(name(local))")` on an indexer"
-    guard let member = own?.member else { return [NodeWait("membership", "to be added as a writer: \(command)")] }
+    guard let member = own?.member else { return [NodeWait(.membership, "to be added as a writer: \(command)")] }
     return member.isRemoved
-      ? [NodeWait("membership", "to be added again after it was removed as a writer: \(command)")] : []
+      ? [NodeWait(.membership, "to be added again after it was removed as a writer: \(command)")] : []
   }
 
   /// Whether any part of the bootstrap writer's log has arrived.
@@ -45,18 +45,25 @@ extension NodeStatus {
     var waits = base.views.compactMap { view in
       logs.first { $0.key == view.key && $0.contiguousLength < $0.length }.map { log in
         NodeWait(
-          "view-blocks", "blocks of the view \(view.name): \(log.contiguousLength) of \(log.length) are here",
+          .viewBlocks, "blocks of the view \(view.name): \(log.contiguousLength) of \(log.length) are here",
           from: [log.key])
       }
     }
     if let live, live.replicatingCount == 0, logs.contains(where: { $0.role == "writer" && !$0.isFrozen }) {
-      waits.append(NodeWait("peer", "a peer" + live.missingPeer))
+      waits.append(NodeWait(.peer, "a peer" + live.missingPeer))
+    }
+    for peer in live?.peers ?? [] where peer.isForeign {
+      waits.append(
+        NodeWait(
+          .foreignPeer,
+          "\(peer.name) to be a node of this registry: it is connected, but has none of its logs; correct --peer, or "
+            + "join that node's registry with a new --store and --bootstrap KEY"))
     }
     return waits
       + lateLogs.map { log in
         let reasons = log.waits.isEmpty ? "" : "; the log \(log.waits.joined(separator: " and "))"
         return NodeWait(
-          "blocks", "blocks of \(name(log.key)): \(log.reachedLength) of \(log.knownLength) are here\(reasons)",
+          .blocks, "blocks of \(name(log.key)): \(log.reachedLength) of \(log.knownLength) are here\(reasons)",
           from: [log.key])
       }
   }

@@ -1,5 +1,6 @@
 public import Autobase
 public import ByteCoding
+import Hypercore
 public import HypercoreCrypto
 import Registry
 
@@ -15,6 +16,10 @@ public struct NodeStatus: Sendable {
   public let live: LiveStatus?
   /// What the node waits for, most urgent first; empty when everything is indexed and signed.
   public private(set) var waits: [NodeWait] = []
+  /// All current and former members. While blocks of the system view are missing, only those whose logs are open.
+  package let members: [(key: Fixed32, member: Member)]
+  /// Which members are silent, and whether the others can still decide. Only a running node knows.
+  package private(set) var memberProblems: [NodeWait] = []
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -27,12 +32,19 @@ public struct NodeStatus: Sendable {
     base = try node.base.status()
     logs = try Log.all(node, base, live)
     self.live = live
-    let store = live?.storeProblem.map { NodeWait("store", "the store: \($0)") }
+    do { members = try node.base.members() } catch is LogError {
+      members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
+    }
+    let store = live?.storeProblem.map { NodeWait(.store, "the store: \($0)") }
     waits = [store].compactMap(\.self) + others
     waits += membershipWaits(try node.admission(name), name) + baseWaits(name) + replicationWaits(name)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
+    memberProblems = Attendance(self).problems(name)
   }
+
+  /// The verdict: everything for which an operator must act. Empty when the node is healthy.
+  package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
 
   public var view: AutobaseStatus.View? { base.views.first { $0.name == RegistryView.name } }
 

@@ -30,39 +30,40 @@ public struct NodeWait: Sendable, Hashable {
 }
 
 extension NodeWait {
-  /// Whether an operator must solve the problem. Waiting for a vote, for example, ends by itself.
-  public var isLasting: Bool { Self.lasting.contains(reason) }
+  package init(_ reason: NodeStatus.Reason, _ text: String, from keys: [Fixed32] = [], needed: Int? = nil) {
+    self.init(reason.rawValue, text, from: keys, needed: needed)
+  }
 
-  private static let lasting: Set<String> = [
-    "bootstrap", "disk-full", "foreign-block", "frozen", "interrupted", "node", "peer", "recovery", "store",
-  ]
+  /// Nil for a reason of another program or a later version.
+  package var knownReason: NodeStatus.Reason? { NodeStatus.Reason(rawValue: reason) }
+
+  package var gravity: NodeStatus.Reason.Gravity { knownReason?.gravity ?? .harmless }
+
+  /// Whether an operator must solve the problem. Waiting for a vote, for example, ends by itself.
+  public var isLasting: Bool { gravity >= .needsOperator }
 
   public static let recoveryAdvice =
     "if no peer has any of it, restore a backup, or create a new registry in a new folder"
 
   /// Converts what a base waits for; nil when it waits for nothing.
   init?(_ wait: AutobaseStatus.Wait, of base: Fixed32, _ name: (Fixed32) -> String) {
-    var advice = ""
+    let text = wait.text(name)
     switch wait {
     case .nothing: return nil
-    case .firstNode: (reason, keys) = ("first-node", [base])
-    case .indexerNode(let indexers): (reason, keys) = ("indexer-node", indexers)
-    case .votes(let indexers, let count): (reason, keys, needed) = ("votes", indexers, count)
-    case .signatures(let indexers, let count): (reason, keys, needed) = ("signatures", indexers, count)
-    case .indexing: (reason, keys) = ("indexing", [])
-    case .blocks(let node, let writer): (reason, keys) = (writer == nil ? "blocks" : "missing-node", [node.key])
-    case .frozen(let node): (reason, keys) = ("foreign-block", [node.key])
-    case .conflict(let log): (reason, keys) = ("frozen", [log])
-    case .obstacle(let obstacle):
-      keys = []
-      switch obstacle {
-      case .interrupted: reason = "interrupted"
-      case .storeFailed: reason = "store"
-      case .recovering: (reason, advice) = ("recovery", "; " + Self.recoveryAdvice)
-      case .fastForwarding: reason = "fast-forward"
-      case .missingBlocks: reason = "view-blocks"
-      }
+    case .firstNode: self.init(.firstNode, text, from: [base])
+    case .indexerNode(let indexers): self.init(.indexerNode, text, from: indexers)
+    case .votes(let indexers, let count): self.init(.votes, text, from: indexers, needed: count)
+    case .signatures(let indexers, let count): self.init(.signatures, text, from: indexers, needed: count)
+    case .indexing: self.init(.indexing, text)
+    case .blocks(let node, nil): self.init(.blocks, text, from: [node.key])
+    case .blocks(let node, _): self.init(.missingNode, text, from: [node.key])
+    case .frozen(let node): self.init(.foreignBlock, text, from: [node.key])
+    case .conflict(let log): self.init(.frozen, text, from: [log])
+    case .obstacle(.interrupted): self.init(.interrupted, text)
+    case .obstacle(.storeFailed): self.init(.store, text)
+    case .obstacle(.recovering): self.init(.recovery, text + "; " + Self.recoveryAdvice)
+    case .obstacle(.fastForwarding): self.init(.fastForward, text)
+    case .obstacle(.missingBlocks): self.init(.viewBlocks, text)
     }
-    text = wait.text(name) + advice
   }
 }

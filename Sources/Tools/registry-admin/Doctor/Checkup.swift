@@ -15,7 +15,7 @@ struct Checkup {
 
   func run(_ location: StoreLocation) throws {
     for finding in Self.programs + [Self.library] + folder + leftovers { try report(finding) }
-    guard access(directory, F_OK) == 0 else { return }
+    guard access(directory, F_OK) == 0, SQLiteLibrary.problem == nil else { return }
     try report(lock)
     let store: Corestore
     do {
@@ -34,8 +34,6 @@ struct Checkup {
     // Damaged pages cause further errors, which would only repeat the finding.
     guard isSound else { return }
     try registry(store)
-    // `registry` has already reported a registry that cannot be read.
-    for finding in (try? members(store)) ?? [] { try report(finding) }
   }
 
   // MARK: Store
@@ -159,14 +157,8 @@ struct Checkup {
   private func registry(_ store: Corestore) throws {
     do {
       let answer = LiveStatus.ask(directory: directory)
-      let silence = answer.silence(processID: NodeLock.holder(directory: directory))
-      let waits = try store.read {
-        try NodeStatus(RegistryNode(store), live: answer.status, others: silence.map { [$0] } ?? []) {
-          options.text($0)
-        }.waits
-      }
-      if waits.isEmpty { return try report(.ok("registry", "everything is indexed and signed")) }
-      for wait in waits { try report(.warn("registry", "waits for \(wait.text)")) }
+      let node = try store.read { try NodeReport(RegistryNode(store), directory: directory, live: answer, options) }
+      for finding in RegistryFindings(report: node, options: options).all { try report(finding) }
     } catch RegistryNodeError.notInitialized {
       try report(.warn("registry", "the store holds no registry", hint: "`registry-admin init` creates one"))
     } catch {

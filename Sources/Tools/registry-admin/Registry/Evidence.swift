@@ -1,6 +1,6 @@
 import CompactEncoding
+import Corestore
 import RegistryNode
-import StoreToolKit
 
 /// Decides which indexers count as up when the quorum is at stake: only those that are known to be up. The running
 /// node measures this. If it cannot tell and the operator agrees, recent data from their logs counts as well.

@@ -2,7 +2,6 @@ import Autobase
 import CompactEncoding
 import RegistryNode
 import RegistryToolKit
-import StoreToolKit
 import ToolKit
 
 /// The names of a registry's nodes, and which of them are up according to the running node. Without a running node,
@@ -44,9 +43,7 @@ struct KnownNodes {
   func silence(_ key: Fixed32) -> UInt64? { nodes[key]?.silence }
 
   /// When a silent node was last heard of, for people.
-  func silenceText(_ key: Fixed32) -> String {
-    silence(key).map { "last heard of \(Age.text(milliseconds: $0))" } ?? "not heard of since this node started"
-  }
+  func silenceText(_ key: Fixed32) -> String { (nodes[key] ?? LiveStatus.Node(key: key, card: nil)).silenceText }
 
   /// The key of the writer that the user named.
   ///

@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import Corestore
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -24,9 +25,7 @@ extension NodeReport {
       table.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
     }
     for peer in status.live?.peers ?? [] { table.add("peer", nodes.beside("\(peer.name): \(peer.state)")) }
-    for problem in NodeWait.members(members, base, nodes, options) {
-      table.add("problem", nodes.beside(problem.text))
-    }
+    for problem in status.memberProblems { table.add("problem", nodes.beside(problem.text)) }
     if status.waits.isEmpty { table.add("waits for", status.waitsText) }
     for wait in status.waits { table.add("waits for", nodes.beside(wait.text)) }
     try table.write(to: output)

@@ -15,8 +15,6 @@ struct NodeReport {
   let isRunning: Bool
   let status: NodeStatus
   let view: AutobaseStatus.View
-  /// All current and former members. While blocks of the system view are missing, only those whose logs are open.
-  let members: [(key: Fixed32, member: Member)]
   /// Nil while blocks of the view are missing, for example after a fast-forward, and until ``countEntries(_:)``.
   private(set) var entries: Int?
   let storeSize: UInt64
@@ -26,6 +24,7 @@ struct NodeReport {
   let answer: LiveStatus.Answer
 
   var base: AutobaseStatus { status.base }
+  var members: [(key: Fixed32, member: Member)] { status.members }
 
   /// - Parameter answer: the answer of the running node, requested before the store is read.
   init(_ node: RegistryNode, directory: String, live answer: LiveStatus.Answer, _ options: OutputOptions) throws {
@@ -36,12 +35,11 @@ struct NodeReport {
     isRunning = holder != nil
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
-    let shortage = DiskSpace.shortage(directory).map { NodeWait("disk-full", $0) }
+    let shortage = DiskSpace.shortage(directory).map { NodeWait(.diskFull, $0) }
     let others = [shortage, answer.silence(processID: holder)].compactMap(\.self)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
-    members = try Self.members(node, status.base)
     activity = try WriterActivity(node, status.base, window: WriterActivity.standardWindowMilliseconds)
     nodes = try KnownNodes(node, answer.status)
   }
@@ -51,14 +49,6 @@ struct NodeReport {
     do { entries = try node.entryCount() } catch is LogError { entries = nil }
   }
 
-  private static func members(
-    _ node: RegistryNode, _ base: AutobaseStatus
-  ) throws -> [(key: Fixed32, member: Member)] {
-    do { return try node.base.members() } catch is LogError {
-      return base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
-    }
-  }
-
   private static func size(_ path: String) -> UInt64 {
     var info = stat()
     return stat(path, &info) == 0 ? UInt64(max(0, info.st_size)) : 0
@@ -66,10 +56,9 @@ struct NodeReport {
 
   var system: AutobaseStatus.View? { base.views.last }
 
-  /// Problems that an operator must solve. Waiting for a vote is not one of them.
-  func problems(_ options: OutputOptions) -> [NodeWait] {
-    let node = isRunning ? [] : [NodeWait("node", "no node is running on this store")]
-    return node + NodeWait.members(members, base, nodes, options) + status.waits.filter(\.isLasting)
+  /// The node's verdict, and the one problem that it cannot report itself.
+  var problems: [NodeWait] {
+    (isRunning ? [] : [NodeWait(.node, "no node is running on this store")]) + status.problems
   }
 
   /// Whether all known blocks of the writers' logs are here. A running node that does not answer may know of more.
@@ -104,7 +93,7 @@ struct NodeReport {
     object["synced"] = .bool(isSynced)
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })
-    object["problems"] = .array(problems(options).map { $0.json(options.text) })
+    object["problems"] = .array(problems.map { $0.json(options.text) })
     return .object(object)
   }
 

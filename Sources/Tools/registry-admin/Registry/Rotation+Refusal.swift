@@ -1,4 +1,5 @@
 import CompactEncoding
+import Corestore
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -35,7 +36,7 @@ extension RotateCommand {
     var hints = otherwise(plan)
     if hints.isEmpty, !isLocal {
       let settings = CardExchange.Settings.scaled
-      let isByVote = nodes.name(plan.lost) == nil || silence >= settings.silenceMilliseconds
+      let isByVote = nodes.name(plan.lost) == nil
       let wait = isByVote ? settings.voteMilliseconds : settings.silenceMilliseconds
       hints.append("if it has only just failed, try again in \((wait + 999) / 1000) s")
     }

@@ -174,10 +174,13 @@ final class NodeHost: @unchecked Sendable {
   func status() throws -> NodeStatus {
     let peers = (peers?.currentStatus ?? []).map { peer in
       let isConnected = if case .connected = peer.state { true } else { false }
-      return LiveStatus.Peer(
+      var live = LiveStatus.Peer(
         name: "\(peer.peer)", isConnected: isConnected, state: "\(peer)", connectionCount: peer.connectionCount)
+      // Anybody can be found in a DHT, which is no fault of the operator.
+      live.isForeign = self.peers?.isNamed(peer.peer.publicKey) == true && driver.isForeign(peer.peer.publicKey)
+      return live
     }
-    let shortage = DiskSpace.shortage(directory).map { [NodeWait("disk-full", $0)] }
+    let shortage = DiskSpace.shortage(directory).map { [NodeWait(.diskFull, $0)] }
     return try driver.status(
       at: loop?.now ?? 0, peers: peers, others: shortage ?? [], search: topics?.wait,
       turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)

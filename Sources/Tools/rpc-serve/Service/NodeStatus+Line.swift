@@ -14,6 +14,7 @@ extension NodeStatus {
         + " (\(log.percent) %)"
     }
     for peer in live?.peers ?? [] { text += "; \(peer.name): \(peer.state)" }
+    for problem in memberProblems { text += "; \(problem.text)" }
     return text + "; waits for \(waitsText)"
   }
 }

@@ -32,9 +32,9 @@ final class NodeTopics {
   /// Why there may be no other node to connect to.
   var wait: NodeWait? {
     switch search {
-    case .failure(let failure)?: NodeWait("dht", "the DHT in which to find other nodes: \(failure)")
-    case .success(0)?: NodeWait("peers", "another node that announces this registry in the DHT")
-    case .success?: NodeWait("peers", "an answer of the nodes that announce this registry in the DHT")
+    case .failure(let failure)?: NodeWait(.dht, "the DHT in which to find other nodes: \(failure)")
+    case .success(0)?: NodeWait(.peers, "another node that announces this registry in the DHT")
+    case .success?: NodeWait(.peers, "an answer of the nodes that announce this registry in the DHT")
     case nil: nil
     }
   }

@@ -1,5 +1,3 @@
-import Corestore
-
 /// How long something is ago, for people.
 package enum Age {
   /// - Parameter time: in milliseconds since 1970; nil when it never was.

@@ -1,0 +1,29 @@
+import HTTP
+import JSON
+import RegistryNode
+
+/// The node's verdict as answers with the status 200 or 503.
+enum Health {
+  /// `/health`, for monitoring: does the node need an operator?
+  static func verdict(_ status: NodeStatus) -> HTTPResponse {
+    // The first problem names the answer. Those of this node tell most, and a lost quorum more than a silent member.
+    let order: [NodeStatus.Reason?] = [.quorum, .silent]
+    func rank(_ problem: NodeWait) -> Int { order.firstIndex(of: problem.knownReason) ?? -1 }
+    return response(status.problems.sorted { rank($0) < rank($1) })
+  }
+
+  /// `/ready`, for load balancers: does this node serve?
+  static func readiness(_ status: NodeStatus) -> HTTPResponse { response(obstacles(status)) }
+
+  /// The problems for which callers should ask another node.
+  static func obstacles(_ status: NodeStatus) -> [NodeWait] { status.problems.filter { $0.gravity == .stopsService } }
+
+  private static func response(_ problems: [NodeWait]) -> HTTPResponse {
+    guard let first = problems.first else { return .json(["status": "ok"]) }
+    return .json(
+      [
+        "status": .string(first.reason), "error": .string(problems.map(\.text).joined(separator: "; ")),
+        "code": .string(first.reason),
+      ], .unavailable)
+  }
+}

@@ -1,0 +1,54 @@
+import Autobase
+import ByteCoding
+import Corestore
+
+/// Which members the running node misses, and what that means for the registry.
+struct Attendance {
+  private let status: NodeStatus
+  private let silent: [LiveStatus.Node]
+
+  init(_ status: NodeStatus) {
+    self.status = status
+    // A removed indexer still votes until its removal is final.
+    let concerned = Set(status.members.filter { !$0.member.isRemoved }.map(\.key) + status.base.indexers)
+    silent = (status.live?.nodes ?? []).filter { concerned.contains($0.key) && $0.isMissed }
+  }
+
+  func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
+    return members + [lostQuorum ?? standstill].compactMap(\.self)
+  }
+
+  private var lostQuorum: NodeWait? {
+    let (indexers, majority) = (status.base.indexers, status.base.majority)
+    let absent = indexers.filter { key in silent.contains { $0.key == key } }
+    guard !absent.isEmpty, indexers.count - absent.count < majority else { return nil }
+    return NodeWait(
+      .quorum,
+      "nothing becomes final: \(majority) of \(indexers.count) indexers must vote, but \(absent.count) "
+        + "\(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
+  }
+
+  /// Indexers without cards are never known to be silent, and one that is up may be unable to vote. Only the result
+  /// shows it.
+  private var standstill: NodeWait? {
+    let awaited: [NodeStatus.Reason?] = [.votes, .signatures, .indexerNode]
+    guard let time = status.live?.standstill, let wait = status.waits.first(where: { awaited.contains($0.knownReason) })
+    else { return nil }
+    return NodeWait(
+      .quorum, "nothing becomes final: for \(time / 1_000) s, changes have waited for \(wait.text)", from: wait.keys,
+      needed: wait.needed)
+  }
+}
+
+extension LiveStatus.Node {
+  /// Whether the node is silent, or was so before a new peer connected that has brought no news of it yet.
+  fileprivate var isMissed: Bool {
+    presence == .silent || presence == .checking && silence ?? 0 >= CardExchange.Settings().silenceMilliseconds
+  }
+
+  /// When a silent node was last heard of, for people.
+  package var silenceText: String {
+    silence.map { "last heard of \(Age.text(milliseconds: $0))" } ?? "not heard of since this node started"
+  }
+}

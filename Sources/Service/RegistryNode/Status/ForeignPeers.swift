@@ -1,0 +1,21 @@
+import Replication
+
+/// Finds the peers that have rejected every log that was offered to them, as the nodes of another registry do.
+///
+/// Rejected logs are offered again now and then, so the open channels alone do not tell.
+struct ForeignPeers {
+  /// By connection; nothing while the answers are outstanding.
+  private var isForeign: [ObjectIdentifier: Bool] = [:]
+
+  mutating func opened(on stream: ReplicationStream) { isForeign[ObjectIdentifier(stream)] = false }
+
+  mutating func rejected(on stream: ReplicationStream) {
+    let id = ObjectIdentifier(stream)
+    if !stream.isClosed, stream.coreCount == 0, isForeign[id] == nil { isForeign[id] = true }
+  }
+
+  /// Call this when a connection begins or ends.
+  mutating func forget(_ stream: ReplicationStream) { isForeign[ObjectIdentifier(stream)] = nil }
+
+  func contains(_ stream: ReplicationStream) -> Bool { isForeign[ObjectIdentifier(stream)] == true }
+}

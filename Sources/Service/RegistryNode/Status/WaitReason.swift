@@ -1,0 +1,39 @@
+extension NodeStatus {
+  /// Why a node waits, or what is wrong with it. Programs rely on the raw values; `registry-admin(1)` explains them.
+  package enum Reason: String, CaseIterable, Sendable {
+    case bootstrap, membership, recovery, interrupted, store, node
+    case diskFull = "disk-full"
+    case firstNode = "first-node"
+    case missingNode = "missing-node"
+    case indexerNode = "indexer-node"
+    case votes, indexing, signatures, blocks, frozen
+    case foreignBlock = "foreign-block"
+    case viewBlocks = "view-blocks"
+    case fastForward = "fast-forward"
+    case peer, dht, peers, silent, quorum
+    case foreignPeer = "foreign-peer"
+
+    /// What a reason means for the operator and for callers.
+    package enum Gravity: Comparable, Sendable {
+      /// It ends by itself, or the operator wants it so.
+      case harmless
+      /// An operator must act, but the node still answers calls.
+      case needsOperator
+      /// An operator must act, and callers are better served by another node.
+      case stopsService
+    }
+
+    /// The one rule behind `status --check`, `doctor`, `/health`, `/ready`, `/metrics` and the page.
+    ///
+    /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
+    package var gravity: Gravity {
+      switch self {
+      case .bootstrap, .recovery, .interrupted, .store, .node, .diskFull: .stopsService
+      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock: .needsOperator
+      case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
+        .fastForward, .dht, .peers:
+        .harmless
+      }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import Autobase
+import RegistryNode
+import ToolKit
+
+/// The state of a node as `doctor` shows it. It warns of exactly those things for which `status --check` fails.
+struct RegistryFindings {
+  let report: NodeReport
+  let options: OutputOptions
+
+  var all: [Finding] { waits + members + [verdict] }
+
+  private var waits: [Finding] {
+    guard !report.status.waits.isEmpty else { return [.ok("registry", "everything is indexed and signed")] }
+    return report.status.waits.map { wait in
+      Finding(
+        check: "registry", result: wait.isLasting ? .warn : .ok, text: "waits for \(report.nodes.beside(wait.text))")
+    }
+  }
+
+  private var members: [Finding] {
+    let keys = report.members.filter { !$0.member.isRemoved }.map(\.key)
+    guard report.nodes.isMeasured else {
+      return [.ok("members", "\(keys.count) members; only a running node knows which are up")]
+    }
+    let problems = report.status.memberProblems.map { problem in
+      let hint =
+        problem.knownReason == .silent
+        ? "start it; if it is permanently lost, `registry-admin rotate \(options.text(problem.keys[0])) NEW`"
+        : "start the missing indexers; if they are permanently lost, `registry-admin recover-quorum --dry-run`"
+      return Finding.warn("members", report.nodes.beside(problem.text), hint: hint)
+    }
+    guard problems.isEmpty else { return problems }
+    let up = keys.filter { report.nodes.presence($0) == .up }.count
+    return [.ok("members", up == keys.count ? "all \(up) are up" : "\(up) of \(keys.count) are known to be up")]
+  }
+
+  private var verdict: Finding {
+    guard !report.problems.isEmpty else { return .ok("verdict", "the node runs and reports no problem") }
+    let reasons = Set(report.problems.map(\.reason)).sorted().joined(separator: ", ")
+    return .warn(
+      "verdict", "an operator must act: \(reasons)",
+      hint: report.isRunning ? nil : "no node is running on this store: `registry-admin run` starts it")
+  }
+}
