@@ -1,5 +1,5 @@
 public import Autobase
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
@@ -49,6 +49,8 @@ public final class NodeDriver {
   public let cards: CardExchange
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
+  /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
+  package var onRejection: ((Fixed32) -> Void)?
   /// Why the node cannot continue, or why calls could not write; nil when all is well.
   public private(set) var problem: RegistryFailure?
   /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
@@ -126,7 +128,7 @@ public final class NodeDriver {
     replicator.admits = { [unowned self] _, discoveryKey in shares(discoveryKey) }
     replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
     replicator.onPeer = { [unowned self] stream, _, change in
-      if change == .rejected { foreignPeers.rejected(on: stream) }
+      if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection?(key) }
       guard change == .opened else { return }
       foreignPeers.opened(on: stream)
       // A new peer may know of a longer log, which shows how far behind this node is.

@@ -9,9 +9,12 @@ struct ForeignPeers {
 
   mutating func opened(on stream: ReplicationStream) { isForeign[ObjectIdentifier(stream)] = false }
 
-  mutating func rejected(on stream: ReplicationStream) {
+  /// - Returns: whether the peer has turned out to be foreign just now.
+  mutating func rejected(on stream: ReplicationStream) -> Bool {
     let id = ObjectIdentifier(stream)
-    if !stream.isClosed, stream.coreCount == 0, isForeign[id] == nil { isForeign[id] = true }
+    guard !stream.isClosed, stream.coreCount == 0, isForeign[id] == nil else { return false }
+    isForeign[id] = true
+    return true
   }
 
   /// Call this when a connection begins or ends.

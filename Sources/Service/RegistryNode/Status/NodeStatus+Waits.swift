@@ -53,11 +53,7 @@ extension NodeStatus {
       waits.append(NodeWait(.peer, "a peer" + live.missingPeer))
     }
     for peer in live?.peers ?? [] where peer.isForeign {
-      waits.append(
-        NodeWait(
-          .foreignPeer,
-          "\(peer.name) to be a node of this registry: it is connected, but has none of its logs; correct --peer, or "
-            + "join that node's registry with a new --store and --bootstrap KEY"))
+      waits.append(NodeWait(.foreignPeer, "a peer of this registry instead of \(peer.name): \(NodeWait.foreignAdvice)"))
     }
     return waits
       + lateLogs.map { log in

@@ -45,6 +45,11 @@ extension NodeWait {
   public static let recoveryAdvice =
     "if no peer has any of it, restore a backup, or create a new registry in a new folder"
 
+  /// What is wrong with a foreign peer, and what to do.
+  package static let foreignAdvice =
+    "it is connected, but has none of this registry's logs; correct --peer, or join its registry with a new --store "
+    + "and --bootstrap KEY"
+
   /// Converts what a base waits for; nil when it waits for nothing.
   init?(_ wait: AutobaseStatus.Wait, of base: Fixed32, _ name: (Fixed32) -> String) {
     let text = wait.text(name)

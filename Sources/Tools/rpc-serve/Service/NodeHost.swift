@@ -86,8 +86,18 @@ final class NodeHost: @unchecked Sendable {
     driver.replicator.onUnreadableBlock = { [unowned self] log in
       for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
     }
+    driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }
+  }
+
+  private func reportIfForeign(_ server: Fixed32) {
+    guard peers?.isNamed(server) == true else { return }
+    // The peer's answer about cards arrives together with those about logs, but after them.
+    loop?.execute { [self] in
+      guard driver.isForeign(server) else { return }
+      reporter.notice("peer \(KeyIdentifier.encode(server)): \(NodeWait.foreignAdvice)", event: "foreign-peer")
+    }
   }
 
   private static let loopPatienceMilliseconds = 50
