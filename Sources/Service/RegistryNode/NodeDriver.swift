@@ -1,5 +1,5 @@
 public import Autobase
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
@@ -49,6 +49,8 @@ public final class NodeDriver {
   public let cards: CardExchange
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
+  /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
+  package var onRejection: ((Fixed32) -> Void)?
   /// Why the node cannot continue, or why calls could not write; nil when all is well.
   public private(set) var problem: RegistryFailure?
   /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
@@ -70,6 +72,8 @@ public final class NodeDriver {
   /// Logs that peers were refused. Each is reported once.
   var refused: Set<Fixed32> = []
   var writeTimes = WriteTimes()
+  private(set) var standstill = Standstill()
+  private(set) var foreignPeers = ForeignPeers()
   /// Logs of peers without cards, until they are stored as confirmed.
   var answers: Set<Fixed32> = []
   /// Announcements of writers, until the base has processed them.
@@ -122,8 +126,14 @@ public final class NodeDriver {
   public func start(at now: UInt64) {
     replicator.onArrival = { [unowned self] in didStore() }
     replicator.admits = { [unowned self] _, discoveryKey in shares(discoveryKey) }
-    // A new peer may know of a longer log, which shows how far behind this node is.
-    replicator.onPeer = { [unowned self] _, _, change in if change == .opened { didStore() } }
+    replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
+    replicator.onPeer = { [unowned self] stream, _, change in
+      if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection?(key) }
+      guard change == .opened else { return }
+      foreignPeers.opened(on: stream)
+      // A new peer may know of a longer log, which shows how far behind this node is.
+      didStore()
+    }
     for card in cards.introduce() { onEvent?(.introduced(card)) }
     joinTopic()
     advance(at: now)
@@ -343,6 +353,9 @@ public final class NodeDriver {
 
   private func tell(at now: UInt64) {
     writeTimes.note(node.base.local?.length ?? 0, at: now)
+    if let view = try? node.base.view(RegistryView.name) {
+      standstill.note(length: view.length, signedLength: view.signedLength, now: now)
+    }
     if !replicate() { retryTime = retryTime ?? now + settings.turnMilliseconds }
     fetchMissing()
     lookUp()

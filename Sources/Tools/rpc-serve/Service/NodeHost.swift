@@ -86,8 +86,18 @@ final class NodeHost: @unchecked Sendable {
     driver.replicator.onUnreadableBlock = { [unowned self] log in
       for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
     }
+    driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }
+  }
+
+  private func reportIfForeign(_ server: Fixed32) {
+    guard peers?.isNamed(server) == true else { return }
+    // The peer's answer about cards arrives together with those about logs, but after them.
+    loop?.execute { [self] in
+      guard driver.isForeign(server) else { return }
+      reporter.notice("peer \(KeyIdentifier.encode(server)): \(NodeWait.foreignAdvice)", event: "foreign-peer")
+    }
   }
 
   private static let loopPatienceMilliseconds = 50
@@ -174,10 +184,13 @@ final class NodeHost: @unchecked Sendable {
   func status() throws -> NodeStatus {
     let peers = (peers?.currentStatus ?? []).map { peer in
       let isConnected = if case .connected = peer.state { true } else { false }
-      return LiveStatus.Peer(
+      var live = LiveStatus.Peer(
         name: "\(peer.peer)", isConnected: isConnected, state: "\(peer)", connectionCount: peer.connectionCount)
+      // Anybody can be found in a DHT, which is no fault of the operator.
+      live.isForeign = self.peers?.isNamed(peer.peer.publicKey) == true && driver.isForeign(peer.peer.publicKey)
+      return live
     }
-    let shortage = DiskSpace.shortage(directory).map { [NodeWait("disk-full", $0)] }
+    let shortage = DiskSpace.shortage(directory).map { [NodeWait(.diskFull, $0)] }
     return try driver.status(
       at: loop?.now ?? 0, peers: peers, others: shortage ?? [], search: topics?.wait,
       turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
