@@ -1,5 +1,6 @@
 package import Hypercore
 package import Replication
+import ToolKit
 
 /// A log to replicate, and what is still missing of it.
 package struct ReplicationGoal {
@@ -23,18 +24,20 @@ package struct ReplicationGoal {
   package func shortfall(_ remote: RemoteLog) throws -> String? {
     let (length, remoteLength) = (log.length, remote.length)
     if isEmptied(remote) {
-      return "a peer truncated it to 0 blocks, which cannot be proven; the \(length) old blocks stay here until "
-        + "the peer appends one"
+      return "a peer truncated it to 0 blocks, which cannot be proven; "
+        + "\(counted(length, "old block stays", "old blocks stay")) here until the peer appends one"
     }
     if remote.newestFork > log.fork, length > 0 {
       return
-        "a peer announced \(remote.newestForkLength) blocks after truncation \(remote.newestFork), but did not prove "
-        + "them"
+        "a peer announced \(counted(remote.newestForkLength, "block")) "
+        + "after truncation \(remote.newestFork), but did not prove them"
     }
     if length == 0 && isExplicit && !log.isWritable && remote.newestFork == 0 && !remote.isKnown {
       return "no peer has or shares it"
     }
-    if remoteLength > length { return "a peer has \(remoteLength) blocks, \(length) are here" }
+    if remoteLength > length {
+      return "a peer has \(counted(remoteLength, "block")), \(counted(length, "is", "are")) here"
+    }
     let ranges: [Range<UInt64>]
     switch policy {
     case .none, .head: return nil
@@ -42,7 +45,7 @@ package struct ReplicationGoal {
     case .ranges(let wanted):
       // A range without an end asks only for existing blocks.
       if let range = wanted.first(where: { $0.lowerBound >= length && $0.upperBound < DownloadArgument.end }) {
-        return "there is no block \(range.lowerBound): the log has \(length) blocks"
+        return "there is no block \(range.lowerBound): the log has \(counted(length, "block"))"
       }
       ranges = wanted.map { $0.clamped(to: 0..<length) }
     }

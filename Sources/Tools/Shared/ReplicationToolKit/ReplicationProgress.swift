@@ -32,7 +32,7 @@ struct ReplicationProgress: ~Copyable {
     if now >= lastChange + Self.stallMilliseconds, let wait = logs.lazy.flatMap(\.waits).first {
       line.remark = .stalled("\(wait)")
     } else {
-      line.remark = .running(peerCount == 1 ? "1 peer" : "\(peerCount) peers")
+      line.remark = .running(counted(peerCount, "peer"))
     }
     let total = replicator.traffic.values.reduce(0) {
       $0 + (countsBytes ? $1.bytesDownloaded : $1.blocksDownloaded + $1.blocksUploaded)

@@ -47,7 +47,8 @@ package struct ReplicationSummary {
       guard options.json else {
         let state = line.shortfall.map { "incomplete: \($0)" } ?? "complete"
         try write(
-          "\(SafeText.line(line.goal.text)): \(log.length) blocks, \(traffic.blocksDownloaded) received, \(traffic.blocksUploaded) sent, "
+          "\(SafeText.line(line.goal.text)): \(counted(log.length, "block")), "
+            + "\(traffic.blocksDownloaded) received, \(traffic.blocksUploaded) sent, "
             + state)
         continue
       }

@@ -77,7 +77,7 @@ extension LogError: ToolErrorConvertible {
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")
-        : ToolError(.negative, "there is no block \(index): the log has \(length) blocks")
+        : ToolError(.negative, "there is no block \(index): the log has \(counted(length, "block"))")
     }
   }
 }

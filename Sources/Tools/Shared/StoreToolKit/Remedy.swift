@@ -1,6 +1,6 @@
 public import ToolKit
 
-/// Commands that repair a damaged store, ready to copy into a shell.
+/// Commands for a store, above all those that repair it, ready to copy into a shell.
 public struct Remedy {
   /// The option that names the store; empty when the settings lead to it anyway.
   private let store: String
@@ -22,6 +22,18 @@ public struct Remedy {
   public func refetching(_ logs: [String]) -> String {
     "`hc-log replicate\(store) --connect KEY@ADDRESS\(name(logs))` fetches them again from a peer; "
       + "without one, restore a backup"
+  }
+
+  /// How to add to a base.
+  ///
+  /// - Parameter namespace: nil when it is not known.
+  package func appending(toBaseIn namespace: String?) -> String {
+    if namespace == "registry" {
+      return "`rpc-call put-entry` and `rpc-call delete-entry` change the registry, through a node that runs"
+    }
+    let name = namespace.map(Self.word) ?? "NAME"
+    return "`ab-linearize follow\(store) --namespace \(name) --once --append` appends lines to the base; "
+      + "add the --apply and --view with which it runs"
   }
 
   /// The log's name as an argument. For several logs it is left out: without a name, the commands work on all logs.

@@ -28,6 +28,30 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
     }
   }
 
+  /// Parses the value of an option.
+  ///
+  /// - Throws: an error that names the part that is missing or wrong.
+  @Sendable package static func parse(_ text: String) throws -> ServerArgument {
+    guard let server = ServerArgument(argument: text) else { throw ValidationError(flaw(of: text)) }
+    return server
+  }
+
+  private static func flaw(of text: String) -> String {
+    let source = "the server prints it after \"listening\" when it starts"
+    if text.hasPrefix("http://") || text.hasPrefix("https://") {
+      return "that is an address for HTTP, not KEY@HOST:PORT; \(source)"
+    }
+    let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    guard parts.count == 2, !parts[0].isEmpty else {
+      let address = parts.last.flatMap { TransportAddress($0) == nil ? nil : $0 } ?? "HOST:PORT"
+      return "the server's key is missing: write KEY@\(address); \(source)"
+    }
+    guard (try? KeyIdentifier.decode(parts[0])) != nil else {
+      return "what stands before the @ is not the server's key; \(source)"
+    }
+    return "after the @ comes HOST:PORT with a port from 1 to 65535, [IPV6]:PORT or unix:PATH"
+  }
+
   /// The servers in the settings, separated by white space or commas.
   public static func list(in settings: Settings) throws(ToolError) -> [ServerArgument] {
     guard let text = settings.value(.server) else { return [] }
@@ -36,7 +60,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
       guard let server = ServerArgument(argument: String(word)) else {
         throw ToolError(
           .usage, "\(settings.place(of: .server)): not a server: \(word)",
-          hint: "a server is KEY@HOST:PORT or KEY@unix:PATH, or KEY when a DHT is chosen")
+          hint: flaw(of: String(word)))
       }
       servers.append(server)
     }

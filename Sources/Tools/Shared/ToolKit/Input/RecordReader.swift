@@ -19,6 +19,8 @@ public struct RecordReader: ~Copyable {
   /// Bytes of a text before decoding.
   private var rawText: [UInt8] = []
   public private(set) var count: UInt64 = 0
+  /// Whether the stream has ended within the last record that was returned, before its terminator.
+  package private(set) var lacksTerminator = false
 
   /// Reads records from the file at `path`; `-` is standard input.
   ///
@@ -122,6 +124,7 @@ public struct RecordReader: ~Copyable {
       let length = end - start
       if try !fill() {
         guard start < end else { return nil }
+        lacksTerminator = true
         return take(end - start)
       }
       searched = start + length
@@ -176,7 +179,7 @@ public struct RecordReader: ~Copyable {
   private func tooLarge() -> ToolError {
     let isArray = framing == .textLines && buffer[start] == UInt8(ascii: "[")
     return ToolError(
-      .usage, "record \(count + 1) of \(name) is larger than \(limit) bytes",
+      .usage, "record \(count + 1) of \(name) is larger than \(counted(limit, "byte"))",
       hint: isArray ? "`jq -c '.[]'` writes each item of a JSON array on a line of its own" : "is the separator right?")
   }
 
@@ -210,7 +213,7 @@ public struct RecordReader: ~Copyable {
       do throws(TextDecoder.Failure) {
         try decoder?.decode(rawText[..<count], isLast: atEnd, into: &text)
       } catch {
-        throw ToolError(.usage, "\(name) is not text: \(error.reason)", hint: "save it as UTF-8")
+        throw ToolError(.usage, "\(name) is not text: \(error.reason)", hint: error.hint)
       }
     }
     if text.isEmpty { return false }

@@ -1,11 +1,13 @@
 /// Converts text to UTF-8 without a byte order mark and with LF line ends, piece by piece.
 ///
 /// A byte order mark tells UTF-8, UTF-16 and UTF-32 apart. Without one, NUL bytes next to ASCII letters do, since UTF-8
-/// text has no NUL bytes. Anything else passes unchanged; ``invalidByte(in:)`` finds legacy encodings.
+/// text has no NUL bytes. A ``BinaryFormat`` is refused. Anything else passes unchanged; ``invalidByte(in:)`` finds legacy
+/// encodings.
 public struct TextDecoder {
   struct Failure: Error {
     /// The reason, as the end of a sentence.
     var reason: String
+    var hint = "save it as UTF-8"
   }
 
   private enum Encoding: Equatable {
@@ -44,6 +46,10 @@ public struct TextDecoder {
     if encoding == .utf8 { return output.append(contentsOf: bytes) }
     pending.append(contentsOf: bytes)
     if encoding == nil {
+      for format in BinaryFormat.all {
+        if pending.starts(with: format.signature) { throw Failure(reason: "it is \(format.name)", hint: format.hint) }
+        if !isLast, format.signature.starts(with: pending) { return }
+      }
       guard let (found, markLength) = Self.detect(pending, isLast: isLast) else { return }
       encoding = found
       pending.removeFirst(markLength)

@@ -16,6 +16,11 @@ extension ToolCommand {
       } catch let error as CleanExit {
         // Without a verb, a command that needs one answers with its help.
         endWithoutVerb(error)
+      } catch let error as ValidationError {
+        // The parser no longer knows the verb, and would show the usage of the whole tool.
+        let usage = usageString(for: type(of: command))
+        let verb = usage.split(separator: " ").prefix { $0.first?.isLetter == true }.joined(separator: " ")
+        throw ToolError(.usage, error.message, hints: ["usage: \(usage)", "more: \(verb) --help"])
       }
     } catch {
       end(with: error)

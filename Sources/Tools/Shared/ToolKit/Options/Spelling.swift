@@ -9,7 +9,7 @@ public enum Spelling {
   }
 
   /// The edit distance: how many letters must be inserted, deleted, replaced, or swapped with their neighbour.
-  private static func distance(_ a: [UInt8], _ b: [UInt8]) -> Int {
+  package static func distance(_ a: [UInt8], _ b: [UInt8]) -> Int {
     guard a.count <= 64, b.count <= 64 else { return .max }
     var rows = [Array(0...b.count)]
     for i in 0..<a.count {

@@ -33,7 +33,7 @@ public final class Output {
   public static func standard() -> Output { shared }
   private nonisolated(unsafe) static let shared = Output(descriptor: 1, name: "standard output")
 
-  /// Adds raw bytes, even on a terminal; ``writeData(_:force:)`` checks them first.
+  /// Adds raw bytes, even on a terminal; ``writeData(_:force:hint:)`` checks them first.
   public func write(_ bytes: [UInt8]) throws(ToolError) {
     buffer.append(contentsOf: bytes)
     if buffer.count >= Output.capacity { try flush() }
@@ -146,11 +146,13 @@ extension Output {
   /// Adds arbitrary bytes. A terminal accepts only text, unless `force` is set.
   ///
   /// - Throws: ``ToolError`` with status ``ExitStatus/usage`` for binary data on a terminal.
-  public func writeData(_ bytes: [UInt8], force: Bool = false) throws(ToolError) {
+  ///
+  /// - Parameter hint: another way that the command offers.
+  public func writeData(_ bytes: [UInt8], force: Bool = false, hint: String? = nil) throws(ToolError) {
     if isTerminal, !force, !Terminal.isText(bytes) {
       throw ToolError(
         .usage, "refusing to write binary data to the terminal",
-        hints: ["send it to a file or a pipe", "or print it as text with --json"])
+        hints: ["send it to a file or a pipe"] + (hint.map { [$0] } ?? []))
     }
     if isTerminal, !force { try write(String(decoding: bytes, as: UTF8.self)) } else { try write(bytes) }
   }

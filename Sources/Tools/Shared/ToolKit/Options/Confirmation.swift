@@ -1,0 +1,32 @@
+import ArgumentParser
+import Glibc
+
+/// `--yes`, for commands that destroy what may exist nowhere else. They ask a person, and never a program.
+package struct Confirmation: ParsableArguments {
+  @Flag(name: [.customShort("y"), .customLong("yes")], help: "Do not ask at a terminal.")
+  var isGiven = false
+
+  package init() {}
+
+  /// Whether a person can be asked. A job in the background would be stopped by reading the answer.
+  package var isNeeded: Bool {
+    !isGiven && Terminal.inputIsTerminal && Terminal.outputIsTerminal && Terminal.errorIsTerminal
+      && tcgetpgrp(0) == getpgrp()
+  }
+
+  /// Asks if that ``isNeeded``. The answer may take long, so no transaction must be open.
+  ///
+  /// - Throws: a refusal unless the answer is yes.
+  package func ask(_ question: String) throws(ToolError) {
+    guard isNeeded else { return }
+    var prompt = "\(Progress.erasure)\(Messages.tool): \(SafeText.line(question))? [y/N] "
+    _ = prompt.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) }
+    var reader = RecordReader(descriptor: 0, name: "the terminal", framing: .lines)
+    guard let line = try reader.next() else {
+      Messages.line("")
+      throw ToolError(.refused, "no answer, so nothing was deleted", hint: "--yes does it without asking")
+    }
+    let answer = String(decoding: line, as: UTF8.self).lowercased().filter { !$0.isWhitespace }
+    guard answer == "y" || answer == "yes" else { throw ToolError(.refused, "nothing was deleted") }
+  }
+}
