@@ -40,17 +40,20 @@ struct EntryLookup {
     defer { waiting { await loop.shutdown() } }
     try loop.find(peers.peers, in: peers.dht)
     var failure: ToolError?
-    var hasAnswer = false
+    var answering: ServerArgument?
     for peer in peers.peers {
       let answer = waiting { [name] in await Self.ask(peer, for: name, on: loop, timeout) }
-      do { if let entry = try answer.get().entry { return entry.driveKey } else { hasAnswer = true } } catch {
+      do { if let entry = try answer.get().entry { return entry.driveKey } else { answering = peer } } catch {
         failure = error
         if peers.peers.count > 1 { Messages.warning(error.message) }
       }
     }
-    if let failure, !hasAnswer { throw failure }
+    if let failure, answering == nil { throw failure }
+    let dht = answering?.address == .dht && peers.dht.isOnCommandLine ? " --dht NODES" : ""
+    let server = Remedy.word(answering?.description ?? "KEY@ADDRESS")
     throw ToolError(
-      .negative, "the registry has no entry \(name)", hint: "`rpc-call list-entries` lists the entries")
+      .negative, "the registry has no entry \(name)",
+      hint: "`rpc-call --server \(server)\(dht) list-entries` lists the entries")
   }
 
   private static func ask(

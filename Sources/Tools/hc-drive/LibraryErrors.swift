@@ -11,9 +11,10 @@ extension DriveError: ToolErrorConvertible {
     case .notWritable:
       ToolError(.refused, description, hint: "write it in the store that created it")
     case .contentsChanged: ToolError(.temporary, description, hint: "run it again")
-    case .nothingKnown: ToolError(.temporary, description, hint: "--peer KEY@ADDRESS asks another peer")
+    case .nothingKnown:
+      ToolError(.temporary, description, hint: "`hc-drive get --peer KEY@ADDRESS DRIVE` asks another peer")
     case .contentMissing:
-      ToolError(.negative, description, hint: "--peer KEY@ADDRESS fetches what is missing from a peer")
+      ToolError(.negative, description, hint: "`hc-drive get --peer KEY@ADDRESS DRIVE` fetches what is missing")
     }
   }
 }

@@ -17,7 +17,7 @@ extension Drive {
   func warnOfLostFiles(of store: Corestore) throws {
     let lost = try outsideFiles(of: store).filter { $0.condition != .sound }
     for problem in lost.prefix(5).compactMap(\.problem) { Messages.warning(problem) }
-    if lost.count > 5 { Messages.warning("and \(fileCount(lost.count - 5)) more") }
+    if lost.count > 5 { Messages.warning("and \(counted(lost.count - 5, "more file"))") }
     if lost.contains(where: { $0.condition == .damaged }) {
       Messages.hint(
         isOwn

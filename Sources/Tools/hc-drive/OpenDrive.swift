@@ -31,7 +31,7 @@ struct OpenDrive {
     guard try hasPeers || store.has(key: key) else {
       throw ToolError(
         .negative, "the store does not have the drive \(reference.text)",
-        hint: "`hc-drive get` fetches it, with --peer KEY@ADDRESS or --dht NODES")
+        hint: "`hc-drive get --peer KEY@ADDRESS \(Remedy.word(reference.text))` fetches it; --dht NODES finds peers")
     }
     text = reference.text
     lock = nil
@@ -69,7 +69,7 @@ struct OpenDrive {
     } catch LogError.blockNotAvailable {
       throw ToolError(
         .negative, "the list of files of \(text) is not complete here",
-        hint: "--peer KEY@ADDRESS fetches the rest from a peer")
+        hint: "`hc-drive ls --peer KEY@ADDRESS \(Remedy.word(reference.text))` fetches the rest from a peer")
     }
     if isNewest, drive.log.fork > 0 { try fetchContentsHead() }
   }
@@ -169,9 +169,11 @@ struct OpenDrive {
       }
       throw ToolError(.negative, "the link \(path) leads to \(link), which the drive does not have")
     }
+    let name = Remedy.word(text)
     if try path == .root || !drive.members(of: path).isEmpty {
-      throw ToolError(.negative, "\(path) is a folder", hint: "`hc-drive ls \(text) \(path)` lists it")
+      throw ToolError(
+        .negative, "\(path) is a folder", hint: "`hc-drive ls \(name) \(Remedy.word(path.description))` lists it")
     }
-    throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(text) /` lists all files")
+    throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(name) /` lists all files")
   }
 }

@@ -68,7 +68,7 @@ struct AppendCommand: ParsableCommand {
 
   func run() throws {
     let store = try location.open()
-    let target = try log.findToChange(in: store)
+    let target = try log.findToChange(in: store, at: location)
     try log.rememberNamespace(in: store)
     let output = Output.standard()
     var count: UInt64 = 0
@@ -110,13 +110,13 @@ struct AppendCommand: ParsableCommand {
       }
     }
     guard skipped < skip else { return }
-    throw ToolError(.usage, "the input has only \(skipped) records, fewer than --skip")
+    throw ToolError(.usage, "the input has only \(counted(skipped, "record")), fewer than --skip")
   }
 
   private func partlyDone(_ error: any ToolErrorConvertible, _ count: UInt64) -> PartlyDone {
-    let passed = skip > 0 ? ", after \(skip) skipped ones" : ""
+    let passed = skip > 0 ? ", after \(counted(skip, "skipped one"))" : ""
     return PartlyDone(
-      error, done: "\(count) records are in \(log.text)\(passed), and none after them",
+      error, done: "\(counted(count, "record is", "records are")) in \(log.text)\(passed), and none after them",
       next: "the same input with --skip \(skip + count) continues after them")
   }
 }

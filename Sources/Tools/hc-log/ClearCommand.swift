@@ -1,4 +1,5 @@
 import ArgumentParser
+import Corestore
 import Hypercore
 import JSON
 import StoreToolKit
@@ -16,6 +17,8 @@ struct ClearCommand: ParsableCommand {
 
   @Flag(help: "Delete only damaged blocks, in the given log or all logs, and repair hashes where possible.")
   var damaged = false
+
+  @OptionGroup var confirmation: Confirmation
 
   @Argument(help: "The log: its name or key.")
   var log: LogReference?
@@ -36,15 +39,18 @@ struct ClearCommand: ParsableCommand {
     guard let log, let range else {
       return try DamageRemoval(store: store, location: location, options: options, isDryRun: dryRun).run(log)
     }
-    let target = try log.findToChange(in: store, writing: false)
-    let (blocks, count) = try store.write(unless: dryRun) {
+    let target = try log.findToChange(in: store, at: location, writing: false)
+    // The range is fixed before the question, so that blocks that are appended meanwhile stay.
+    let (blocks, count) = try store.read {
       let length = target.length
       guard let blocks = range.resolve(length: length) else {
         throw ToolError(.negative, "\(log.text) has no such block: it has \(length)")
       }
-      let count = try target.storedBlockCount(in: blocks)
-      if !dryRun { try target.clear(blocks) }
-      return (blocks, count)
+      return (blocks, try target.storedBlockCount(in: blocks))
+    }
+    if !dryRun {
+      if count > 0 { try confirmation.ask("delete \(counted(count, "block")) of \(log.text) from this store") }
+      try store.write { try target.clear(blocks) }
     }
     let output = Output.standard()
     if options.json {
@@ -54,7 +60,8 @@ struct ClearCommand: ParsableCommand {
       ])
     } else {
       try output.line(
-        "\(dryRun ? "would delete" : "deleted") \(count) blocks from \(blocks.lowerBound) up to \(blocks.upperBound)")
+        "\(dryRun ? "would delete" : "deleted") \(counted(count, "block")) "
+          + "from \(blocks.lowerBound) up to \(blocks.upperBound)")
     }
     try output.flush()
   }

@@ -33,7 +33,8 @@ struct CreateCommand: ParsableCommand {
     let log = try store.write {
       if let known = try name.existing(in: store) {
         if ifMissing, known.keyPair != nil { return known }
-        throw ToolError(.refused, "a log is already called \(name.text)", hint: "`hc-log info \(name.text)` shows it")
+        throw ToolError(
+          .refused, "a log is already called \(name.text)", hint: "`hc-log info \(Remedy.word(name.text))` shows it")
       }
       return try isForced ? folder.get(unwritten: last) : folder.get(name: last)
     }

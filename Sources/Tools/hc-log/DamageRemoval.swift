@@ -53,11 +53,11 @@ struct DamageRemoval {
       }
       let more = repair.lostBlocks.count > 10 ? " and more" : ""
       parts.append(
-        (isDryRun ? "would delete " : "deleted ") + (count == 1 ? "1 damaged block" : "\(count) damaged blocks")
+        (isDryRun ? "would delete " : "deleted ") + counted(count, "damaged block")
           + ": \(ranges.joined(separator: ", "))\(more)")
     }
     if repair.mendedHashes > 0 {
-      let hashes = repair.mendedHashes == 1 ? "1 hash" : "\(repair.mendedHashes) hashes"
+      let hashes = counted(repair.mendedHashes, "hash", "hashes")
       parts.append("\(isDryRun ? "would repair" : "repaired") \(hashes)")
     }
     for draft in repair.lostDrafts {

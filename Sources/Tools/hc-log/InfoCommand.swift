@@ -78,7 +78,8 @@ struct InfoCommand: ParsableCommand {
     table.add("writable here", canWrite ? "yes" : "no")
     if log.isFrozen { table.add("frozen", "two conflicting signatures were seen") }
     if let manifest = log.manifest {
-      table.add("manifest", "version \(manifest.version), \(manifest.quorum) of \(manifest.signers.count) signers")
+      table.add(
+        "manifest", "version \(manifest.version), \(manifest.quorum) of \(counted(manifest.signers.count, "signer"))")
       for signer in manifest.signers { table.add("signer", options.text(signer.publicKey)) }
     } else {
       table.add("manifest", "not known yet")

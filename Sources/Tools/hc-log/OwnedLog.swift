@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Corestore
 import Hypercore
 import StoreToolKit
@@ -23,14 +24,27 @@ extension LogReference {
   /// - Parameter writing: whether the change needs a new signature, which only the store with the key pair can make.
   /// - Throws: ``ToolError``, refused when this store cannot write the log, or when an Autobase writes it: a foreign
   ///   block in its own log would stop a node for good.
-  func findToChange(in store: Corestore, writing: Bool = true) throws -> Hypercore {
+  func findToChange(in store: Corestore, at location: StoreLocation, writing: Bool = true) throws -> Hypercore {
     let log = try find(in: store)
     if try Autobase.owns(log) {
       throw ToolError(
         .refused, "\(text) belongs to an Autobase of this store, which alone may change it",
-        hint: "`rpc-call put-entry` adds to a registry, `ab-linearize append` to a base")
+        hint: try Remedy(location).appending(toBaseIn: Self.namespace(ofBaseOf: log, in: store)))
     }
     guard !writing || log.isWritable else { throw SessionError.notWritable }
     return log
+  }
+
+  /// The namespace that holds the base of a log; nil when it has no name here.
+  private static func namespace(ofBaseOf log: Hypercore, in store: Corestore) throws -> String? {
+    func base(_ log: Hypercore) throws -> [UInt8] { try log.userData(UserDataKey.referrer) ?? log.key.bytes }
+    let names = try LogNames(store)
+    for record in try store.cores() {
+      guard let path = names[record.key]?.split(separator: "/"), path.last == "local",
+        try base(store.get(key: record.key, isReadOnly: true)) == base(log)
+      else { continue }
+      return path.dropLast().joined(separator: "/")
+    }
+    return nil
   }
 }

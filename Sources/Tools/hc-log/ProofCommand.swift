@@ -92,7 +92,7 @@ struct ProofCommand: ParsableCommand {
     // The other members must agree with the proof.
     if let seq = value["seq"]?.unsigned, seq != block.index { throw bad("it proves block \(block.index), not \(seq)") }
     guard options.json else {
-      try output.writeData(block.value, force: binary)
+      try output.writeData(block.value, force: binary, hint: "or print it as text with --json")
       // To a file or pipe, write only the bytes of the block.
       if output.isTerminal { try output.append { $0.append(0x0a) } }
       return

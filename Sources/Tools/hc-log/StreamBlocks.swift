@@ -71,7 +71,7 @@ final class StreamBlocks: BlockInput {
       throw ToolError(.usage, "found block \(seq) of \(source), expected block \(next)")
     }
     if block.count > limit {
-      throw ToolError(.usage, "block \(seq) of \(source) has \(block.count) bytes, more than \(limit)")
+      throw ToolError(.usage, "block \(seq) of \(source) has \(counted(block.count, "byte")), more than \(limit)")
     }
     next = seq + 1
     return block
@@ -83,7 +83,8 @@ final class StreamBlocks: BlockInput {
       source == self.source, let next, truncation.length < next
     else { return nil }
     throw ToolError(
-      .refused, "\(source) was truncated to \(truncation.length) blocks, but \(next) were read",
+      .refused,
+      "\(source) was truncated to \(counted(truncation.length, "block")), but \(counted(next, "was", "were")) read",
       hint: "the appended blocks stay")
   }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Corestore
 import Hypercore
 import JSON
 import StoreToolKit
@@ -14,6 +15,8 @@ struct TruncateCommand: ParsableCommand {
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be dropped, and change nothing.")
   var dryRun = false
 
+  @OptionGroup var confirmation: Confirmation
+
   @Argument(help: "The log: its name or key.")
   var log: LogReference
 
@@ -22,11 +25,18 @@ struct TruncateCommand: ParsableCommand {
 
   func run() throws {
     let store = try location.open()
-    let target = try log.findToChange(in: store)
+    let target = try log.findToChange(in: store, at: location)
+    let shown = try !dryRun && confirmation.isNeeded ? store.read { target.length } : nil
+    if let shown, length < shown {
+      try confirmation.ask("drop \(shown - length) of \(counted(shown, "block")) of \(log.text), here and at all peers")
+    }
     let (before, fork) = try store.write(unless: dryRun) {
       let before = target.length
+      guard before == shown ?? before else {
+        throw ToolError(.temporary, "\(log.text) has changed meanwhile, so nothing was deleted", hint: "try again")
+      }
       guard length <= before else {
-        throw ToolError(.usage, "\(log.text) has \(before) blocks, fewer than \(length)")
+        throw ToolError(.usage, "\(log.text) has \(counted(before, "block")), fewer than \(length)")
       }
       if !dryRun, length < before { try target.truncate(to: length) }
       return (before, length < before && dryRun ? target.fork + 1 : target.fork)
@@ -39,7 +49,8 @@ struct TruncateCommand: ParsableCommand {
       ])
     } else {
       try output.line(
-        "\(dryRun ? "would drop" : "dropped") \(before - length) of \(before) blocks: length \(length), fork \(fork)")
+        "\(dryRun ? "would drop" : "dropped") \(before - length) of \(counted(before, "block")): "
+          + "length \(length), fork \(fork)")
     }
     try output.flush()
     if length == 0, before > 0 {

@@ -43,11 +43,11 @@ struct VerifyCommand: ParsableCommand {
     guard !bad.isEmpty || forked > 0 else { return }
     guard !bad.isEmpty else {
       throw ToolError(
-        .integrity, "\(forked) of \(logs.count) logs \(forked == 1 ? "was" : "were") written twice",
+        .integrity, "\(forked) of \(counted(logs.count, "log")) \(forked == 1 ? "was" : "were") written twice",
         hint: "a writer ran on two copies of its store; its node needs a new log")
     }
     throw ToolError(
-      .integrity, "\(bad.count) of \(logs.count) logs \(bad.count == 1 ? "is" : "are") damaged",
+      .integrity, "\(bad.count) of \(counted(logs.count, "log")) \(bad.count == 1 ? "is" : "are") damaged",
       hints: try Remedy(location).hints(for: bad))
   }
 

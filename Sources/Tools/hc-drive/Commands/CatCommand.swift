@@ -29,7 +29,8 @@ struct CatCommand: ParsableCommand {
       if file.entry.blob?.isBlockMap == true { try open.fetch(0..<1, of: file) }
       let byteCount = try content.byteCount()
       guard let bytes = range.resolve(length: byteCount) else {
-        throw ToolError(.negative, "\(file.path) has \(byteCount) bytes, and no byte \(range.defaultValueDescription)")
+        throw ToolError(
+          .negative, "\(file.path) has \(counted(byteCount, "byte")), and no byte \(range.defaultValueDescription)")
       }
       part = bytes
       try open.fetch(part, of: file)

@@ -18,6 +18,7 @@ struct FreeCommand: ParsableCommand {
   @Flag(name: .customLong("all"), help: "Delete the contents of the newest version, too. Peers can send them again.")
   var all = false
 
+  @OptionGroup var confirmation: Confirmation
   @OptionGroup var drive: DriveOptions
 
   func run() throws {
@@ -42,13 +43,17 @@ struct FreeCommand: ParsableCommand {
         size += UInt64(block.count)
       }
     }
-    if !dryRun { for range in stored + unused { try log.clear(range) } }
+    let amount = "\(counted(count, "block")), \(SizeArgument.text(size))"
+    if !dryRun {
+      let victims = all ? "the files of all versions" : "files of earlier versions"
+      if count > 0 { try confirmation.ask("delete \(victims) from this store (\(amount))") }
+      for range in stored + unused { try log.clear(range) }
+    }
     let output = Output.standard()
     if options.json {
       try output.line(["blocks": .integer(Int64(count)), "size": .integer(Int64(size))])
     } else {
-      let blocks = count == 1 ? "1 block" : "\(count) blocks"
-      try output.line("\(dryRun ? "would delete" : "deleted") \(blocks), \(SizeArgument.text(size))")
+      try output.line("\(dryRun ? "would delete" : "deleted") \(amount)")
     }
     try output.flush()
   }

@@ -26,6 +26,7 @@ struct GetCommand: ParsableCommand {
     name: .shortAndLong, help: ArgumentHelp("The folder (default: .).", valueName: "folder"), completion: .directory)
   var output: String?
 
+  @OptionGroup var confirmation: Confirmation
   @OptionGroup var drive: DriveOptions
 
   @Argument(help: "The file or folder to get (default: all).")
@@ -59,7 +60,12 @@ struct GetCommand: ParsableCommand {
     if deletes {
       guard dryRun || missing.isEmpty else { throw Self.shortage(missing, of: files, after: failure) }
       let known = Set(try open.drive.files().collect().map(\.path))
-      for path in try target.files() where !known.contains(path) && (place == .root || path.isBelow(place)) {
+      let others = try target.files().filter { !known.contains($0) && (place == .root || $0.isBelow(place)) }
+      if !dryRun, let first = others.first {
+        let more = others.count > 1 ? " and \(counted(others.count - 1, "other file"))" : ""
+        try confirmation.ask("delete \(first)\(more) from \(output ?? ".")")
+      }
+      for path in others {
         if !dryRun { try target.remove(path) }
         try data.write(.init(kind: .remove, path: path, removedByteCount: 0, addedByteCount: 0), options)
       }
@@ -78,7 +84,7 @@ struct GetCommand: ParsableCommand {
     }
     if let first = writer.failures.first {
       throw ToolError(
-        .refused, "\(writer.failures.count) of \(fileCount(files.count)) cannot be written", hints: first.hints)
+        .refused, "\(writer.failures.count) of \(counted(files.count, "file")) cannot be written", hints: first.hints)
     }
   }
 
@@ -97,7 +103,7 @@ struct GetCommand: ParsableCommand {
     let rest = missing.count > 1 ? " and others" : ""
     return ToolError(
       .negative,
-      "\(missing.count) of \(fileCount(files.count)) \(verb) not complete here: \(missing[0].path)\(rest)",
+      "\(missing.count) of \(counted(files.count, "file")) \(verb) not complete here: \(missing[0].path)\(rest)",
       hint: failure != nil
         ? "the peers do not have the rest; another --peer may" : "--peer KEY@ADDRESS fetches the rest from a peer")
   }

@@ -55,7 +55,8 @@ struct ImportCommand: ParsableCommand {
 
   private func warn(of links: [DrivePath]) {
     guard let first = links.min() else { return }
-    let subject = links.count == 1 ? "the link \(first) leads" : "\(first) and \(links.count - 1) more links lead"
+    let subject =
+      links.count == 1 ? "the link \(first) leads" : "\(first) and \(counted(links.count - 1, "more link")) lead"
     Messages.warning("\(subject) out of the drive: readers will not get these contents")
     Messages.hint("--dereference imports the files that links lead to")
   }

@@ -46,9 +46,10 @@ struct InfoCommand: ParsableCommand {
       table.add("files", stored == count ? "\(count)" : "\(count), \(stored) of them stored here")
       table.add("size", SizeArgument.text(size))
       if !outside.isEmpty {
-        table.add("in place", "\(SizeArgument.text(outsideSize)) in \(fileCount(outside.count)) outside of the store")
+        table.add(
+          "in place", "\(SizeArgument.text(outsideSize)) in \(counted(outside.count, "file")) outside of the store")
       }
-      table.add("contents", "\(options.text(contents.key)), \(contents.length) blocks")
+      table.add("contents", "\(options.text(contents.key)), \(counted(contents.length, "block"))")
       try table.write(to: output)
     }
     try output.flush()

@@ -24,7 +24,7 @@ struct RemoveCommand: ParsableCommand {
         guard !members.isEmpty else { throw ToolError(.negative, "the drive has no file \(path)") }
         guard recursive else {
           throw ToolError(
-            .usage, "\(path) is a folder with \(fileCount(members.count))", hint: "--recursive removes them")
+            .usage, "\(path) is a folder with \(counted(members.count, "file"))", hint: "--recursive removes them")
         }
         for member in members { try batch.remove(member) }
       }

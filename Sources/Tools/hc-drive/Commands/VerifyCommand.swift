@@ -34,7 +34,7 @@ struct VerifyCommand: ParsableCommand {
     try open.warnOfLostFiles()
     let output = Output.standard()
     try output.line(
-      "\(fileCount(count)) checked" + (missing == 0 ? ", all valid" : ", \(missing) of them not complete here"))
+      "\(counted(count, "file")) checked" + (missing == 0 ? ", all valid" : ", \(missing) of them not complete here"))
     try output.flush()
     if missing > 0 { throw NegativeAnswer() }
   }

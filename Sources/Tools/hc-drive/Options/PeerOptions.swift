@@ -7,7 +7,8 @@ struct PeerOptions: ParsableArguments {
   @Option(
     name: .customLong("peer"),
     help: ArgumentHelp(
-      "Fetch what is missing from this peer: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "peer"))
+      "Fetch what is missing from this peer: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "peer"),
+    transform: ServerArgument.parse)
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions

@@ -31,6 +31,3 @@ extension Corestore {
     }
   }
 }
-
-/// A number of files, for people.
-func fileCount(_ count: Int) -> String { count == 1 ? "1 file" : "\(count) files" }

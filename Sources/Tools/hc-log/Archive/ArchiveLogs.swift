@@ -26,14 +26,15 @@ struct ArchiveLogs {
     if references.isEmpty {
       throw ToolError(
         .usage, "the archive has \(logs.count) logs: name the ones to read",
-        hint: "`hc-log ls --archive \(path)` lists them")
+        hint: "`hc-log ls --archive \(Remedy.word(path))` lists them")
     }
     return try references.map { reference in
       let named = logs.filter { $0.key == reference.key || $0.head.name?.isExactly(reference.text) == true }
       let shown = logs.lazy.filter { $0.head.name.map { SafeText.shows($0, as: reference.text) } == true }
       guard let log = named.first ?? shown.first else {
         throw ToolError(
-          .negative, "the archive has no log \(reference.text)", hint: "`hc-log ls --archive \(path)` lists them")
+          .negative, "the archive has no log \(reference.text)",
+          hint: "`hc-log ls --archive \(Remedy.word(path))` lists them")
       }
       return (log, reference.text)
     }
@@ -50,7 +51,7 @@ final class ArchivedBlocks: BlockOrigin {
 
   init(_ log: ArchivedLog, as text: String, range: BlockRange) throws {
     guard let blocks = range.resolve(length: log.length) else {
-      throw ToolError(.negative, "\(text) has no such block: it has \(log.length) blocks")
+      throw ToolError(.negative, "\(text) has no such block: it has \(counted(log.length, "block"))")
     }
     self.log = log
     self.text = text

@@ -78,7 +78,8 @@ struct ExportCommand: ParsableCommand {
         let missing = export.head.tree.length - UInt64(blocks)
         if missing > 0 {
           Messages.warning(
-            "\(missing) of \(export.head.tree.length) blocks of \(name) are not stored here, nor in the archive")
+            "\(missing) of \(counted(export.head.tree.length, "block")) of \(name) "
+              + "\(missing == 1 ? "is" : "are") not stored here, nor in the archive")
         }
         return JSON.object(record(export.head, blocks))
       }

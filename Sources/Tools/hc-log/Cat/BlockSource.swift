@@ -30,7 +30,7 @@ final class BlockSource: BlockOrigin {
     self.follows = follows
     let head = try log.head()
     guard let blocks = range.resolve(length: head.length) else {
-      throw ToolError(.negative, "\(text) has no such block: it has \(head.length) blocks")
+      throw ToolError(.negative, "\(text) has no such block: it has \(counted(head.length, "block"))")
     }
     reader = try BlockReader(log, as: text, in: store)
     self.range = blocks

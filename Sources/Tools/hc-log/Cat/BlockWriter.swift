@@ -14,6 +14,8 @@ final class BlockWriter {
     case nodes
   }
 
+  private static let binaryHint = "or print it as text with --json"
+
   private let format: Format
   private let force: Bool
   private let output = Output.standard()
@@ -40,12 +42,12 @@ final class BlockWriter {
     switch format {
     case .terminated(let end):
       if block.contains(end) { warnOnce(source, index, end) }
-      try output.writeData(block, force: force)
+      try output.writeData(block, force: force, hint: Self.binaryHint)
       try output.append { $0.append(end) }
     case .lengthPrefixed:
-      try output.writeData(lengthPrefix(block.count), force: force)
-      try output.writeData(block, force: force)
-    case .raw: try output.writeData(block, force: force)
+      try output.writeData(lengthPrefix(block.count), force: force, hint: Self.binaryHint)
+      try output.writeData(block, force: force, hint: Self.binaryHint)
+    case .raw: try output.writeData(block, force: force, hint: Self.binaryHint)
     case .blocks:
       try stream.write(block: block, at: index, of: source.key, fork: source.fork)
     case .nodes:
@@ -64,7 +66,7 @@ final class BlockWriter {
       try stream.write(.truncate(StreamTruncate(core: source.key, length: length)))
     } else {
       try output.flush()
-      Messages.warning("\(source.text) was truncated to \(length) blocks")
+      Messages.warning("\(source.text) was truncated to \(counted(length, "block"))")
     }
   }
 

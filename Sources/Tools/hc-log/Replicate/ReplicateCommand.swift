@@ -24,7 +24,8 @@ struct ReplicateCommand: ParsableCommand {
   @Option(
     name: .customLong("connect"),
     help: ArgumentHelp(
-      "Connect to this peer: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable.", valueName: "peer"))
+      "Connect to this peer: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable.", valueName: "peer"),
+    transform: ServerArgument.parse)
   var connect: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
