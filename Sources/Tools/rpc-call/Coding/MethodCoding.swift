@@ -23,12 +23,13 @@ struct MethodCoding: Sendable {
   }
 
   let method: String
+  private let known: RegistryMethod?
   private let types: SchemaTypes
   private let request: Form
   private let reply: Form
   private let isLookup: Bool
-  /// Other names that are accepted for members of the request, since entries use them.
-  private let otherNames: [String: String]
+  /// The members of the request; nil when the request is not an object.
+  let requestFields: [RequestField]?
   private let limit: Int
 
   /// The coding of a registry method, unless the user names types or the registry has no such method.
@@ -40,11 +41,13 @@ struct MethodCoding: Sendable {
   init(_ method: String, schema: Schema?, request: String?, reply: String?) throws(ToolError) {
     self.method = method
     let isForeign = schema != nil || request != nil || reply != nil
-    let known = isForeign ? nil : RegistryMethod.named(method)
+    known = isForeign ? nil : RegistryMethod.named(method)
     types = SchemaTypes(schema ?? RegistrySpecification.callSchema)
     self.request = try Self.form(known?.request, named: request, types)
     self.reply = try Self.form(known?.reply, named: reply, types)
-    otherNames = known?.request == .type("@registry/drive-key") ? ["key": "driveKey"] : [:]
+    // Entries have another name for this member.
+    let otherNames = known?.request == .type("@registry/drive-key") ? ["key": "driveKey"] : [:]
+    requestFields = Self.fields(of: self.request, types, otherNames)
     isLookup = known?.reply == .type("@registry/entry-result")
     limit = known == nil ? MethodCoding.maximumBodySize : RegistryMethod.maximumWriteSize
   }
@@ -76,8 +79,8 @@ struct MethodCoding: Sendable {
 
   // MARK: Requests
 
-  /// The members of the request; nil when the request is not an object.
-  var requestFields: [RequestField]? {
+  private static func fields(of request: Form, _ types: SchemaTypes, _ otherNames: [String: String]) -> [RequestField]?
+  {
     guard case .type(let name, _) = request, let structure = types.structure(name) else { return nil }
     return structure.fields.map {
       RequestField(
@@ -86,25 +89,31 @@ struct MethodCoding: Sendable {
     }
   }
 
+  /// Whether the method cannot be called without a request.
+  var needsRequest: Bool { (try? encode(nil, true)) == nil }
+
   /// Encodes a request from JSON. Nil stands for a request without members.
   ///
   /// - Parameter isStrict: whether to refuse members that the request does not have, instead of ignoring them.
   func body(_ json: JSON?, isStrict: Bool) throws(FormError) -> [UInt8] {
-    let bytes = try encode(json.map(renamed), isStrict)
+    let bytes = try encode(json, isStrict)
     guard bytes.count <= limit else {
       throw FormError("the request has \(bytes.count) bytes, at most \(limit) can be sent")
     }
     return bytes
   }
 
-  private func renamed(_ json: JSON) -> JSON {
-    guard !otherNames.isEmpty, var object = json.object else { return json }
-    for (name, other) in otherNames where object[name] == nil {
-      guard let value = object[other] else { continue }
-      object[other] = nil as JSON?
-      object[name] = value
+  /// Why every node would refuse a request that can be encoded; nil when that depends on the node.
+  func certainRefusal(of json: JSON) -> String? {
+    switch known?.request {
+    case .type("@registry/entry"): json["name"] == .string("") ? "the entry has no name" : nil
+    case .type("@registry/renaming"): json["newName"] == .string("") ? "the entry has no new name" : nil
+    case .type("@registry/writer"):
+      json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
+        $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
+      }
+    default: nil
     }
-    return .object(object)
   }
 
   private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {

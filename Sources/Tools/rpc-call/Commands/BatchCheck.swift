@@ -10,8 +10,9 @@ struct BatchCheck {
     var reader = try InputThread.requests(coding)
     let output = Output.standard()
     var (good, bad) = (0, 0)
+    var encoder = BatchEncoder(coding, isCheck: true)
     while let item = try reader.next() {
-      guard let problem = InputThread.request(item, coding).problem else {
+      guard let problem = encoder.request(item).problem else {
         good += 1
         continue
       }
@@ -25,7 +26,8 @@ struct BatchCheck {
     if options.json {
       try output.line(["ok": .bool(bad == 0), "requests": .integer(Int64(good)), "bad": .integer(Int64(bad))])
     } else {
-      try output.line("\(good) requests are valid, \(bad) are not; nothing was sent")
+      try output.line(
+        "\(counted(good, "request is", "requests are")) valid, \(counted(bad, "is", "are")) not; nothing was sent")
     }
     try output.flush()
     if good + bad == 0 { Messages.warning("standard input has no request") }

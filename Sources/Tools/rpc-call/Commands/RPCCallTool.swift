@@ -26,7 +26,7 @@ struct RPCCallTool: ToolCommand {
     name: .customLong("server"),
     help: ArgumentHelp(
       "A server: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable (default: $HYPERTOOLS_SERVER).",
-      valueName: "server"))
+      valueName: "server"), transform: ServerArgument.parse)
   var servers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
@@ -90,7 +90,7 @@ struct RPCCallTool: ToolCommand {
   @Argument(help: "The method.")
   var method: String?
 
-  @Argument(help: "The request; - reads requests from standard input, one per line.")
+  @Argument(help: "The request (default: standard input, if one is needed); - reads many, like --batch.")
   var json: String?
 
   private var isBatch: Bool { batch || json == "-" }

@@ -12,13 +12,7 @@ struct SingleCall {
   let json: String?
 
   func run() throws -> ExitStatus {
-    let body: [UInt8]
-    do {
-      body = try coding.body(
-        try json.map { text throws(JSONError) in try JSON(parsingExactly: Array(text.utf8)) }, isStrict: true)
-    } catch {
-      throw ToolError(.usage, "\(settings.method): \(error)")
-    }
+    let body = try SingleRequest(coding: coding).body(argument: json)
     let output = Output.standard()
     switch try settings.call(body) {
     case .failure(let error): throw CallFailure(error).toolError(settings)
@@ -55,7 +49,7 @@ struct RawCall {
     case .failure(let error): throw CallFailure(error).toolError(settings)
     case .success(let reply):
       let output = Output.standard()
-      try output.writeData(reply, force: force)
+      try output.writeData(reply, force: force, hint: "or use --binary")
       try output.flush()
     }
     return .success

@@ -1,7 +1,5 @@
 import Glibc
-import JSON
 import Pipelines
-import SchemaJSON
 import ToolKit
 
 /// Reads requests from standard input on a separate thread, so that waiting for input does not delay answers.
@@ -23,8 +21,9 @@ enum InputThread {
       }
       do throws(ToolError) {
         var reader = try Self.requests(coding)
+        var encoder = BatchEncoder(coding)
         while let item = try reader.next() {
-          let request = Self.request(item, coding)
+          let request = encoder.request(item)
           if let problem = request.problem, !keepsGoing {
             throw ToolError(
               .usage, "\(problem)",
@@ -47,19 +46,6 @@ enum InputThread {
     let fields = coding.requestFields
     let lines = try RecordReader(path: "-", framing: .textLines, limit: 2 * MethodCoding.maximumBodySize)
     return RequestReader(LineSource(lines), fields: fields, takesArrays: fields == nil)
-  }
-
-  /// Converts an item to a call; an invalid item becomes a call with a problem.
-  static func request(_ item: RequestReader.Item, _ coding: MethodCoding) -> CallRequest {
-    do throws(FormError) {
-      let json = try item.content.get()
-      return CallRequest(
-        name: json["name"]?.string, body: try coding.body(json, isStrict: false), line: UInt64(item.line))
-    } catch {
-      let name = try? item.content.get()["name"]?.string
-      return CallRequest(
-        name: name, body: [], line: UInt64(item.line), problem: InputProblem(line: item.line, cause: "\(error)"))
-    }
   }
 
   private static func start(_ body: @escaping @Sendable () -> Void) throws(ToolError) {

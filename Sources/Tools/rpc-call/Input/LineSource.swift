@@ -9,6 +9,8 @@ struct LineSource: ~Copyable {
     var bytes: [UInt8]
     /// Where the unread part begins. One line may hold an array of all requests, so its rest is never copied.
     var start = 0
+    /// Whether the text ends within this line, as one that was cut off does.
+    var lacksEnd = false
 
     /// The index of the first unread byte that is not white space; nil in a blank line.
     var indentation: Int? { bytes[start...].firstIndex { $0 != 0x20 && $0 != 0x09 && $0 != 0x0d } }
@@ -34,7 +36,7 @@ struct LineSource: ~Copyable {
     if let line = waiting.popLast() { return line }
     guard let bytes = try reader.next() else { return nil }
     number += 1
-    return Line(number: number, bytes: bytes)
+    return Line(number: number, bytes: bytes, lacksEnd: reader.lacksTerminator)
   }
 
   /// Puts lines back. They are read again in the same order.

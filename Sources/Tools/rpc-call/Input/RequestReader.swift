@@ -14,6 +14,8 @@ struct RequestReader: ~Copyable {
     var line: Int
     /// The request, or what is wrong with it.
     var content: Result<JSON, FormError>
+    /// What the user should know about how it was read.
+    var remarks: [String] = []
   }
 
   private enum Form {
@@ -72,7 +74,7 @@ struct RequestReader: ~Copyable {
       }
     }
     guard let first = seen.first, let fields else { return }
-    if seen.count == 1 {
+    if seen.count == 1, TableReader.missing(in: first, fields: fields) == nil {
       form = .values(ValueSplitter(takesArrays: takesArrays))
       return
     }
@@ -91,7 +93,7 @@ struct RequestReader: ~Copyable {
   }
 }
 
-/// What a table must know about a member of a request.
+/// What readers must know about a member of a request.
 struct RequestField: Sendable {
   var name: String
   var isRequired: Bool

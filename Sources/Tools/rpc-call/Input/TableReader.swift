@@ -2,15 +2,18 @@ import JSON
 import SchemaJSON
 import ToolKit
 
-/// Reads requests from a table, one per row. The header names the members in any order. Letter case, blanks, hyphens
-/// and underscores do not matter. Other columns are ignored, like unknown members in JSON.
+/// Reads requests from a table, one per row. The header names the members in any order, as ``MemberName`` reads them.
+/// Other columns are ignored with a remark.
 struct TableReader {
   private static let rowLineLimit = 200
   private static let separators = Array("\t;,|".utf8)
 
   private let separator: UInt8
-  /// The member in each column; nil for columns to ignore.
-  private let columns: [RequestField?]
+  private let columns: [MemberName]
+  /// The remark on each column that needs one.
+  private let remarks: [String?]
+  /// The number of cells that a row needs. Spreadsheets may add columns without a name at the end.
+  private let width: Int
 
   /// Creates a reader for a table with this header; nil when the line does not name all required members.
   ///
@@ -18,13 +21,18 @@ struct TableReader {
   init?(header: LineSource.Line, fields: [RequestField]) throws(ToolError) {
     for separator in Self.separators {
       let columns = Self.columns(header, separator, fields)
-      let names = columns.compactMap { $0?.name }
+      let names = columns.compactMap { $0.field?.name }
       guard !names.isEmpty, fields.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { continue }
-      if let name = names.first(where: { name in names.count { $0 == name } > 1 }) {
+      for column in columns {
+        guard case .repeats(let name) = column.meaning else { continue }
         throw ToolError(.usage, "line \(header.number) of standard input: two columns are called \(name)")
       }
       self.separator = separator
       self.columns = columns
+      remarks = columns.enumerated().map { place, column in
+        column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
+      }
+      width = (columns.lastIndex { !$0.text.isEmpty } ?? 0) + 1
       return
     }
     return nil
@@ -32,26 +40,15 @@ struct TableReader {
 
   /// The required members that a line lacks to be the header; nil when it names no member at all.
   static func missing(in line: LineSource.Line, fields: [RequestField]) -> [String]? {
-    let readings = separators.map { columns(line, $0, fields).compactMap { $0?.name } }
+    let readings = separators.map { columns(line, $0, fields).compactMap { $0.field?.name } }
     guard let names = readings.max(by: { $0.count < $1.count }), !names.isEmpty else { return nil }
     return fields.filter { $0.isRequired && !names.contains($0.name) }.map(\.name)
   }
 
-  /// The field that each cell of a header names. A field's other name counts only if no cell has its main name.
-  private static func columns(
-    _ header: LineSource.Line, _ separator: UInt8, _ fields: [RequestField]
-  ) -> [RequestField?] {
+  private static func columns(_ header: LineSource.Line, _ separator: UInt8, _ fields: [RequestField]) -> [MemberName] {
     var row = TableRow(separator: separator)
     row.take(header.bytes)
-    let cells = row.cells.map { plain($0) }
-    return cells.map { cell in
-      fields.first { plain($0.name) == cell }
-        ?? fields.first { $0.otherName.map(plain) == cell && !cells.contains(plain($0.name)) }
-    }
-  }
-
-  private static func plain(_ name: String) -> String {
-    name.lowercased().filter { $0 != " " && $0 != "-" && $0 != "_" }
+    return MemberName.match(row.cells, to: fields)
   }
 
   func next(_ source: inout LineSource) throws(ToolError) -> RequestReader.Item? {
@@ -72,15 +69,11 @@ struct TableReader {
         return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
       }
       if row.cells.allSatisfy(\.isEmpty) { continue }
-      let bytes = first.bytes + others.flatMap(\.bytes)
-      if let found = TextDecoder.invalidByte(in: bytes) {
-        return RequestReader.Item(
-          line: first.number,
-          content: .failure(
-            FormError("the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding")))
-      }
+      let lines = [first] + others
       do throws(FormError) {
-        return RequestReader.Item(line: first.number, content: .success(try request(row.cells)))
+        try check(row, lines)
+        return RequestReader.Item(
+          line: first.number, content: .success(try request(row.cells)), remarks: remarks(on: row, lines))
       } catch {
         return RequestReader.Item(line: first.number, content: .failure(error))
       }
@@ -88,13 +81,40 @@ struct TableReader {
     return nil
   }
 
+  /// Refuses a row that is not whole, or not UTF-8.
+  private func check(_ row: TableRow, _ lines: [LineSource.Line]) throws(FormError) {
+    let bytes = lines.flatMap(\.bytes)
+    if let found = TextDecoder.invalidByte(in: bytes) {
+      let cut = lines.contains(where: \.lacksEnd) ? ", or was cut off" : ""
+      throw FormError(
+        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding\(cut)")
+    }
+    // A crash, or a download into a file of its final size, leaves zeros where the text stops.
+    if bytes.last == 0 { throw FormError("the row ends with NUL bytes: the table was cut off") }
+    guard row.cells.count < width else { return }
+    throw FormError(
+      "the row has \(counted(row.cells.count, "cell")), the header \(width): it was cut off, "
+        + "or lacks the separators of its empty cells")
+  }
+
+  private func remarks(on row: TableRow, _ lines: [LineSource.Line]) -> [String] {
+    var found = zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
+    // A table may end without a line end, so a cut in its last cell cannot be refused.
+    if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count == columns.count,
+      let field = columns.last?.field
+    {
+      found.append("the table has no line end after its last row: if it was cut off, \(field.name) is incomplete there")
+    }
+    return found
+  }
+
   private func request(_ cells: [String]) throws(FormError) -> JSON {
     if let extra = cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
       throw FormError("there are more cells than columns: \(extra)")
     }
     var object = JSONObject()
-    for (cell, field) in zip(cells, columns) where !cell.isEmpty {
-      guard let field else { continue }
+    for (cell, column) in zip(cells, columns) where !cell.isEmpty {
+      guard let field = column.field else { continue }
       // The type of the member refuses text that is not a valid value, and names what it expects.
       object[field.name] = field.isText ? .string(cell) : Self.value(cell)
     }

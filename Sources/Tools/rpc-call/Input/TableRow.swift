@@ -10,6 +10,9 @@ struct TableRow {
   /// Whether text follows a closing quotation mark. That mark was then meant to open a cell, or to be part of one.
   private(set) var hasStrayText = false
 
+  /// Whether the last finished cell is in quotation marks, which shows that it is whole.
+  private(set) var endsQuoted = false
+
   init(separator: UInt8) { self.separator = separator }
 
   /// Adds a line. The row is complete unless it ``isOpen`` afterwards.
@@ -49,6 +52,7 @@ struct TableRow {
     }
     cells.append(String(decoding: text, as: UTF8.self))
     cell = []
+    endsQuoted = isQuoted
     isQuoted = false
   }
 }

@@ -1,0 +1,40 @@
+import ByteCoding
+import JSON
+
+/// A request in JSON whose members have got the names of the schema, as ``MemberName`` reads them.
+struct RequestMembers {
+  private(set) var json: JSON
+  /// The members that are misspelled, or that the request does not have.
+  private(set) var doubtful: [MemberName] = []
+  /// What to say about those of them that may matter.
+  private(set) var remarks: [String] = []
+
+  /// - Parameters:
+  ///   - fields: nil when the request is not an object.
+  ///   - match: reads the names of an object.
+  init(_ json: JSON, fields: [RequestField]?, match: ([String], [RequestField]) -> [MemberName] = MemberName.match) {
+    self.json = json
+    guard let fields, let object = json.object,
+      !object.keys.allSatisfy({ key in fields.contains { $0.name.isExactly(key) } })
+    else { return }
+    var renamed = JSONObject()
+    for (var name, (_, value)) in zip(match(object.keys, fields), object) {
+      // A list of owners is not the owner.
+      if case .slip(let field) = name.meaning, value.string == nil { name.meaning = .unknown(near: field.name) }
+      if let field = name.field { renamed[field.name] = value }
+      guard let remark = name.remark("member") else { continue }
+      doubtful.append(name)
+      if Self.matters(name, value, fields) { remarks.append(remark) }
+    }
+    self.json = .object(renamed)
+  }
+
+  /// Programs pass on whole entries and result lines. So a foreign member is worth a word only if the request has an
+  /// optional one for which its value may have been meant.
+  private static func matters(_ name: MemberName, _ value: JSON, _ fields: [RequestField]) -> Bool {
+    if value.isNull || name.text == "ok" { return false }
+    guard case .unknown(near: nil) = name.meaning else { return true }
+    let hasNoText = value.bool != nil || value.double != nil
+    return fields.contains { !$0.isRequired && !($0.isText && hasNoText) }
+  }
+}
