@@ -7,22 +7,27 @@ struct BatchTally {
   private var first: (line: UInt64, message: String)?
   /// The last line whose call succeeded.
   private var lastGood: UInt64 = 0
+  /// The line of the first request. A table's header, or the bracket of an array, stands before it.
+  private var start: UInt64?
 
   /// Notes a result. A missing entry is an answer, not a failure.
   mutating func add(_ outcome: Result<some Any, CallFailure>, line: UInt64) {
+    start = start ?? line
     guard case .failure(let failure) = outcome, failure.status != .negative else { return lastGood = line }
     failedCount += 1
     if first == nil { first = (line, failure.message) }
   }
 
   var summary: String? {
-    first.map { "\(failedCount) calls failed, the first in line \($0.line): \($0.message)" }
+    first.map { "\(counted(failedCount, "call")) failed, the first in line \($0.line): \($0.message)" }
   }
 
   /// How to continue without repeating any call; nil when no call succeeded or none failed.
   var next: String? {
     guard let first, lastGood > 0 else { return nil }
     if lastGood > first.line { return "output lines with \"ok\":false name the input lines that failed" }
-    return "all lines before line \(first.line) are done: `tail -n +\(first.line)` prints the others"
+    guard let start, start < first.line else { return "the output lines tell which requests are done" }
+    let rest = start == 1 ? "`tail -n +\(first.line)`" : "`sed \(start),\(first.line - 1)d`"
+    return "all lines before line \(first.line) are done: \(rest) prints the others"
   }
 }
