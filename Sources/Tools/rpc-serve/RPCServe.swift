@@ -75,7 +75,8 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("peer"),
     help: ArgumentHelp(
-      "Stay connected to this node of the registry; repeatable.", valueName: "key@address"))
+      "Stay connected to this node of the registry; repeatable.", valueName: "key@address"),
+    transform: ServerArgument.parse)
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions

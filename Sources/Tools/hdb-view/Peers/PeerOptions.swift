@@ -8,7 +8,7 @@ struct PeerOptions: ParsableArguments {
     name: .customLong("peer"),
     help: ArgumentHelp(
       "Fetch missing blocks of the view from this node; repeatable.",
-      valueName: "key@address"))
+      valueName: "key@address"), transform: ServerArgument.parse)
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
