@@ -4,6 +4,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import Registry
+import StoreToolKit
 import ToolKit
 
 /// The options that select a base: `--namespace`, `--base`, and the key of an encrypted base.
@@ -37,9 +38,12 @@ struct BaseOptions: ParsableArguments {
   func open(_ store: Corestore) throws -> Autobase {
     let folder = try folder(of: store)
     guard try base != nil || folder.has(name: "local") else {
+      let creation =
+        namespace == "registry"
+        ? "`registry-admin init`" : "`ab-linearize follow --namespace \(Remedy.word(namespace)) --init --once`"
       throw ToolError(
         .negative, "the store holds no base" + (namespace.isEmpty ? "" : " in the namespace \(namespace)"),
-        hint: "`registry-admin init` creates one; --namespace and --base name another")
+        hint: "\(creation) creates one; --namespace and --base name another")
     }
     return try Autobase(folder, application(folder), key: base?.key, encryptionKey: encryption.key())
   }

@@ -90,7 +90,7 @@ final class PipedLogs {
     guard seq == log.length else {
       throw ToolError(
         .usage, "block \(log.length) of \(KeyIdentifier.encode(key)) is missing before block \(seq)",
-        hint: "logs are ordered from their beginning: leave out --range")
+        hint: "logs are ordered from their beginning, which `hc-log cat --range` leaves out")
     }
     try log.append([block])
     return true
