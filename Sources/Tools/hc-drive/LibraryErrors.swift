@@ -14,7 +14,7 @@ extension DriveError: ToolErrorConvertible {
     case .nothingKnown:
       ToolError(.temporary, description, hint: "`hc-drive get --peer KEY@ADDRESS DRIVE` asks another peer")
     case .contentMissing:
-      ToolError(.negative, description, hint: "`hc-drive get --peer KEY@ADDRESS DRIVE` fetches what is missing")
+      ToolError(.negative, description, hint: "--peer KEY@ADDRESS fetches what is missing from a peer")
     }
   }
 }

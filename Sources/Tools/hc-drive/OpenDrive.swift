@@ -67,9 +67,11 @@ struct OpenDrive {
       }
       self.drive = chosen
     } catch LogError.blockNotAvailable {
+      // Not every verb has the option.
+      let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(Remedy.word(text))`" : "--peer KEY@ADDRESS"
       throw ToolError(
         .negative, "the list of files of \(text) is not complete here",
-        hint: "`hc-drive ls --peer KEY@ADDRESS \(Remedy.word(reference.text))` fetches the rest from a peer")
+        hint: "\(remedy) fetches the rest from a peer")
     }
     if isNewest, drive.log.fork > 0 { try fetchContentsHead() }
   }

@@ -25,7 +25,7 @@ package struct ReplicationGoal {
     let (length, remoteLength) = (log.length, remote.length)
     if isEmptied(remote) {
       return "a peer truncated it to 0 blocks, which cannot be proven; "
-        + "\(counted(length, "old block stays", "old blocks stay")) here until the peer appends one"
+        + "the \(counted(length, "old block stays", "old blocks stay")) here until the peer appends one"
     }
     if remote.newestFork > log.fork, length > 0 {
       return
