@@ -63,7 +63,7 @@ public struct StreamReader: ~Copyable {
         return record
       }
       if end.records != records {
-        let text = "the stream should have \(end.records) records, it has \(records)"
+        let text = "the stream should have \(counted(end.records, "record")), it has \(records)"
         throw ToolError(.integrity, StreamFrame.isFirst(first) ? atByte(place, text) : atLine(text))
       }
       records = 0

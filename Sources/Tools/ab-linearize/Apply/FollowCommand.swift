@@ -83,7 +83,9 @@ struct FollowCommand: ParsableCommand {
     } catch let error as any ToolErrorConvertible where followed.appendedCount > 0 {
       let count = followed.appendedCount
       throw PartlyDone(
-        error, done: "the first \(count) lines of the input are appended, the others are not",
+        error,
+        done: "the first \(count == 1 ? "line of the input is" : "\(count) lines of the input are") appended"
+          + ", the others are not",
         next: "`tail -n +\(count + 1)` prints the rest")
     }
   }

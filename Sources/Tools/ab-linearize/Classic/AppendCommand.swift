@@ -95,7 +95,7 @@ struct AppendCommand: ParsableCommand {
 
   private func partlyDone(_ error: any ToolErrorConvertible, _ count: Int) -> PartlyDone {
     PartlyDone(
-      error, done: "the first \(count) values are appended, the others are not",
+      error, done: "the first \(count == 1 ? "value is" : "\(count) values are") appended, the others are not",
       next: "`tail -n +\(count + 1)` prints the rest of the input")
   }
 
@@ -106,7 +106,8 @@ struct AppendCommand: ParsableCommand {
       guard let length = try logs.log(entry.key)?.length, length <= entry.seq else { continue }
       let name = logs.text(entry.key)
       Messages.warning(
-        "\(name) has only \(length) of \(entry.seq + 1) log entries: views wait for the others")
+        "\(name) has only \(length) of \(counted(entry.seq + 1, "log entry", "log entries")): views wait for the others"
+      )
     }
   }
 

@@ -86,7 +86,8 @@ struct InputReader {
       if known == nil, resolves, let log = try logs.log(entry.key) { try join(log) }
       guard let known, entry.length > known.length else { continue }
       Messages.warning(
-        "\(logs.text(entry.key)) has \(known.length) log entries; the checkpoint says that \(entry.length) were read")
+        "\(logs.text(entry.key)) has \(counted(known.length, "log entry", "log entries")); "
+          + "the checkpoint says that \(counted(entry.length, "was", "were")) read")
     }
   }
 

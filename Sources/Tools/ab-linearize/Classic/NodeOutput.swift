@@ -81,7 +81,7 @@ final class NodeOutput {
   /// A line with the writer, the length and the value.
   private func line(_ node: InputNode) -> String {
     let value = node.value.map {
-      Terminal.isText($0) ? SafeText.line(String(decoding: $0, as: UTF8.self)) : "\($0.count) bytes"
+      Terminal.isText($0) ? SafeText.line(String(decoding: $0, as: UTF8.self)) : counted($0.count, "byte")
     }
     let name = "\(label(node.key)):\(node.seq + 1)"
     labelWidth = max(labelWidth, name.count)

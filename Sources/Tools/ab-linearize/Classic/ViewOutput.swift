@@ -37,7 +37,7 @@ final class ViewOutput {
       try lines.line("added \(update.added), removed \(update.removed), length \(view.length)")
     } else if let known, kept < known {
       try lines.flush()
-      Messages.warning("the view was truncated to \(kept) blocks")
+      Messages.warning("the view was truncated to \(counted(kept, "block"))")
     }
     if !status { try writeBlocks(view, from: kept, logs) }
     try records?.flush()

@@ -13,14 +13,17 @@ struct CausalExplanationText {
     let newer = item.count - item.index - 1
     table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
     table.add("place", "\(item.index) of \(item.count), \(newer) after it; this can change when log entries are added")
-    table.add("holds", item.valueLength.map { "\($0) bytes" } ?? "nothing: it only acknowledges")
+    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
     if let count = item.batch.count, count > 1 {
       table.add("batch", "\(item.batch.index + 1) of \(count) that stay together")
     }
     let refers = item.references.isEmpty ? "nothing: it begins a log" : names(item.references)
     table.add("refers to", refers)
-    table.add("has seen", "\(item.clock.operations) log entries")
-    table.add("its turn came", "when \(item.operations) log entries were left: the order is built from its end")
+    table.add("has seen", counted(item.clock.operations, "log entry", "log entries"))
+    table.add(
+      "its turn came",
+      "when \(counted(item.operations, "log entry was", "log entries were")) left: "
+        + "the order is built from its end")
     for (i, head) in item.heads.enumerated() {
       table.add(i == 0 ? "heads then" : "", names(head.node) + describe(head))
     }
@@ -33,7 +36,7 @@ struct CausalExplanationText {
   private func describe(_ head: CausalExplanation.Head) -> String {
     if let other = head.seenBy { return " waits: \(names(other)) has seen it" }
     guard let size = head.size else { return "" }
-    return " has seen \(size == 1 ? "1 log entry" : "\(size) log entries") that no other head has seen"
+    return " has seen \(counted(size, "log entry", "log entries")) that no other head has seen"
   }
 
   private func describe(_ item: CausalExplanation) -> String {

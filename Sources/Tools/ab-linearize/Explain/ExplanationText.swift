@@ -12,7 +12,7 @@ struct ExplanationText {
     var table = Table()
     table.add("entry", "\(names(item.node)), log entry \(item.node.length) of \(options.text(item.node.key))")
     table.add("place", "\(item.index), " + (item.isIndexed ? "final" : "for now"))
-    table.add("holds", item.valueLength.map { "\($0) bytes" } ?? "nothing: it only acknowledges")
+    table.add("holds", item.valueLength.map { counted($0, "byte") } ?? "nothing: it only acknowledges")
     if item.batch > 1 { table.add("batch", "\(item.batch - 1) more belong to its atomic batch") }
     let kind = item.isVote ? "an indexer: it is a vote" : "a writer, not an indexer"
     if isKnown { table.add("written by", kind + (item.isMerge ? ", and joins branches of indexers" : "")) }
@@ -112,9 +112,10 @@ struct ExplanationText {
     case .merge(let tails, let keys):
       "an indexer (\(names(keys))) to join the branches of \(names(tails)), and votes for that"
     case .votes(let node, let keys, let needed):
-      "\(needed) more votes for \(names(node)), from: \(names(keys))"
+      "\(counted(needed, "more vote")) for \(names(node)), from: \(names(keys))"
     case .quorum(let node, let keys, let needed):
-      "\(needed) more indexers to show that they have seen the votes for \(names(node)), of: \(names(keys))"
+      "\(counted(needed, "more indexer")) to show that \(needed == 1 ? "it has" : "they have") "
+        + "seen the votes for \(names(node)), of: \(names(keys))"
     }
   }
 }

@@ -42,7 +42,7 @@ struct OrderOutput {
     table.widen(0, toFit: "\(max(order.count, 1) - 1)")
     try order.forEach { place in
       let value = place.value.map {
-        Terminal.isText($0) ? Messages.escape(String(decoding: $0, as: UTF8.self)) : "\($0.count) bytes"
+        Terminal.isText($0) ? Messages.escape(String(decoding: $0, as: UTF8.self)) : counted($0.count, "byte")
       }
       table.add(
         "\(place.index)", place.isIndexed ? "indexed" : "tip", keyText(place.node.key), "\(place.node.length)",

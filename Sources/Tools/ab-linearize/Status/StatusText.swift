@@ -28,7 +28,7 @@ struct StatusText {
     let isDecided = !status.indexers.isEmpty
     summary.add("majority", isDecided ? "\(status.majority) of \(status.indexers.count)" : "not known")
     summary.add("heads", names(status.heads))
-    summary.add("not final yet", "\(status.tipLength) log entries")
+    summary.add("not final yet", counted(status.tipLength, "log entry", "log entries"))
     var waits = status.waits
     if waits.isEmpty, more.isEmpty { waits = [.nothing] }
     let lines = waits.map { $0.text { options.text($0) } } + more.map(\.text)
@@ -67,7 +67,7 @@ struct StatusText {
   private func write(_ poll: Poll, _ output: Output) throws {
     try output.line()
     try output.line(
-      "\(names(poll.node)) has \(poll.votes.count) of \(poll.voters.count) votes, \(poll.majority) needed")
+      "\(names(poll.node)) has \(poll.votes.count) of \(counted(poll.voters.count, "vote")), \(poll.majority) needed")
     for voter in poll.voters {
       let knows = voter.knowledge == .quorum ? "; has seen a majority of the votes" : ""
       try output.line(

@@ -124,7 +124,9 @@ final class ViewBuilder {
     position = index
     guard index > 0 else { return }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
-      let held = isBroken ? "the log is being rebuilt" : "the log holds \(ahead.last?.nodes ?? 0) log entries"
+      let held =
+        isBroken
+        ? "the log is being rebuilt" : "the log holds \(counted(ahead.last?.nodes ?? 0, "log entry", "log entries"))"
       throw ToolError(
         .usage, "the order begins with log entry \(index), but no commit of the log ends there",
         hint: "\(held); an order can always begin with the first log entry")

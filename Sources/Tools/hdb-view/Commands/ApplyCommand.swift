@@ -36,7 +36,7 @@ struct ApplyCommand: ParsableCommand {
     } catch let error as any ToolErrorConvertible {
       guard let builder, builder.applied > 0 else { throw error }
       throw PartlyDone(
-        error, done: "\(log) has the view of the first \(builder.state.nodes) log entries",
+        error, done: "\(log) has the view of the first \(counted(builder.state.nodes, "log entry", "log entries"))",
         next: "apply the whole order again to continue")
     }
     try report(try builder ?? open(in: store), in: store)
@@ -84,9 +84,10 @@ struct ApplyCommand: ParsableCommand {
     let counts = builder.rule.counts
     let ignored = counts.filter { $0.key != .applied }.sorted { $0.key.rawValue < $1.key.rawValue }
     Messages.note(
-      "applied \(builder.applied) of \(builder.state.nodes) log entries, \(counts[.applied] ?? 0) operations; "
-        + "\(log) has \(head.length) blocks, tree hash \(head.rootHash)")
-    for (outcome, count) in ignored { Messages.warning("ignored \(count) operations: \(outcome.text)") }
+      "applied \(builder.applied) of \(counted(builder.state.nodes, "log entry", "log entries")), "
+        + "\(counted(counts[.applied] ?? 0, "operation")); "
+        + "\(log) has \(counted(head.length, "block")), tree hash \(head.rootHash)")
+    for (outcome, count) in ignored { Messages.warning("ignored \(counted(count, "operation")): \(outcome.text)") }
     guard options.json || stream.frames else { return }
     let writer = try StreamWriter(stream)
     try writer.write(

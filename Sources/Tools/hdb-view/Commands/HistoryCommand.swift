@@ -42,7 +42,7 @@ struct HistoryCommand: ParsableCommand {
     let (database, blocks) = try opened.read {
       let length = try state.length(version.at, specification)
       guard let blocks = range.resolve(length: length) else {
-        throw ToolError(.negative, "there is no such block: the view has \(length) blocks")
+        throw ToolError(.negative, "there is no such block: the view has \(counted(length, "block"))")
       }
       let database = state.database(specification, at: length)
       try key?.settle(in: database)

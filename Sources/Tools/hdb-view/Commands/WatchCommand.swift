@@ -53,7 +53,7 @@ struct WatchCommand: ParsableCommand {
       try opened.checkFiles()
     }
     // Reaching the timeout is a failure only if --count asked for more changes.
-    if count != nil { throw ToolError(.temporary, "timed out with \(left) changes missing") }
+    if count != nil { throw ToolError(.temporary, "timed out with \(counted(left, "change")) missing") }
   }
 }
 

@@ -198,7 +198,9 @@ struct ViewState {
     case nil: return length
     case .signed?: return signedLength
     case .number(let number)?:
-      guard number <= length else { throw ToolError(.negative, "the view has \(length) blocks, not \(number)") }
+      guard number <= length else {
+        throw ToolError(.negative, "the view has \(ToolKit.counted(length, "block")), not \(number)")
+      }
       guard let specification, try !isBoundary(number, specification) else { return number }
       throw ToolError(
         .usage, "length \(number) lies inside a transaction", hint: try boundaryHint(number, specification))

@@ -101,7 +101,7 @@ struct SpecificationEntry {
   func primaryKey(terms: [String]) throws -> Value {
     let tuple = try tuple([], terms)
     if tuple.count == key.count { return query(tuple) }
-    throw misfit("the key has \(key.count) fields, not \(tuple.count)")
+    throw misfit("the key has \(counted(key.count, "field")), not \(tuple.count)")
   }
 
   private func primaryKey(_ json: JSON) throws -> Value {

@@ -60,7 +60,7 @@ final class SparseView: @unchecked Sendable {
         .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
         hint: "the key changes when indexers are added or removed; `registry-admin status` prints the current one")
     }
-    if isVerbose { Messages.note("the view has \(length) blocks") }
+    if isVerbose { Messages.note("the view has \(counted(length, "block"))") }
   }
 
   /// The number of blocks, all of which are signed.
@@ -211,7 +211,7 @@ final class SparseView: @unchecked Sendable {
   func tell() {
     guard isVerbose else { return }
     let text: String? = try? ask("the count") { [self] done in
-      done(.success("fetched \(fetchedCount) of \(length) blocks, \(fetchedByteCount) bytes"))
+      done(.success("fetched \(fetchedCount) of \(counted(length, "block")), \(fetchedByteCount) bytes"))
     }
     if let text { Messages.note(text) }
   }

@@ -115,7 +115,7 @@ extension BackupCommand {
       return try output.flush()
     }
     let text =
-      "\(manifest.logs.count) logs, \(SizeArgument.text(manifest.files[0].size)) in \(SizeArgument.text(size))"
+      "\(counted(manifest.logs.count, "log")), \(SizeArgument.text(manifest.files[0].size)) in \(SizeArgument.text(size))"
       + (manifest.hasSecrets ? ", with secrets" : "")
     if isStandardOutput { return Messages.note("wrote \(text)") }
     let output = Output.standard()

@@ -93,7 +93,7 @@ extension RestoreCommand {
         .refused, "the backup holds no secrets: the writer \(options.text(log.key)) cannot be brought back",
         hint: "restore it as a new node with --as-writer")
     }
-    let length = "the backup has \(log.length) blocks of its log"
+    let length = "the backup has \(counted(log.length, "block")) of its log"
     let advice = [
       "if any peer has more of its log, the next block would fork the log, which ruins it permanently",
       "`registry-admin status --json` on each other node shows how much it has: storedLength of \(options.text(log.key))",
@@ -106,7 +106,8 @@ extension RestoreCommand {
         hints: advice)
     }
     guard beyond <= log.length else {
-      throw ToolError(.refused, "a peer has \(beyond) blocks of the writer's log, but \(length)", hints: advice)
+      throw ToolError(
+        .refused, "a peer has \(counted(beyond, "block")) of the writer's log, but \(length)", hints: advice)
     }
     guard isForced else {
       throw ToolError(
@@ -135,7 +136,8 @@ extension RestoreCommand {
       try output.line(.object(object))
     } else {
       let age = Age.text(since: manifest.created)
-      try output.line("\(manifest.logs.count) logs, \(SizeArgument.text(manifest.files[0].size)), backed up \(age)")
+      try output.line(
+        "\(counted(manifest.logs.count, "log")), \(SizeArgument.text(manifest.files[0].size)), backed up \(age)")
       if isDryRun { try output.line("the archive is sound") }
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }

@@ -61,7 +61,8 @@ struct Checkup {
     try report(
       .ok(
         "store",
-        "schema version \(health.schemaVersion), \(SizeArgument.text(size)), \(health.coreCount) logs, \(health.blockCount) blocks"
+        "schema version \(health.schemaVersion), \(SizeArgument.text(size)), "
+          + "\(counted(health.coreCount, "log")), \(counted(health.blockCount, "block"))"
       ))
     for problem in health.problems.prefix(5) {
       try report(
@@ -150,8 +151,8 @@ struct Checkup {
       .ok(
         "logs",
         isThorough
-          ? "\(records.count) logs, \(blocks) blocks: all hashes and signatures are correct"
-          : "\(records.count) logs: the signatures of all heads are correct"))
+          ? "\(counted(records.count, "log")), \(counted(blocks, "block")): all hashes and signatures are correct"
+          : "\(counted(records.count, "log")): the signatures of all heads are correct"))
   }
 
   // MARK: Registry

@@ -15,9 +15,10 @@ extension NodeReport {
     table.add("database view key", options.text(keys.view))
     table.add("RPC server public key", keys.serverText(options))
     table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
-    table.add("view", "\(view.length) blocks, \(view.indexedLength) indexed, \(view.signedLength) signed")
+    table.add("view", "\(counted(view.length, "block")), \(view.indexedLength) indexed, \(view.signedLength) signed")
     if let system {
-      table.add("system", "\(system.length) blocks, \(system.indexedLength) indexed, \(system.signedLength) signed")
+      table.add(
+        "system", "\(counted(system.length, "block")), \(system.indexedLength) indexed, \(system.signedLength) signed")
     }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
     if let count = status.live?.turnedAwayCount, count > 0 {

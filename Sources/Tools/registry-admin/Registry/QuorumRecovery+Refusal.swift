@@ -9,7 +9,9 @@ extension RecoverQuorumCommand {
     func names(_ keys: [Fixed32]) -> String { keys.map { text($0, plan) }.joined(separator: ", ") }
     if before.isReached {
       return ToolError(
-        .refused, "\(before.up.count) of \(before.indexers.count) indexers are up and can decide: \(names(before.up))",
+        .refused,
+        "\(before.up.count) of \(counted(before.indexers.count, "indexer")) \(before.up.count == 1 ? "is" : "are") up "
+          + "and can decide: \(names(before.up))",
         hints: [
           "`registry-admin rotate LOST NEW` replaces a lost one with their votes",
           "--force continues without the ones you named anyway",

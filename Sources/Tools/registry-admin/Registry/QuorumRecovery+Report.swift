@@ -46,11 +46,12 @@ extension RecoverQuorumCommand {
 
   private func tell(_ plan: Plan, to output: Output) throws {
     var table = Table()
-    let entries = plan.entryCount.map { "all \($0) entries" } ?? "all entries"
+    let entries = plan.entryCount.map { $0 == 1 ? "the only entry" : "all \($0) entries" } ?? "all entries"
     let open = plan.status.tipLength
     table.add(
       "kept",
-      "\(entries) of this node" + (open == 0 ? "" : "; the order of the newest \(open) changes may still change"))
+      "\(entries) of this node"
+        + (open == 0 ? "" : "; the order of the newest \(counted(open, "change")) may still change"))
     for key in plan.lost {
       let length = plan.status.writers.first { $0.key == key }?.length ?? 0
       table.add(

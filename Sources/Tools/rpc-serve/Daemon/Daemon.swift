@@ -72,7 +72,7 @@ struct Daemon {
     waiting { await loop.shutdown() }
     if unfinished > 0 {
       throw ToolError(
-        .temporary, "\(unfinished) calls were not finished within \(drainMilliseconds) ms",
+        .temporary, "\(counted(unfinished, "call was", "calls were")) not finished within \(drainMilliseconds) ms",
         hint: "--timeout gives them more time")
     }
   }

@@ -2,6 +2,7 @@ import ByteCoding
 import JSON
 import ProtomuxRPC
 import RegistryNode
+import ToolKit
 import Transport
 
 /// Answers all calls: the registry's calls in one transaction, others through commands.
@@ -90,7 +91,7 @@ final class NodeService: RPCService, @unchecked Sendable {
   /// the store.
   func tellStatus(on loop: TransportLoop, _ reporter: Reporter) {
     if let (count, time) = registry?.delay {
-      let text = "\(count) calls wait for the store since \(time)"
+      let text = "\(counted(count, "call waits", "calls wait")) for the store since \(time)"
       reporter.status(text, JSONObject([("calls", .integer(Int64(count))), ("waits", .string(text))]))
     }
     loop.execute { [self] in
@@ -108,7 +109,7 @@ final class NodeService: RPCService, @unchecked Sendable {
     var object = JSONObject([
       ("connections", .integer(Int64(connectionCount))), ("calls", .integer(Int64(calls))),
     ])
-    var text = "\(connectionCount) connections, \(calls) calls in progress"
+    var text = "\(counted(connectionCount, "connection")), \(counted(calls, "call")) in progress"
     guard let registry else { return (text, object) }
     do {
       let status = try registry.host.status()

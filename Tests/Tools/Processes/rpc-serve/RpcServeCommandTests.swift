@@ -202,7 +202,7 @@ import Transport
     let answer = client.begin("slow")
     try waitForFile(begun)
     patient.process.signal(SIGUSR1)
-    try await patient.waitForMessage("1 connections, 1 calls in progress")
+    try await patient.waitForMessage("1 connection, 1 call in progress")
     try await beginToStop(patient)
     try store.folder.write("go", [])
     #expect(try await answer.value == Array("done\n".utf8))

@@ -115,7 +115,7 @@ import Transport
     server.process.signal(SIGUSR1)
     try await server.waitForMessage("waits for")
     let line = try #require(server.messages.first)
-    #expect(line.hasPrefix("rpc-serve: 1 connections, 0 calls in progress; view of "))
+    #expect(line.hasPrefix("rpc-serve: 1 connection, 0 calls in progress; view of "))
     #expect(line.hasSuffix("waits for nothing: everything is indexed and signed"))
     client.close()
     try server.stop()

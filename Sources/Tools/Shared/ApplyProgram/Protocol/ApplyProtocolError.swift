@@ -1,3 +1,5 @@
+import ToolKit
+
 public enum ApplyProtocolError: Error, Sendable, Hashable {
   case notAnObject(String)
   /// A message of this type is not allowed at this time.
@@ -32,7 +34,8 @@ extension ApplyProtocolError: CustomStringConvertible {
     case .unasked: "an unexpected line"
     case .tooLong(let limit): "a line of more than \(limit) bytes"
     case .wrongBatch(let id, let expected): "an answer to batch \(id), not to batch \(expected)"
-    case .resultCount(let count, let expected): "\(count) results for \(expected) log entries"
+    case .resultCount(let count, let expected):
+      "\(counted(count, "result")) for \(counted(expected, "log entry", "log entries"))"
     case .unknownView(let name): "a view \"\(name)\" that was not named at the start"
     case .callInClassicView: "a host call, which classic views do not have"
     case .otherViews(let program, let commandLine):
