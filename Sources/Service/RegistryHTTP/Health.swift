@@ -13,7 +13,11 @@ enum Health {
   }
 
   /// `/ready`, for load balancers: does this node serve?
-  static func readiness(_ status: NodeStatus) -> HTTPResponse { response(obstacles(status)) }
+  ///
+  /// - Parameter withDetails: whether the client may see the texts, which name keys and paths.
+  static func readiness(_ status: NodeStatus, withDetails: Bool) -> HTTPResponse {
+    response(obstacles(status).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
+  }
 
   /// The problems for which callers should ask another node.
   static func obstacles(_ status: NodeStatus) -> [NodeWait] { status.problems.filter { $0.gravity == .stopsService } }

@@ -65,6 +65,7 @@ public struct Router: Sendable {
     if request.method == "OPTIONS" { return .answer(Self.allow(resource.methods)) }
     // The page itself tells nothing about the registry.
     if resource == .page { return .answer(Page.response(to: request)) }
+    if resource == .ready { return readiness(request) }
     let right = try access.right(of: request, needing: need(request, resource))
     let query = try Parameters(resource.heedsQuery ? target.parameters : [], known: resource.parameters)
     switch resource {
@@ -82,7 +83,7 @@ public struct Router: Sendable {
       }
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .read("health") { [observer] _ in Health.verdict(try observer.status()) }
-    case .ready: return .read("ready") { [observer] _ in Health.readiness(try observer.status()) }
+    case .ready: return readiness(request)
     case .metrics: return metrics
     case .graph: return .draw
     case .call(let method):
@@ -110,6 +111,12 @@ public struct Router: Sendable {
   /// The head of the answer to ``Step/follow(_:)``.
   public static let eventStream = HTTPResponse(
     .ok, ["Content-Type": "text/event-stream", "Cache-Control": "no-store", "X-Accel-Buffering": "no"])
+
+  /// Many load balancers can send neither a token nor a name.
+  private func readiness(_ request: HTTPRequest) -> Step {
+    let mayRead = (try? access.right(of: request, needing: .read)) != nil
+    return .read("ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
+  }
 
   private var metrics: Step {
     .read("metrics") { [observer] service in

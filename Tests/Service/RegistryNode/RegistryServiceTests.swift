@@ -40,6 +40,19 @@ import Testing
     #expect(service.respond(to: [long]) == whole)
   }
 
+  @Test func longNamesAreRefusedButCanBeDeleted() throws {
+    let service = try service()
+    let long = String(repeating: "x", count: 1_025)
+    try service.node.base.append(RegistryOperation.putEntry(entry(long)).encoded())
+    let results = service.respond(to: [
+      call("put-entry", entry(long + "y")), call("put-entry", Entry(name: "a", driveKey: drive, type: long)),
+      call("rename-entry", Renaming(long, to: long + "y")), call("delete-entry", EntryName(long)),
+    ])
+    let codes = results.map { if case .failure(let failure) = $0 { failure.code } else { "OK" } }
+    #expect(codes == ["TOO_LARGE", "TOO_LARGE", "TOO_LARGE", "OK"])
+    #expect(try service.node.view.count() == 0)
+  }
+
   @Test func batchReadsItsOwnWrites() throws {
     let service = try service()
     let results = service.respond(to: [

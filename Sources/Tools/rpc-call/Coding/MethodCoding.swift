@@ -106,14 +106,20 @@ struct MethodCoding: Sendable {
   /// Why every node would refuse a request that can be encoded; nil when that depends on the node.
   func certainRefusal(of json: JSON) -> String? {
     switch known?.request {
-    case .type("@registry/entry"): json["name"] == .string("") ? "the entry has no name" : nil
-    case .type("@registry/renaming"): json["newName"] == .string("") ? "the entry has no new name" : nil
+    case .type("@registry/entry"):
+      json["name"] == .string("") ? "the entry has no name" : excess(json, "name", "type", "owner")
+    case .type("@registry/renaming"):
+      json["newName"] == .string("") ? "the entry has no new name" : excess(json, "newName")
     case .type("@registry/writer"):
       json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
         $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
       }
     default: nil
     }
+  }
+
+  private func excess(_ json: JSON, _ fields: String...) -> String? {
+    fields.compactMap { RegistryMethod.excess($0, json[$0]?.string) }.first
   }
 
   private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {
