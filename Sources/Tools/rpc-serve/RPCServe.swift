@@ -178,6 +178,7 @@ struct RPCServe: ToolCommand {
       registry: registry, handlers: try handlers(reporter), rights: rights, commandTimeout: .milliseconds(time))
     var daemon = Daemon(service: service, reporter: reporter, termination: termination, statusRequests: statusRequests)
     daemon.givesWay = listen.isEmpty
+    daemon.registry = registry?.node.base.key
     defer { service.stop() }
     try daemon.run(
       addresses: addresses, keyPair: keyPair, maximumConnectionCount: maximumConnections, drainMilliseconds: time,

@@ -1,3 +1,4 @@
+import ByteCoding
 import Corestore
 import Glibc
 import HTTP
@@ -17,6 +18,8 @@ struct Daemon {
   let statusRequests: Int32
   /// Whether the address is the default, which gives way to another one. An address that the user named never does.
   var givesWay = false
+  /// The key of the node's registry; nil for a server of commands.
+  var registry: Fixed32?
   /// Commits within this time are handled together.
   private static let pauseMilliseconds: Int32 = 5
 
@@ -39,6 +42,12 @@ struct Daemon {
     let loop = try TransportLoop.forTool()
     if !nodes.isEmpty { try loop.join(nodes, isServing: true) }
     let watcher = storeDirectory.map { StoreWatcher(directory: $0) }
+    var peers = peers
+    if givesWay, peers.isEmpty, nodes.isEmpty, let registry,
+      let neighbour = waiting(for: { await Neighbour.find(at: addresses[0], of: registry, on: loop) })
+    {
+      peers = [neighbour]
+    }
     let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: settings.transport, backoff: .scaled) {
       [reporter] in
       reporter.peer($0)
@@ -75,7 +84,7 @@ struct Daemon {
       await outgoing
       _ = await requests
     }
-    // Commands also finish the calls of callers that have disconnected.
+    // Commands also finish the calls that they have begun for callers that have disconnected since.
     while service.pending.value > 0, ContinuousClock.now < deadline { usleep(5_000) }
     let unfinished = service.pending.value
     service.stop()

@@ -25,7 +25,7 @@ import Testing
   func onlyTheDefaultGivesWay() throws {
     let result = try run(
       """
-      window one; window two --bootstrap $(key one baseKey)
+      window one; window two
       grep -c '^listening .*@127.0.0.1:9737$' one.log
       second=$(sed -n 's/^listening //p' two.log)
       grep -c "cannot listen on 127.0.0.1:9737: address already in use; using ${second#*@} " two.log
@@ -37,12 +37,11 @@ import Testing
   }
 
   /// The three windows of docs/workshop.md.
-  @Test(.enabled(if: network != nil, "a network needs root or user name spaces, and ip"))
-  func workshopRunsAsTyped() throws {
+  @Test(.enabled(if: network != nil, "a network needs root or user name spaces, and ip"), arguments: [false, true])
+  func workshopRunsAsTyped(withDHT: Bool) throws {
     let result = try run(
       """
-      dht-node run 2>dht.log & await grep ^listening dht.log
-      export HYPERTOOLS_DHT=127.0.0.1
+      \(withDHT ? "dht-node run 2>dht.log & await grep ^listening dht.log; export HYPERTOOLS_DHT=127.0.0.1" : "")
       window one
       for store in two three; do window $store --bootstrap $(key one baseKey); done
       for store in two three; do
