@@ -1,5 +1,6 @@
 public import CompactEncoding
 public import JSON
+import Synchronization
 
 /// A schema that was compiled once and can encode and decode any number of values.
 public final class Schema: Sendable {
@@ -14,6 +15,7 @@ public final class Schema: Sendable {
   let nodes: [Node]
   let names: [ExactText: Int]
   package let types: TypeTable
+  package let options: SchemaOptions
 
   /// Compiles a schema.
   ///
@@ -32,6 +34,7 @@ public final class Schema: Sendable {
     try compiler.compile(definition.types)
     self.definition = definition
     self.dialect = dialect
+    self.options = options
     structs = compiler.structs.compactMap(\.self)
     enums = compiler.enums
     versioned = compiler.versioned
@@ -45,6 +48,28 @@ public final class Schema: Sendable {
     _ json: JSON, dialect: Dialect = .current, options: SchemaOptions = SchemaOptions()
   ) throws(SchemaError) {
     try self.init(SchemaDefinition(json), dialect: dialect, options: options)
+  }
+
+  /// Compiles a file for a program that lacks the application's maps: values of older versions stay as they were written.
+  ///
+  /// - Parameter warn: called with a text for people when a map is first skipped.
+  package convenience init(withoutMaps json: JSON, warn: @escaping @Sendable (String) -> Void) throws(SchemaError) {
+    let definition = try SchemaDefinition(json)
+    var options = SchemaOptions()
+    for type in definition.types {
+      guard case .versioned(let versions) = type.kind else { continue }
+      for name in versions.compactMap(\.map.string) {
+        let isTold = Atomic(false)
+        options.maps[name] = { value in
+          if !isTold.exchange(true, ordering: .relaxed) {
+            warn(
+              "values of an older version are shown as they were written: the application converts them with \(name)")
+          }
+          return value
+        }
+      }
+    }
+    try self.init(definition, options: options)
   }
 
   /// The version of the schema.
@@ -96,9 +121,9 @@ extension Schema {
   }
 
   /// The encoding of a struct without the fields that are stored elsewhere, such as a record's key in a database. These
-  /// fields are not written, and are decoded as null.
+  /// fields are not written, and are decoded as null. Of a versioned type, the struct of each version lacks them.
   ///
-  /// - Throws: ``SchemaError`` when the type is not a struct.
+  /// - Throws: ``SchemaError`` when the type is neither a struct nor versioned.
   public func encoding(_ name: String, external: Set<String>, version: Int? = nil) throws(SchemaError) -> Encoding {
     try encoding(name, external: Set(exactly: external), version: version)
   }
@@ -107,11 +132,20 @@ extension Schema {
   package func encoding(
     _ name: String, external: Set<ExactText>, version: Int? = nil
   ) throws(SchemaError) -> Encoding {
-    guard case .structure(let index, _) = try node(name) else { throw SchemaError("\(name) is not a struct") }
-    let plan = structs[index]
-    // Without external fields the struct keeps its normal layout.
-    let stripped = plan.layout.names.contains { external.contains($0) } ? plan.derived(external: external) : plan
-    return Encoding(schema: self, root: .structure(stripped), version: version ?? self.version)
+    func stripped(_ index: Int) -> StructPlan {
+      let plan = structs[index]
+      // Without external fields the struct keeps its normal layout.
+      return plan.layout.names.contains { external.contains($0) } ? plan.derived(external: external) : plan
+    }
+    let root: Encoding.Root
+    switch try node(name) {
+    case .structure(let index, _): root = .structure(stripped(index))
+    case .versioned(let index):
+      let plans = versioned[index].cases.map { ($0.structure, stripped($0.structure)) }
+      root = .versioned(versioned[index], Dictionary(plans) { first, _ in first })
+    default: throw SchemaError("\(name) is not a struct")
+    }
+    return Encoding(schema: self, root: root, version: version ?? self.version)
   }
 
   /// The keys of an enum with their values.

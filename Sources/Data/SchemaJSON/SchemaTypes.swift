@@ -18,7 +18,8 @@ package struct SchemaTypes: Sendable {
   package init(_ schema: Schema) {
     // The schema may define its own type with this name.
     let isOwn = schema.definition.types.contains { $0.fullName == "json" }
-    let other = isOwn ? nil : try? Schema(schema.definition.withJSONAsText, dialect: schema.dialect)
+    let other =
+      isOwn ? nil : try? Schema(schema.definition.withJSONAsText, dialect: schema.dialect, options: schema.options)
     hasJSONText = other != nil
     self.schema = other ?? schema
     definitions = Dictionary(schema.definition.types.map { (ExactText($0.fullName), $0) }) { first, _ in first }
@@ -76,8 +77,18 @@ package struct SchemaTypes: Sendable {
       let number = json["version"]?.unsigned
       let choice = number.flatMap { number in versions.first { UInt64(max(0, $0.version)) >= number } }
       guard let choice = choice ?? versions.last else { return Value(json) }
-      // `version` is not a field of the struct, so a strict check would refuse it.
-      var value = try value(json, choice.type, isStrict: false)
+      var members = json
+      // Unless the struct has such a field, a strict check would refuse `version`.
+      if var object = json.object,
+        schema.types.structure(choice.type)?.fields.contains(where: { $0.name == "version" }) != true
+      {
+        object["version"] = nil
+        members = .object(object)
+      }
+      if let given = json["version"], !given.isNull, number == nil, members["version"] == nil {
+        throw FormError("expected a number, found \(given.kind)").inside("version")
+      }
+      var value = try value(members, choice.type, isStrict: isStrict)
       if let number, case .object(var record) = value, record["version"] == .undefined {
         record["version"] = .unsigned(number)
         value = .object(record)

@@ -94,7 +94,7 @@ public struct DatabaseBuilder {
     for path in key {
       guard try resolver.resolve(path).type != nil else { throw .invalidKeyType(path) }
     }
-    if let versionField { _ = try resolver.resolve(versionField) }
+    if let versionField { _ = try resolver.resolve(version: versionField) }
     let unsafe = try unsafe(description)
     add(
       DatabaseEntry(

@@ -8,6 +8,7 @@ final class CollectionPlan: Sendable {
   let key: KeyPlan
   /// The encoding of a record without its key.
   let encoding: Encoding
+  /// The members of records. Records of a versioned type have only some of them.
   let layout: Record.Layout
   /// The version that is stored with new records; nil when values contain no version.
   let writtenVersion: UInt64?
@@ -35,7 +36,7 @@ final class CollectionPlan: Sendable {
     guard case .object(let object) = record else {
       throw DatabaseError.invalidQuery("a record of \(name) is an object, not \(record.kind)")
     }
-    var values = object.layout === layout ? object.values : layout.names.map { object[$0] }
+    var values = self.values(of: object)
     if isStrict, object.layout !== layout, values.count(where: \.isPresent) < object.values.count(where: \.isPresent) {
       for (field, value) in zip(object.layout.names, object.values)
       where value.isPresent && layout.position(of: field) == nil {
@@ -44,6 +45,12 @@ final class CollectionPlan: Sendable {
     }
     if let versionField { versionField.set(.unsigned(writtenVersion ?? 0), in: &values) }
     return values
+  }
+
+  /// The values of a record in the order of ``layout``.
+  @inline(__always)
+  func values(of record: Record) -> [Value] {
+    record.layout === layout ? record.values : layout.names.map { record[$0] }
   }
 
   /// Encodes the stored value of a record.
@@ -67,6 +74,7 @@ final class CollectionPlan: Sendable {
     guard case .object(let decoded) = try encoding.decode(from: &reader) else {
       throw DatabaseError.invalidKey("\(name) is not a collection of objects")
     }
+    guard decoded.layout === layout else { return try complete(decoded, key: bytes, version: version) }
     var values = decoded.values
     var keys = IndexKeyReader(bytes)
     _ = try keys.uint()
@@ -75,8 +83,14 @@ final class CollectionPlan: Sendable {
     return (Record(layout: layout, values: values), version)
   }
 
-  func decode(key bytes: [UInt8]) throws -> Value {
-    var object = Value.object(Record(layout: Record.Layout([]), values: []))
+  /// Adds the key to a record of a versioned type, whose members depend on its version and on the application's map.
+  private func complete(_ record: Record, key bytes: [UInt8], version: UInt64) throws -> (Record, UInt64) {
+    let whole = try decode(key: bytes, into: record)
+    return (whole.record ?? record, versionField.map { $0.value(in: whole).unsigned ?? 0 } ?? version)
+  }
+
+  func decode(key bytes: [UInt8], into record: Record = Record(layout: Record.Layout([]), values: [])) throws -> Value {
+    var object = Value.object(record)
     for (field, value) in zip(key.fields, try key.decode(bytes)) { field.path?.set(value, in: &object) }
     return object
   }

@@ -56,15 +56,14 @@ struct DatabaseCompiler {
     } catch {
       throw .malformed("\(entry.fullName): \(error)")
     }
-    guard let layout = encoding.layout else {
-      throw .malformed("\(entry.fullName): \(definition.schema) is not a struct")
-    }
     let version = min(databaseVersion, definition.version ?? 0)
     return CollectionPlan(
       name: entry.fullName, structure: definition.schema, key: KeyPlan(id: entry.id, fields: fields),
-      encoding: encoding, layout: layout,
+      encoding: encoding, layout: encoding.layout ?? Record.Layout(resolver.members),
       writtenVersion: (definition.version ?? 0) > 0 || definition.versionField != nil ? UInt64(version) : nil,
-      versionField: try definition.versionField.map { (path) throws(DatabaseError) in try resolver.resolve(path).path })
+      versionField: try definition.versionField.map { (path) throws(DatabaseError) in
+        try resolver.resolve(version: path)
+      })
   }
 
   private func plan(_ entry: DatabaseEntry, _ definition: IndexDefinition) throws(DatabaseError) -> IndexPlan {

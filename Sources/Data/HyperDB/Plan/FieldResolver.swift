@@ -2,15 +2,27 @@ import ByteCoding
 import Hyperschema
 import IndexEncoder
 
+/// Finds the fields of a collection's records. Paths lead through the latest version of a versioned type.
 struct FieldResolver {
   let types: TypeTable
   let structure: StructDefinition
+  /// The names of all members of records, those of ``structure`` first.
+  let members: [String]
 
   /// - Throws: ``DatabaseError/schemaNotFound(_:)``.
   init(_ types: TypeTable, structure name: String) throws(DatabaseError) {
-    guard let structure = FieldResolver.structure(name, types) else { throw .schemaNotFound(name) }
+    guard let structure = types.structure(name) else { throw .schemaNotFound(name) }
     self.types = types
     self.structure = structure
+    members = types.members(of: name)
+  }
+
+  /// The field that holds the version of the database. It may be the `version` of a versioned type.
+  ///
+  /// - Throws: ``DatabaseError/fieldNotFound(_:)``.
+  func resolve(version path: String) throws(DatabaseError) -> FieldPath {
+    guard let position = members.firstIndex(where: { $0.isExactly(path) }) else { return try resolve(path).path }
+    return FieldPath(position: position, name: path, below: [])
   }
 
   /// The field at a path of a collection key, and its key type; nil for a type that cannot be part of a key.
@@ -35,7 +47,7 @@ struct FieldResolver {
     guard let position = structure.fields.firstIndex(where: { $0.name.isExactly(names[0]) }) else { return nil }
     var field = structure.fields[position]
     for name in names.dropFirst() {
-      guard field.array != true, let below = FieldResolver.structure(field.type, types),
+      guard field.array != true, let below = types.structure(field.type),
         let next = below.fields.first(where: { $0.name.isExactly(name) })
       else { return nil }
       field = next
@@ -43,14 +55,6 @@ struct FieldResolver {
     // A list cannot be part of a key.
     let type = field.array == true ? "array" : field.type
     return (FieldPath(position: position, name: names[0], below: Array(names.dropFirst())), type)
-  }
-
-  static func structure(_ name: String, _ types: TypeTable) -> StructDefinition? {
-    switch types[name]?.kind {
-    case .structure(let structure): structure
-    case .alias(let target, _) where !target.isExactly(name): structure(target, types)
-    default: nil
-    }
   }
 
   /// The key type of a primitive, a numeric enum, or an alias of one.

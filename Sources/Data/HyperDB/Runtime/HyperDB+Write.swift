@@ -41,7 +41,7 @@ extension HyperDB {
       let new = try index.keys(values, record, context: context)
       var before: [[UInt8]] = []
       if let old, index.version <= old.version {
-        before = try index.keys(old.record.values, .object(old.record), context: context)
+        before = try index.keys(plan.values(of: old.record), .object(old.record), context: context)
       }
       HyperDB.compare(before, new, index.mayCollide, into: &operations)
     }
@@ -69,7 +69,7 @@ extension HyperDB {
     let old = try plan.decode(key: key, value: previous)
     var operations: [Updates.Operation] = []
     for index in schema.maintained[position] where index.version <= old.version {
-      for key in try index.keys(old.record.values, .object(old.record), context: context) {
+      for key in try index.keys(plan.values(of: old.record), .object(old.record), context: context) {
         operations.append(Updates.Operation(key: key, isDelete: true, mayCollide: index.mayCollide))
       }
     }

@@ -38,7 +38,17 @@ struct EncodePass {
     case .structure(let plan): try structure(plan, value, into: &writer)
     case .node(.structure(let index, _)): try structure(schema.structs[index], value, into: &writer)
     case .node(let node): try self.node(node, value, into: &writer)
+    case .versioned(let plan, let structs): try versioned(plan, structs, value, into: &writer)
     }
+  }
+
+  /// - Parameter structs: replace the schema's structs with these indexes.
+  private mutating func versioned(
+    _ plan: VersionedPlan, _ structs: [Int: StructPlan], _ value: Value, into writer: inout Writer
+  ) throws(EncodingError) {
+    let (number, choice) = try plan.choose(for: value)
+    writer.uint(number)
+    try structure(structs[choice.structure] ?? schema.structs[choice.structure], value, into: &writer)
   }
 
   private mutating func node(_ node: Node, _ value: Value, into writer: inout Writer) throws(EncodingError) {
@@ -62,10 +72,7 @@ struct EncodePass {
         try self.node(schema.nodes[content], value, into: &writer)
       }
       depth -= 1
-    case .versioned(let index):
-      let (number, choice) = try schema.versioned[index].choose(for: value)
-      writer.uint(number)
-      try structure(schema.structs[choice.structure], value, into: &writer)
+    case .versioned(let index): try versioned(schema.versioned[index], [:], value, into: &writer)
     case .external(let codec): try codec.write(value, into: &writer)
     }
   }

@@ -10,6 +10,8 @@ public struct Encoding: Sendable {
   enum Root: Sendable {
     case node(Node)
     case structure(StructPlan)
+    /// A versioned type with other structs than the schema's, by their index there.
+    case versioned(VersionedPlan, [Int: StructPlan])
   }
 
   /// The names of a struct's fields, nil for any other type. Records that share this layout are encoded fastest; all
@@ -18,7 +20,7 @@ public struct Encoding: Sendable {
     switch root {
     case .structure(let plan): plan.layout
     case .node(.structure(let index, _)): schema.structs[index].layout
-    case .node: nil
+    case .node, .versioned: nil
     }
   }
 
@@ -51,6 +53,7 @@ public struct Encoding: Sendable {
     case .node(.structure(let index, _)):  // a value at the top has no frame
       return try pass.structure(schema.structs[index], from: &reader, depth: 0)
     case .node(let node): return try pass.node(node, from: &reader, depth: 0)
+    case .versioned(let plan, let structs): return try pass.versioned(plan, structs, from: &reader, depth: 0)
     }
   }
 }

@@ -37,12 +37,7 @@ struct ReadPass {
         members.append((name, try self.node(content, from: &reader, depth: depth + 1)))
       }
       return .object(members)
-    case .versioned(let index):
-      let number = try reader.uint()
-      guard let choice = schema.versioned[index].choose(number) else {
-        throw .invalid("Unsupported version: \(number)")
-      }
-      return try versioned(choice, number, from: &reader, depth: depth)
+    case .versioned(let index): return try versioned(schema.versioned[index], from: &reader, depth: depth)
     case .external(let codec): return try codec.decode(from: &reader)
     }
   }
@@ -52,11 +47,14 @@ struct ReadPass {
     guard depth < maximumNesting else { throw .invalid("Value is nested deeper than \(maximumNesting) levels") }
   }
 
-  private func versioned(
-    _ choice: VersionedPlan.Case, _ number: UInt64, from reader: inout Reader, depth: Int
+  /// - Parameter structs: replace the schema's structs with these indexes.
+  func versioned(
+    _ plan: VersionedPlan, _ structs: [Int: StructPlan] = [:], from reader: inout Reader, depth: Int
   ) throws(DecodingError) -> Value {
-    let plan = schema.structs[choice.structure]
-    let value = try structure(plan, from: &reader, depth: depth)
+    let number = try reader.uint()
+    guard let choice = plan.choose(number) else { throw .invalid("Unsupported version: \(number)") }
+    let fields = structs[choice.structure] ?? schema.structs[choice.structure]
+    let value = try structure(fields, from: &reader, depth: depth)
     guard case .object(let record) = value else { return value }
     let result: Value =
       choice.hidesVersion

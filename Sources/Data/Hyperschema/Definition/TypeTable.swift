@@ -13,6 +13,41 @@ package struct TypeTable: Sendable {
 
   package func has(_ name: String) -> Bool { types[name] != nil || Primitive(schemaName: name) != nil }
 
+  /// The struct that a name stands for: itself, the target of an alias, or the latest version of a versioned type.
+  package func structure(_ name: String) -> StructDefinition? {
+    switch resolved(name) {
+    case .structure(let structure)?: structure
+    case .versioned?: versions(of: name).last
+    default: nil
+    }
+  }
+
+  /// The structs of a versioned type, oldest first; empty for any other type.
+  package func versions(of name: String) -> [StructDefinition] {
+    guard case .versioned(let versions)? = resolved(name) else { return [] }
+    return versions.compactMap { if case .structure(let structure)? = resolved($0.type) { structure } else { nil } }
+  }
+
+  /// The names of all members that values of a type can have. Those of a versioned type are the fields of its latest
+  /// struct, `version`, and the fields that only older structs have.
+  package func members(of name: String) -> [String] {
+    let (latest, versions) = (structure(name)?.fields.map(\.name) ?? [], versions(of: name))
+    guard !versions.isEmpty else { return latest }
+    var seen: Set<ExactText> = []
+    let older = versions.reversed().flatMap { $0.fields.map(\.name) }
+    return (latest + ["version"] + older).filter { seen.insert(ExactText($0)).inserted }
+  }
+
+  /// The kind of a type, behind any aliases.
+  private func resolved(_ name: String) -> TypeDefinition.Kind? {
+    var kind = types[name]?.kind
+    for _ in 0..<types.count {
+      guard case .alias(let target, _)? = kind else { break }
+      kind = types[target]?.kind
+    }
+    return kind
+  }
+
   mutating func set(_ type: TypeDefinition) { types[type.fullName] = type }
 }
 

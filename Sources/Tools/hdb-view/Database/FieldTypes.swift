@@ -14,14 +14,11 @@ struct FieldTypes {
     types = Dictionary(schema.definition.types.map { (ExactText($0.fullName), $0) }) { first, _ in first }
   }
 
-  /// The fields of a struct; empty for any other type.
-  func fields(of name: String) -> [FieldDefinition] {
-    switch types[name]?.kind {
-    case .structure(let structure): structure.fields
-    case .alias(let target, _) where !target.isExactly(name): fields(of: target)
-    default: []
-    }
-  }
+  /// The fields of a struct, or of the latest version of a versioned type; empty for any other type.
+  func fields(of name: String) -> [FieldDefinition] { schema.types.structure(name)?.fields ?? [] }
+
+  /// The names of all members that values of a type can have, those of older versions included.
+  func members(of name: String) -> [String] { schema.types.members(of: name) }
 
   func type(at path: String, in structure: String) -> String? {
     var type = structure
@@ -113,6 +110,10 @@ struct FieldTypes {
     case .record(_, let element)?:
       guard let record = value.record else { break }
       return .object(JSONObject(record.members.map { ($0, json($1, element, options)) }))
+    case .versioned(let versions)?:
+      let number = value["version"].unsigned ?? 0
+      guard let choice = versions.first(where: { UInt64(max(0, $0.version)) >= number }) ?? versions.last else { break }
+      return json(value, choice.type, options)
     case .structure(let structure)?:
       guard let record = value.record else { break }
       let fields = Dictionary(structure.fields.map { (ExactText($0.name), $0) }) { first, _ in first }

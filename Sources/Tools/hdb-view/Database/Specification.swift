@@ -38,7 +38,9 @@ struct Specification {
     let dispatchFile = try DefinitionFile.dispatch.existingPath(in: directory).map { _ in
       try Self.read(.dispatch, directory)
     }
-    let schema = try Self.compile(schemaFile.path) { try Schema(schemaFile.json) }
+    let schema = try Self.compile(schemaFile.path) {
+      try Schema(withoutMaps: schemaFile.json, warn: { Messages.warning($0) })
+    }
     let database = try Self.compile(databaseFile.path) {
       let definition = try DatabaseDefinition(databaseFile.json)
       return try DatabaseSchema(definition, schema: schema, maps: Self.maps(of: definition))

@@ -27,7 +27,7 @@ final class RecordWriter {
     self.options = options
     types = specification.types
     structure = entry.structure
-    columns = types.fields(of: structure).map(\.name)
+    columns = types.members(of: structure)
     output.atEnd { [self] () throws(ToolError) in try writePage() }
   }
 
