@@ -171,7 +171,7 @@ struct RPCCallTool: ToolCommand {
     let path = DefinitionFile.schema.path(in: schema)
     let json = try JSONFile.read(path)
     do {
-      return try Schema(json)
+      return try Schema(withoutMaps: json) { Messages.warning($0) }
     } catch {
       throw ToolError(.usage, "\(path): \(error)")
     }
