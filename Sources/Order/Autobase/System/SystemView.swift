@@ -78,7 +78,11 @@ final class SystemView {
   /// All current and former members, in the order of their keys.
   func allMembers(at length: UInt64? = nil) throws -> [(key: Fixed32, member: Member)] {
     guard (length ?? view.length) > 0 else { return [] }
-    var range = try (length.map { bee.at($0) } ?? bee).range(KeyRange(gte: [1, 0], lt: [1, 1]))
+    return try Self.members(in: length.map { bee.at($0) } ?? bee)
+  }
+
+  static func members(in bee: Hyperbee) throws -> [(key: Fixed32, member: Member)] {
+    var range = try bee.range(KeyRange(gte: [1, 0], lt: [1, 1]))
     var list: [(key: Fixed32, member: Member)] = []
     while let entry = try range.next() {
       guard let key = Fixed32(entry.key[2...]), let value = entry.value else { continue }

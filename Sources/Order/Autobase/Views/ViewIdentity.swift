@@ -71,6 +71,13 @@ public struct ViewIdentity: Sendable, Hashable {
       linked: version > 1 ? linked : nil, userData: version > 1 ? userData : nil)
   }
 
+  /// Whether a manifest has the form that those of views have, in any base.
+  package static func isOfView(_ manifest: Manifest) -> Bool {
+    guard manifest.allowPatch else { return false }
+    guard let signer = manifest.signers.first else { return manifest.prologue?.length == 0 }
+    return signer.namespace != CoreNamespace.signer
+  }
+
   /// The entropy that follows a change of indexers at a system length (system version 2).
   public static func nextEntropy(after entropy: Fixed32?, length: UInt64, indexers: [Fixed32]) -> Fixed32 {
     var hasher = Blake2b()

@@ -1,0 +1,28 @@
+import Autobase
+package import ByteCoding
+import Corestore
+import Hypercore
+
+/// The names of a registry's nodes as a store knows them, whether its node runs or not.
+package enum StoredNodeNames {
+  /// A node writes its first card only when a peer connects, so its own name is kept beside its log.
+  private static let ownKey = "hypertools/name"
+
+  /// Stores the name under which a node runs.
+  package static func keep(_ name: NodeName, of node: RegistryNode) throws {
+    guard let log = node.base.local, try log.userData(ownKey) != Array(name.description.utf8) else { return }
+    try node.store.write(durability: .relaxed) { try log.setUserData(ownKey, Array(name.description.utf8)) }
+  }
+
+  /// The names by the keys of the nodes' logs. A removed writer has lost its name if a member has taken it.
+  package static func all(of node: RegistryNode) throws -> [Fixed32: String] {
+    var names: [Fixed32: String] = [:]
+    for writer in try node.base.writers() { names[writer] = try node.card(of: writer)?.name.description }
+    if let log = node.base.local, let own = try log.userData(ownKey) {
+      names[log.key] = NodeName(nearest: String(decoding: own, as: UTF8.self)).description
+    }
+    let removed = Set(((try? node.members()) ?? []).filter(\.member.isRemoved).map(\.key))
+    let taken = Set(names.filter { !removed.contains($0.key) }.values)
+    return names.filter { !removed.contains($0.key) || !taken.contains($0.value) }
+  }
+}
