@@ -49,6 +49,8 @@ final class NodeHost: @unchecked Sendable {
     patience = .milliseconds(store.patienceMilliseconds)
     lock = try NodeLock(directory: directory)
     node = try RegistryNode(store)
+    // A node must start on a full disk, too.
+    try? StoredNodeNames.keep(settings.name, of: node)
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
     driver = NodeDriver(
       node, replicator: StoreReplicator(store: store, settings: NodeDriver.replicationSettings), settings: settings,
@@ -77,7 +79,7 @@ final class NodeHost: @unchecked Sendable {
     var wasRecovering = node.base.isRecovering
     driver.onEvent = { [unowned self] event in
       reporter.happened(event, node)
-      if event == .viewMoved { topics?.announce(view: viewKey) }
+      if event == .viewMoved { topics?.announceViews(of: node) }
       guard event == .becameWriter, wasRecovering else { return }
       wasRecovering = false
       reporter.notice("My log is complete, and I can write again", event: "recovered")
@@ -157,7 +159,7 @@ final class NodeHost: @unchecked Sendable {
   /// Finds the other nodes of the registry in a DHT, and lets them and readers of the view find this one.
   func join(_ dht: DHTEndpoint, _ peers: PeerKeeper) {
     topics = NodeTopics(dht, keyPair, peers, registry: node.base.key)
-    topics?.announce(view: viewKey)
+    topics?.announceViews(of: node)
     if sharesDrives, let loop { driveTopics = DriveTopics(dht, keyPair, driver, on: loop) }
   }
 
@@ -168,8 +170,6 @@ final class NodeHost: @unchecked Sendable {
       return stat(directory + "/" + SQLiteStorage.fileName + end, &status) == 0 ? sum + UInt64(status.st_size) : sum
     }
   }
-
-  private var viewKey: Fixed32? { try? node.base.view(RegistryView.name).key }
 
   func status() throws -> NodeStatus {
     let peers = (peers?.currentStatus ?? []).map { peer in

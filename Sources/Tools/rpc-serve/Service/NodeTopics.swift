@@ -1,5 +1,7 @@
+import Autobase
 import ByteCoding
 import HypercoreCrypto
+import Registry
 import RegistryNode
 import Transport
 
@@ -9,7 +11,7 @@ import Transport
 final class NodeTopics {
   private let dht: DHTEndpoint
   private let keyPair: KeyPair
-  private var view: Fixed32?
+  private var views: Set<Fixed32> = []
   /// The result of the last search for other nodes.
   private var search: Result<Int, DHTFailure>?
 
@@ -20,13 +22,15 @@ final class NodeTopics {
     dht.join(discoveryKey(of: registry), as: keyPair, onPeer: { peers.found($0) }) { [weak self] in self?.search = $0 }
   }
 
-  /// Announces the view with this key instead of the one before. Readers connect to this node, not the other way round.
-  func announce(view key: Fixed32?) {
-    let topic = key.map { discoveryKey(of: $0) }
-    guard topic != view else { return }
-    if let view { dht.leave(view) }
-    view = topic
-    if let topic { dht.join(topic, as: keyPair, onPeer: { _ in }) }
+  /// Announces the node's view, and that it knows what became of the former ones. Readers connect to this node, not the
+  /// other way round.
+  func announceViews(of node: RegistryNode) {
+    let present = try? node.base.view(RegistryView.name).key
+    let signposts = ((try? FormerViews.keys(of: node)) ?? []).map { FormerViews.signpost(of: $0) }
+    let topics = Set((signposts + [present].compactMap(\.self)).map { discoveryKey(of: $0) })
+    for topic in views.subtracting(topics) { dht.leave(topic) }
+    for topic in topics.subtracting(views) { dht.join(topic, as: keyPair, onPeer: { _ in }) }
+    views = topics
   }
 
   /// Why there may be no other node to connect to.
