@@ -211,7 +211,7 @@ let package = Package(
       "ab-linearize",
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
-        "HypercoreArchive", "GraphDrawing", "Registry", "RecordStream", "StoreToolKit", "ApplyProgram",
+        "HypercoreArchive", "GraphDrawing", "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "ApplyProgram",
       ]),
     tool(
       "hdb-view",

@@ -55,7 +55,7 @@ struct AppendCommand: ParsableCommand {
     guard let name = localInput ?? inputs.sources.input.first else { preconditionFailure("validated before") }
     if create { try AppendCommand.make(name, in: store) }
     let logs = try OpenLogs(inputs.sources, localInput.map { [$0] } ?? [], in: store)
-    guard let target = try logs.find(name) as? Hypercore else { preconditionFailure("a store has such logs") }
+    guard let target = try logs.exact(name) as? Hypercore else { preconditionFailure("a store has such logs") }
     guard target.isWritable else { throw ClassicError.notWritable(target.key).toolError(logs.text) }
     try logs.naming {
       let base = ClassicAutobase(inputs: logs.inputs, localInput: target)

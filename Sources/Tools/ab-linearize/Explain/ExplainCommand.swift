@@ -14,15 +14,16 @@ struct ExplainCommand: ParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "The log entries: the beginning of the writer's key, a colon, the 1-based length in its log.", valueName: "entry")
+      "The log entries, as drawn: the writer's name or key, a colon, the 1-based length in its log.", valueName: "entry"
+    )
   )
   var node: [String]
 
   func run() throws {
     switch try input.order(keptBytes: 0) {
-    case .history(let history, let isKnown, let name):
-      let names = NodeNames(history.writers, options, name: name)
-      let nodes = try node.map { try names.find($0) }
+    case .history(let history, let isKnown, let writers):
+      let names = writers.drawn(Array(history.writers), hex: options.hex)
+      let nodes = try node.map { try writers.entry($0, among: Array(history.writers)) }
       try write(nodes) { node, output in
         guard let explanation = history.explain(node) else { throw history.noPlace(node, names) }
         guard !options.json else {
@@ -31,8 +32,8 @@ struct ExplainCommand: ParsableCommand {
         try ExplanationText(names: names, options: options, isKnown: isKnown).write(explanation, to: output)
       }
     case .causal(let logs, let base, let clock):
-      let names = NodeNames(base.inputs.map(\.key), options, name: logs.exactName)
-      let nodes = try node.map { try names.find($0) }
+      let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
+      let nodes = try node.map { try logs.names.entry($0, among: base.inputs.map(\.key)) }
       try logs.naming {
         let history = try logs.read { try CausalHistory(base, from: clock, keptBytes: 0, isEnough: areFound(nodes)) }
         try write(nodes) { node, output in

@@ -59,15 +59,15 @@ struct GraphCommand: ParsableCommand {
     // For people, the beginning of a value is enough; programs get the whole value.
     let keptBytes = values ? (format == .ndjson ? .max : 256) : 0
     switch try input.order(keptBytes: keptBytes) {
-    case .history(let history, let isKnown, let name):
-      let names = NodeNames(history.writers, options, name: name)
-      let window = try window(names, format)
+    case .history(let history, let isKnown, let writers):
+      let names = writers.drawn(Array(history.writers), hex: options.hex)
+      let window = try window(writers, Array(history.writers), format)
       if let node = window.around, history.position(node) == nil { throw history.noPlace(node, names) }
       try draw(OrderGraph(history, window.selection(history, names)), names, format, isKnown: isKnown)
       try LeftOver.report(history.gaps)
     case .causal(let logs, let base, let clock):
-      let names = NodeNames(base.inputs.map(\.key), options, name: logs.exactName)
-      let window = try window(names, format)
+      let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
+      let window = try window(logs.names, base.inputs.map(\.key), format)
       // Build the graph in the transaction but draw it outside, since writing may wait for the reader of the output.
       let graph = try logs.naming {
         try logs.read {
@@ -80,9 +80,9 @@ struct GraphCommand: ParsableCommand {
   }
 
   /// The requested part of the order. By default, people see at most a few screens.
-  private func window(_ names: NodeNames, _ format: Format) throws -> GraphWindow {
+  private func window(_ names: WriterNames, _ writers: [Fixed32], _ format: Format) throws -> GraphWindow {
     GraphWindow(
-      around: try around.map { try names.find($0) }, since: since,
+      around: try around.map { try names.entry($0, among: writers) }, since: since,
       limit: limit ?? (fold ? 40 : format == .ndjson ? nil : 200), isFolded: fold)
   }
 

@@ -13,30 +13,26 @@ import Hypercore
 ///
 /// If none of these works, the indexers are unknown, and no position may be called final.
 struct IndexerSearch {
-  let logs: [any CausalLog]
+  /// The oplogs are its inputs. It also has the other logs of their store, archives or pipe.
+  let logs: OpenLogs
   /// The system cores that the oplogs name.
   let systemKeys: SystemKeys
-  let manifest: (Fixed32) -> Manifest?
-  /// A stored log, not decrypted; nil when it is not available.
-  let log: (Fixed32) throws -> (any ReadableLog)?
-  /// The encryption of the base, with which `logs` were decrypted; nil for an unencrypted base.
-  let encryption: BaseEncryption?
 
-  func find() throws -> [IndexerEpoch]? {
-    guard let bootstrap = try bootstrap, let newest = systemKeys.newest else { return nil }
-    if systemKeys.all.count == 1 { return [IndexerEpoch(indexers: [bootstrap])] }
-    if let system = try log(newest).map({ DecryptedLog($0, manifest(newest).flatMap { encryption?.system($0) }) }),
-      let epochs = try? IndexerEpoch.list(system: system, bootstrap: bootstrap)
-    {
-      return epochs
+  func find() throws -> KnownIndexers {
+    guard let bootstrap = try bootstrap, let newest = systemKeys.newest else { return .unknown(missing: []) }
+    if systemKeys.all.count == 1 { return .known([IndexerEpoch(indexers: [bootstrap])]) }
+    // The copy may lack blocks.
+    if let epochs = try (try? logs.system(newest, of: bootstrap)?.epochs()) ?? replay(bootstrap, newest) {
+      return .known(epochs)
     }
-    return try replay(bootstrap, newest)
+    let encryptionCore = logs.encryption == nil ? nil : logs.manifest(newest)?.linked?.first
+    return .unknown(missing: [newest] + [encryptionCore].compactMap(\.self))
   }
 
   /// The writer whose first node has no references: its log has the key of the base. Nil unless there is exactly one.
   var bootstrap: Fixed32? {
     get throws {
-      let first = logs.filter { log in
+      let first = logs.inputs.filter { log in
         guard log.length > 0, let message = try? OplogMessage(decoding: log.block(at: 0)) else { return false }
         return message.heads.isEmpty
       }
@@ -50,8 +46,7 @@ struct IndexerSearch {
     guard count > 0 else { return nil }
     let application = MemberOperations()
     do {
-      var replayed = try ReplayedBase(
-        logs, manifest: manifest, encryption: encryption, bootstrap: bootstrap, application)
+      var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
       try replayed.run { base in
         guard base.systemKey == newest, application.applied.count == count, base.info.pendingIndexers.isEmpty else {
           return false
@@ -68,7 +63,7 @@ struct IndexerSearch {
 
   /// The number of nodes that change the members of a registry.
   private func operationCount() -> Int {
-    logs.reduce(0) { count, log in
+    logs.inputs.reduce(0) { count, log in
       count
         + (0..<log.length).count { seq in
           guard let message = try? OplogMessage(decoding: try log.block(at: seq)) else { return false }

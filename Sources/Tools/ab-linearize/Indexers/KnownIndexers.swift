@@ -1,6 +1,8 @@
 import Autobase
+import AutobaseClassic
 import ByteCoding
 import HypercoreCrypto
+import StoreToolKit
 import ToolKit
 
 enum KnownIndexers {
@@ -8,17 +10,21 @@ enum KnownIndexers {
   /// Classic inputs have no indexers.
   case nobody
   /// The logs do not tell, so no position may be called final.
-  case unknown
-
-  init(_ epochs: [IndexerEpoch]?) { self = epochs.map { .known($0) } ?? .unknown }
+  ///
+  /// - Parameter missing: the logs that would tell.
+  case unknown(missing: [Fixed32])
 
   /// The indexers given with `--indexer`. Warns about keys that belong to none of the logs: their votes are missing,
   /// and a majority may need them.
-  ///
-  /// - Parameter writers: the writers whose logs are ordered.
-  static func named(_ arguments: [KeyArgument], among writers: [Fixed32]) -> KnownIndexers {
+  static func named(_ arguments: [LogReference], among logs: OpenLogs) throws -> KnownIndexers {
+    let writers = logs.inputs.map(\.key)
     var keys: [Fixed32] = []
-    for key in arguments.map(\.key) where !keys.contains(key) {
+    for argument in arguments {
+      let key: Fixed32
+      do { key = try logs.key(argument.text) } catch let error as ToolError where error.status == .negative {
+        throw ToolError(.usage, "--indexer: \(error.message)", hints: error.hints)
+      }
+      guard !keys.contains(key) else { continue }
       keys.append(key)
       guard !writers.contains(key) else { continue }
       let name = KeyIdentifier.encode(key)
@@ -32,8 +38,15 @@ enum KnownIndexers {
   var isUnknown: Bool { if case .unknown = self { true } else { false } }
 
   func warn() {
-    guard isUnknown else { return }
-    Messages.warning("these logs do not name the indexers of their base: no place is shown as final")
+    guard case .unknown(let missing) = self else { return }
+    Messages.warning(
+      "these logs do not name the indexers of their base: no place is shown as final, and its members may have another order"
+    )
+    if !missing.isEmpty {
+      let keys = missing.map { KeyIdentifier.encode($0) }.joined(separator: " ")
+      Messages.hint(
+        "the system core lists them, if it is among the logs: `hc-log replicate \(keys) --connect KEY@ADDRESS`")
+    }
     Messages.hint("name each with --indexer KEY; `ab-linearize status` lists them where the base is stored")
   }
 }

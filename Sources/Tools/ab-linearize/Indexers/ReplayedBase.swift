@@ -14,19 +14,15 @@ struct ReplayedBase {
 
   /// - Parameters:
   ///   - logs: the oplogs of all writers.
-  ///   - manifest: returns the manifest of a writer's log, which holds the key that signs views.
-  ///   - encryption: the encryption of the base, which changes the keys of its views.
   ///   - bootstrap: the key of the base.
   ///   - application: the application to try.
-  init(
-    _ logs: [any CausalLog], manifest: (Fixed32) -> Manifest?, encryption: BaseEncryption?, bootstrap: Fixed32,
-    _ application: any Application
-  ) throws {
+  init(_ logs: OpenLogs, bootstrap: Fixed32, _ application: any Application) throws {
+    let encryption = logs.encryption?.base
     // This base never writes, so any key pair will do.
     let storage = MemoryBaseStorage(local: KeyPair(seed: Fixed32()))
-    for log in logs {
+    for log in logs.inputs {
       let copy = storage.writerLog(log.key)
-      copy.manifest = manifest(log.key)
+      copy.manifest = logs.manifest(log.key)
       let cipher = encryption?.oplog(log.key, copy.manifest)
       copy.append(
         replicated: try (0..<log.length).map { seq in

@@ -8,12 +8,13 @@ import ToolKit
 
 /// Finds the writers of a base whose logs were copied into a store. No node keeps the base there, so nothing lists its
 /// writers. Starting with the bootstrap writer, whose log has the key of the base, the search follows the references to
-/// other writers.
+/// other writers. The system core, if it was copied too, adds members to which nobody has referred yet.
 final class CopiedBase {
   private let key: Fixed32
   private var seen: [Fixed32: UInt64] = [:]
   private var found: [Fixed32]
   private var known: Set<Fixed32>
+  private var systemKeys = SystemKeys()
 
   init(_ key: Fixed32) {
     self.key = key
@@ -23,11 +24,21 @@ final class CopiedBase {
 
   /// All writers found whose logs are stored, the bootstrap writer first.
   ///
-  /// - Parameter open: returns the log of a writer; nil when it is not stored.
-  func writers(_ open: (Fixed32) throws -> (any CausalLog)?) throws -> [any CausalLog] {
+  /// - Parameters:
+  ///   - open: returns the log of a writer; nil when it is not stored.
+  ///   - members: returns the writers that a system core lists.
+  func writers(
+    _ open: (Fixed32) throws -> (any CausalLog)?, members: (Fixed32) throws -> [Fixed32]?
+  ) throws -> [any CausalLog] {
     var logs: [any CausalLog] = []
     var index = 0
-    while index < found.count {
+    func addMembers() -> Bool {
+      // The copy may lack blocks.
+      let listed = systemKeys.newest.flatMap { try? members($0) } ?? []
+      found += listed.filter { known.insert($0).inserted }
+      return index < found.count
+    }
+    while index < found.count || addMembers() {
       let key = found[index]
       index += 1
       guard let log = try open(key) else {
@@ -59,6 +70,7 @@ final class CopiedBase {
         break
       }
       seen[log.key] = seq + 1
+      systemKeys.note(message, of: log.key)
       for head in message.heads where known.insert(head.key).inserted { found.append(head.key) }
     }
   }

@@ -18,9 +18,9 @@ struct GraphInput: ParsableArguments {
   @Option(
     name: .customLong("indexer"),
     help: ArgumentHelp(
-      "For named or piped logs: a writer whose log entries are votes; repeatable, in order.", valueName: "key"
+      "For named or piped logs: a writer whose log entries are votes; repeatable, in order.", valueName: "log"
     ))
-  var indexer: [KeyArgument] = []
+  var indexer: [LogReference] = []
 
   @Flag(name: .customLong("causal"), help: "Use the causal order, as `view` does, for oplogs, too.")
   var causal = false
@@ -59,7 +59,7 @@ struct GraphInput: ParsableArguments {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
         }
         indexers.warn()
-        return .history(order, isKnown: !indexers.isUnknown, name: logs.exactName)
+        return .history(order, isKnown: !indexers.isUnknown, names: logs.names)
       }
       let base = ClassicAutobase(inputs: logs.inputs)
       try logs.read { try inputs.applyFreezes(to: base, logs) }
@@ -80,8 +80,7 @@ struct GraphInput: ParsableArguments {
 
   private func baseHistory(_ store: Corestore, _ keptBytes: Int) throws -> DrawnOrder {
     try store.read {
-      let names = try LogNames(store)
-      return .history(try sources.base.open(store).drawnHistory(keptBytes), isKnown: true) { names[$0] }
+      .history(try sources.base.open(store).drawnHistory(keptBytes), isKnown: true, names: try WriterNames(store))
     }
   }
 
@@ -102,20 +101,15 @@ struct GraphInput: ParsableArguments {
         return message
       }
     }
-    func search() -> IndexerSearch {
-      IndexerSearch(
-        logs: logs.inputs, systemKeys: keys, manifest: logs.manifest, log: logs.storedLog,
-        encryption: logs.encryption?.base)
-    }
     guard indexer.isEmpty else {
-      let named = KnownIndexers.named(indexer, among: logs.inputs.map(\.key))
+      let named = try KnownIndexers.named(indexer, among: logs)
       return (try history(named.epochs), named)
     }
     // Usually the bootstrap writer is the only indexer. Ordering with it reads all messages, which the search needs
     // anyway.
-    let first = try search().bootstrap.map { [IndexerEpoch(indexers: [$0])] }
-    let order = try history(first ?? KnownIndexers.unknown.epochs)
-    let found = KnownIndexers(try search().find())
+    let first = try IndexerSearch(logs: logs, systemKeys: keys).bootstrap.map { [IndexerEpoch(indexers: [$0])] }
+    let order = try history(first ?? KnownIndexers.nobody.epochs)
+    let found = try IndexerSearch(logs: logs, systemKeys: keys).find()
     return (found.epochs == first ? order : try history(found.epochs), found)
   }
 
@@ -138,7 +132,7 @@ struct GraphInput: ParsableArguments {
       }
       if !list.isEmpty { messages.append(WriterMessages(key: log.key, messages: list)) }
     }
-    let named = KnownIndexers.named(indexer, among: logs.inputs.map(\.key))
+    let named = try KnownIndexers.named(indexer, among: logs)
     return (try OrderHistory(messages, epochs: named.epochs, keptBytes: keptBytes), named)
   }
 
@@ -153,7 +147,7 @@ struct GraphInput: ParsableArguments {
 
 enum DrawnOrder {
   /// The order by votes, whether the indexers are known, and the names of logs.
-  case history(OrderHistory, isKnown: Bool, name: (Fixed32) -> String?)
+  case history(OrderHistory, isKnown: Bool, names: WriterNames)
   /// The order of the causal stream, which starts at a clock or else at the newest nodes.
   case causal(OpenLogs, ClassicAutobase, CausalClock?)
 }

@@ -9,7 +9,7 @@ extension OpenLogs {
   /// The short name of a log for people: its name, or enough of its key to tell it from other inputs.
   func label(_ key: Fixed32, hex: Bool = false) -> String {
     if !hex, let name = name(key) { return name }
-    return NodeNames(inputs.map(\.key) + [key], hex: hex)(key)
+    return names.drawn(inputs.map(\.key) + [key], hex: hex)(key)
   }
 
   /// The name of a log for messages: its name, or its whole key.
@@ -30,10 +30,10 @@ extension OpenLogs {
     }
   }
 
-  /// The key for an argument, which may be a whole key, the name of a log, or the beginning of an input's key.
+  /// The key for an argument, which may be any whole key, the name of any log, or what an input is called.
   func key(_ text: String) throws -> Fixed32 {
     if let key = try? KeyIdentifier.decode(text) { return key }
-    if let reference = LogReference(argument: text), let log = try? find(reference) { return log.key }
-    return try NodeNames(inputs.map(\.key), hex: false).find("\(text):1").key
+    if let reference = LogReference(argument: text), let log = try? exact(reference) { return log.key }
+    return try names.key(text, among: inputs.map(\.key))
   }
 }

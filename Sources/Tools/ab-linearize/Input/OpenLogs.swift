@@ -15,6 +15,7 @@ final class OpenLogs {
   private let sources: LogSources
   private let named: [LogReference]
   private var storedNames: LogNames?
+  private lazy var nodeNames = store.flatMap { try? WriterNames($0).nodes } ?? [:]
   /// The encryption of the writers' logs; nil when they are not encrypted.
   private(set) var encryption: OplogEncryption?
   private var copiedBase: CopiedBase?
@@ -29,11 +30,17 @@ final class OpenLogs {
   ///   - more: logs to open in addition to those of `--input`.
   ///   - open: the store, if it is already open.
   ///   - isLive: whether ``wait(timeoutMilliseconds:)`` will be called. If not, a pipe is read to its end first.
-  init(_ sources: LogSources, _ more: [LogReference] = [], in open: Corestore? = nil, isLive: Bool = false) throws {
+  ///   - received: the logs of the pipe and the archives, if they were already read.
+  init(
+    _ sources: LogSources, _ more: [LogReference] = [], in open: Corestore? = nil, isLive: Bool = false,
+    received: PipedLogs? = nil
+  ) throws {
     self.sources = sources
     named = sources.input + more
     encryption = try OplogEncryption(sources.base)
-    if sources.isPiped {
+    if let received {
+      origin = .given([], received)
+    } else if sources.isPiped {
       let piped = try PipedLogs(readsPipe: sources.stdin)
       if !isLive { while try piped.takeRecord() {} }
       origin = .given(try sources.archivedLogs(), piped)
@@ -67,6 +74,8 @@ final class OpenLogs {
     case .given(let archived, let piped): piped.names[key] ?? archived.first { $0.key == key }?.head.name
     }
   }
+
+  var names: WriterNames { WriterNames(log: exactName, nodes: nodeNames) }
 
   enum News {
     /// New data may be available.
@@ -109,7 +118,7 @@ final class OpenLogs {
     switch origin {
     case .given(let archived, let piped):
       try OpenLogs.merge(archived, piped.logs).map(decrypted).filter { log in
-        try named.isEmpty ? !OpenLogs.isOutput(log) : isNamed(log.key)
+        try named.isEmpty ? !isOutput(log) : isNamed(log.key)
       }.filter { add($0) }
     case .store(let store, _): named.isEmpty ? try writers(of: store).filter { add($0) } : []
     }
@@ -121,7 +130,8 @@ final class OpenLogs {
   }
 
   /// Whether a log holds a view, which cannot be an input.
-  private static func isOutput(_ log: any CausalLog) throws -> Bool {
+  private func isOutput(_ log: any CausalLog) throws -> Bool {
+    if manifest(log.key).map(ViewIdentity.isOfView) == true { return true }
     guard log.length > 0, let first = try? log.block(at: 0) else { return false }
     return NodeFormat.detect(firstBlock: first)?.role == .output
   }
@@ -130,6 +140,7 @@ final class OpenLogs {
     let name = exactName(key)
     return named.contains { reference in
       reference.key == key || name.map { SafeText.shows($0, as: reference.text) } == true
+        || (try? names.find(reference.text, among: [key], shortest: Self.shortestKeyCount)) == key
     }
   }
 
@@ -150,7 +161,7 @@ final class OpenLogs {
           OplogEncryption(BaseEncryption(encryptionKey: $0, baseKey: key))
         }
       }
-      return try store.read { try copied.writers(log) }
+      return try store.read { try copied.writers(log) { try system($0, of: key)?.members() } }
     }
     let base: Autobase
     do {
@@ -182,7 +193,32 @@ final class OpenLogs {
     }
   }
 
+  /// The system core with this key; nil when it is not available.
+  func system(_ key: Fixed32, of base: Fixed32) throws -> CopiedSystem? {
+    try CopiedSystem(
+      key, baseKey: base, encryptionKey: encryption?.base.encryptionKey, manifest: manifest, copy: { try storedLog($0) }
+    )
+  }
+
+  /// Drawings show at least so many characters of a key. Fewer are more likely a mistyped name.
+  private static let shortestKeyCount = 4
+
+  /// The log for an argument, by its key or name, or as drawings call it.
   func find(_ reference: LogReference) throws -> any CausalLog {
+    do { return try exact(reference) } catch let error as ToolError where error.status == .negative {
+      let keys: [Fixed32] =
+        switch origin {
+        case .store(let store, _): try store.cores().map(\.key)
+        case .given(let archived, let piped): OpenLogs.merge(archived, piped.logs).map(\.key)
+        }
+      let key = try names.find(reference.text, among: keys, shortest: Self.shortestKeyCount)
+      guard let log = try key.flatMap(log) else { throw error }
+      return log
+    }
+  }
+
+  /// The log with a whole key, or with a name of its own.
+  func exact(_ reference: LogReference) throws -> any CausalLog {
     switch origin {
     case .store(let store, _): return try decrypted(reference.find(in: store))
     case .given(let archived, let piped):
@@ -190,12 +226,8 @@ final class OpenLogs {
       let named = all.first { $0.key == reference.key || exactName($0.key)?.isExactly(reference.text) == true }
       let shown = all.lazy.filter { self.exactName($0.key).map { SafeText.shows($0, as: reference.text) } == true }
       if let log = named ?? shown.first { return try decrypted(log) }
-      throw OpenLogs.notPiped(reference)
+      throw ToolError(.negative, "the input has no log \(Messages.escape(reference.text))")
     }
-  }
-
-  static func notPiped(_ reference: LogReference) -> ToolError {
-    ToolError(.negative, "the input has no log \(Messages.escape(reference.text))")
   }
 
   /// Calls `body` with every block of every input, log by log and in order. The inputs must come from a store, and are

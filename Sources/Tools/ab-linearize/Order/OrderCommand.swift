@@ -14,8 +14,8 @@ struct OrderCommand: ParsableCommand {
 
   @Option(
     name: .customLong("indexer"),
-    help: ArgumentHelp("A writer whose log entries are votes; repeatable, in order.", valueName: "key"))
-  var indexer: [KeyArgument] = []
+    help: ArgumentHelp("A writer whose log entries are votes; repeatable, in order.", valueName: "log"))
+  var indexer: [LogReference] = []
 
   @OptionGroup var stream: StreamOptions
 
@@ -40,9 +40,8 @@ struct OrderCommand: ParsableCommand {
       try write(stored)
       return try LeftOver.report(stored.gaps)
     }
-    let input = try OrderInput(sources, log, in: opened?.store)
-    let indexers =
-      try indexer.isEmpty ? input.indexers() : KnownIndexers.named(indexer, among: input.logs.map(\.key))
+    let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
+    let indexers = try indexer.isEmpty ? input.indexers(logs) : KnownIndexers.named(indexer, among: logs)
     let epochs = indexers.epochs
     let order =
       try epochs.count == 1

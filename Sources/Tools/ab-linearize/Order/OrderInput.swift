@@ -20,8 +20,8 @@ struct OrderInput {
     /// The messages of the leading nodes. For classic formats, they are added after all logs are read.
     var messages: [OplogMessage] = []
     var isClassic = false
-    /// Why it is not the log of a writer.
-    var problem: ToolError?
+    /// Why it cannot be ordered.
+    var problem: (any Error)?
   }
 
   /// The core records.
@@ -32,45 +32,52 @@ struct OrderInput {
   private(set) var lastOthers: [StreamRecord] = []
   /// The logs, in the order in which they appeared.
   private var entries: [Log] = []
-  /// The blocks of the same logs, decrypted.
+  /// The blocks of the same logs as they arrived: a view is not encrypted like the log of a writer.
   private let received: PipedLogs
   /// The logs to order, as indexes of `entries`.
   private var writers: [Int] = []
-  /// Nil when the logs are not encrypted. Blocks of a store are decrypted by ``OpenLogs``.
+  /// Whether blocks arrive decrypted, as those of a store do.
+  private var isDecrypted = false
+  /// Nil when blocks need no decryption.
   private var encryption: OplogEncryption?
   private var ciphers: [Fixed32: any BlockEncryption] = [:]
   /// Whether the user selected some of the logs. The other logs may then be unusable.
   private let isPicking: Bool
 
+  private init(isPicking: Bool) throws {
+    received = try PipedLogs()
+    self.isPicking = isPicking
+  }
+
+  /// Reads the logs to order. Which ones these are is decided as for all commands, by the returned ``OpenLogs``.
+  ///
   /// - Parameters:
   ///   - more: logs to read in addition to those of `--input`.
   ///   - open: the store, if it is already open.
-  init(_ sources: LogSources, _ more: [LogReference] = [], in open: Corestore? = nil) throws {
-    received = try PipedLogs()
-    let named = sources.input + more
-    isPicking = !named.isEmpty
+  static func read(_ sources: LogSources, _ more: [LogReference], in open: Corestore?) throws -> (OrderInput, OpenLogs)
+  {
+    var input = try OrderInput(isPicking: !(sources.input + more).isEmpty)
+    let logs: OpenLogs
     if sources.isPiped {
-      encryption = try OplogEncryption(sources.base)
-      try readArchives(sources)
-      if sources.stdin { try readRecords() }
+      input.encryption = try OplogEncryption(sources.base)
+      try input.readArchives(sources)
+      if sources.stdin { try input.readRecords() }
+      logs = try OpenLogs(sources, more, received: input.received)
     } else {
-      try readStore(sources, named, open)
+      logs = try OpenLogs(sources, more, in: open)
+      input.isDecrypted = logs.encryption != nil
+      try logs.forEachBlock(open: { try input.open($0) }, { try input.add($0) })
     }
-    writers = Array(entries.indices)
-    if sources.isPiped, !named.isEmpty {
-      writers = try named.map { try find($0) }
-      let keys = Set(writers.map { entries[$0].key })
-      passed.removeAll { record in if case .core(let core) = record { !keys.contains(core.core) } else { false } }
-    }
-    for place in writers { if let problem = entries[place].problem { throw problem } }
-    try decodeClassic()
+    try input.choose(logs.inputs.map(\.key))
+    return (input, logs)
   }
 
-  private func find(_ reference: LogReference) throws -> Int {
-    if let key = reference.key, let place = received.place(key) { return place }
-    let place = entries.firstIndex { received.names[$0.key]?.isExactly(reference.text) == true }
-    guard let place else { throw OpenLogs.notPiped(reference) }
-    return place
+  private mutating func choose(_ keys: [Fixed32]) throws {
+    writers = keys.compactMap(received.place)
+    let chosen = Set(keys)
+    passed.removeAll { record in if case .core(let core) = record { !chosen.contains(core.core) } else { false } }
+    for place in writers { if let problem = entries[place].problem { throw problem } }
+    try decodeClassic()
   }
 
   private mutating func readRecords() throws {
@@ -89,17 +96,13 @@ struct OrderInput {
       core.manifest = log.head.manifest?.encoded()
       try open(core)
       for seq in 0..<log.length {
-        guard log.has(seq) else { throw ClassicError.unavailable(key: log.key, seq: seq, length: log.length) }
-        let value = try decrypted(log.block(at: seq), at: seq, of: log.key)
-        try add(StreamBlock(core: log.key, seq: seq, fork: log.fork, value: value))
+        guard log.has(seq) else {
+          try refuse(log.key, ClassicError.unavailable(key: log.key, seq: seq, length: log.length))
+          break
+        }
+        try add(StreamBlock(core: log.key, seq: seq, fork: log.fork, value: log.block(at: seq)))
       }
     }
-  }
-
-  private mutating func readStore(_ sources: LogSources, _ named: [LogReference], _ store: Corestore?) throws {
-    let logs = try OpenLogs(sources, named, in: store)
-    encryption = logs.encryption
-    try logs.forEachBlock(open: { try open($0) }, { try add($0) })
   }
 
   var logs: [WriterMessages] { writers.map { WriterMessages(key: entries[$0].key, messages: entries[$0].messages) } }
@@ -115,17 +118,13 @@ struct OrderInput {
     return node.length >= 1 && node.length <= UInt64(nodes.count) ? nodes[Int(node.length) - 1] : nil
   }
 
-  func indexers() throws -> KnownIndexers {
+  func indexers(_ logs: OpenLogs) throws -> KnownIndexers {
     let classic = writers.count { entries[$0].isClassic }
     if classic == writers.count { return .nobody }
-    guard classic == 0 else { return .unknown }
+    guard classic == 0 else { return .unknown(missing: []) }
     var keys = SystemKeys()
     for place in writers { for message in entries[place].messages { keys.note(message, of: entries[place].key) } }
-    let search = IndexerSearch(
-      logs: writers.map { received.logs[$0] }, systemKeys: keys, manifest: { received.manifests[$0] },
-      // With encryption, all blocks were decrypted as those of writers, which garbles the system view.
-      log: { encryption == nil ? received.log($0) : nil }, encryption: encryption?.base)
-    return KnownIndexers(try search.find())
+    return try logs.read { try IndexerSearch(logs: logs, systemKeys: keys).find() }
   }
 
   // MARK: Records
@@ -133,13 +132,12 @@ struct OrderInput {
   private mutating func add(_ record: StreamRecord) throws {
     switch record {
     case .core(let core): try open(core)
-    case .block(var block):
-      block.value = try decrypted(block.value, at: block.seq, of: block.core)
-      try add(block)
+    case .block(let block): try add(block)
     // Only the block is signed by the writer; the other members may have been edited.
     case .node(var node):
+      guard try isNew(node.block, at: node.seq, of: node.core) else { return }
       node.block = try decrypted(node.block, at: node.seq, of: node.core)
-      if try isNew(node.block, at: node.seq, of: node.core) { try append(node) }
+      try append(node)
     case .truncate(let truncate):
       guard let core = truncate.core else { return lastOthers.append(record) }
       try received.add(record)
@@ -156,9 +154,17 @@ struct OrderInput {
   }
 
   private mutating func decrypted(_ block: [UInt8], at seq: UInt64, of core: Fixed32) throws -> [UInt8] {
-    guard let encryption else { return block }
+    guard let encryption, !isView(core) else { return block }
     if ciphers[core] == nil { ciphers[core] = try encryption.cipher(core, received.manifests[core]) }
     return try ciphers[core]?.decrypt(block, at: seq) ?? block
+  }
+
+  private func isView(_ core: Fixed32) -> Bool { received.manifests[core].map(ViewIdentity.isOfView) == true }
+
+  /// Notes why a log cannot be ordered, and ends the command at once if it is sure to be needed.
+  private mutating func refuse(_ core: Fixed32, _ problem: any Error) throws {
+    guard isPicking || isView(core), let place = received.place(core) else { throw problem }
+    entries[place].problem = entries[place].problem ?? problem
   }
 
   private mutating func open(_ core: StreamCore) throws {
@@ -174,7 +180,8 @@ struct OrderInput {
   private mutating func add(_ block: StreamBlock) throws {
     guard try isNew(block.value, at: block.seq, of: block.core) else { return }
     var node = StreamNode(
-      core: block.core, seq: block.seq, fork: block.fork, block: block.value, heads: [], batch: 1, value: nil,
+      core: block.core, seq: block.seq, fork: block.fork,
+      block: try decrypted(block.value, at: block.seq, of: block.core), heads: [], batch: 1, value: nil,
       optimistic: false)
     node.extra = block.extra
     try append(node, isDecoded: false)
@@ -204,9 +211,8 @@ struct OrderInput {
       message = try OplogMessage(decoding: node.block)
     } catch {
       let log = KeyIdentifier.encode(node.core)
-      let problem = UnreadMessage(log: log, seq: node.seq, error, isDecrypted: encryption != nil).toolError
-      guard isPicking else { throw problem }
-      entries[place].problem = problem
+      let problem = UnreadMessage(log: log, seq: node.seq, error, isDecrypted: isDecrypted || encryption != nil)
+      try refuse(node.core, problem.toolError)
       return entries[place].nodes.append(node)
     }
     if isDecoded {
@@ -227,7 +233,7 @@ struct OrderInput {
   private mutating func decodeClassic() throws {
     var history = ClassicHistory()
     let classic = writers.filter { entries[$0].isClassic }
-    for place in classic { try history.add(received.logs[place]) }
+    for place in classic { try history.add(KeyedMemoryLog(key: entries[place].key, entries[place].nodes.map(\.block))) }
     for place in classic {
       for (index, node) in history[entries[place].key].enumerated() {
         let message = OplogMessage(heads: history.heads(of: node), batch: node.batch.rest + 1, value: node.value)

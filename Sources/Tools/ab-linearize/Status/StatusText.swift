@@ -16,7 +16,7 @@ struct StatusText {
     self.status = status
     self.lastSeen = lastSeen
     self.options = options
-    names = NodeNames(status.writers.map(\.key) + status.indexers, options)
+    names = WriterNames().drawn(status.writers.map(\.key) + status.indexers, hex: options.hex)
   }
 
   func write(to output: Output) throws {

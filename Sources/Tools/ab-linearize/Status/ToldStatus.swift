@@ -29,19 +29,17 @@ struct ToldStatus {
       }
       messages.append(WriterMessages(key: log.key, messages: list))
     }
-    let search = IndexerSearch(
-      logs: logs.inputs, systemKeys: keys, manifest: logs.manifest, log: logs.storedLog,
-      encryption: logs.encryption?.base)
+    let search = IndexerSearch(logs: logs, systemKeys: keys)
     guard let bootstrap = try search.bootstrap else {
       throw ToolError(
         .negative, "the log of the bootstrap writer is missing",
         hint: "it is the log whose first log entry refers to no other one")
     }
-    if let newest = keys.newest, let status = ToldStatus.replay(search, bootstrap, newest) {
+    if let newest = keys.newest, let status = ToldStatus.replay(logs, bootstrap, newest) {
       (self.status, unknown) = (status, [])
       return
     }
-    let indexers = KnownIndexers(try search.find())
+    let indexers = try search.find()
     let order = try OrderHistory(messages, epochs: indexers.epochs, keptBytes: 0)
     var status = order.status(of: bootstrap, logs: logs.inputs.map { Checkout(key: $0.key, length: $0.length) })
     status.isEncrypted = logs.encryption != nil
@@ -53,14 +51,13 @@ struct ToldStatus {
     unknown = indexers.isUnknown ? [.indexers] : hasValues ? [.views] : []
   }
 
-  private static func replay(_ search: IndexerSearch, _ bootstrap: Fixed32, _ newest: Fixed32) -> AutobaseStatus? {
+  private static func replay(_ logs: OpenLogs, _ bootstrap: Fixed32, _ newest: Fixed32) -> AutobaseStatus? {
     let plain = ClosureApplication(views: [ApplySession.defaultView]) { nodes, host in
       try host.view(ApplySession.defaultView).append(nodes.map(\.value))
     }
     for application in [RegistryApplication(), plain] as [any Application] {
       do {
-        var replayed = try ReplayedBase(
-          search.logs, manifest: search.manifest, encryption: search.encryption, bootstrap: bootstrap, application)
+        var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
         try replayed.run()
         guard replayed.systemKeys.contains(newest) else { continue }
         if try replayed.base.agreesWithSigners() == true { return try replayed.base.status() }

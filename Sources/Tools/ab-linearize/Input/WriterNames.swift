@@ -1,0 +1,89 @@
+import Autobase
+import ByteCoding
+import Corestore
+import GraphDrawing
+import HypercoreCrypto
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+/// What writers are called, in drawings and in arguments: by the name of their log, by the name of their node in a
+/// registry, or by the beginning of their key.
+struct WriterNames {
+  /// The name of a log in its store or stream, which may contain any character.
+  var log: (Fixed32) -> String? = { _ in nil }
+  /// The names of nodes, by the keys of their logs.
+  var nodes: [Fixed32: String] = [:]
+
+  /// The names that drawings show.
+  func drawn(_ keys: [Fixed32], hex: Bool) -> NodeNames {
+    var labels: [Fixed32: String] = [:]
+    for key in keys where !hex {
+      // An argument would lead to another writer, or to none, if the node shared its name.
+      labels[key] = log(key) ?? nodes[key].flatMap { name in named(name, among: keys) == [key] ? name : nil }
+    }
+    return NodeNames(keys, labels: labels) { hex ? $0.description : KeyIdentifier.encode($0) }
+  }
+
+  /// The log entry for an argument `WRITER:LENGTH`.
+  func entry(_ text: String, among keys: [Fixed32]) throws(ToolError) -> Checkout {
+    guard let position = PositionArgument(argument: text), position.length > 0 else {
+      throw ToolError(
+        .usage, "\(Messages.escape(text)) is not a log entry",
+        hint: "write it as WRITER:LENGTH, with the name of a log or node, or the beginning of a key")
+    }
+    return Checkout(key: try key(position.log, among: keys), length: position.length)
+  }
+
+  /// The writer for an argument, which must be one.
+  func key(_ text: String, among keys: [Fixed32]) throws(ToolError) -> Fixed32 {
+    if let key = try find(text, among: keys) { return key }
+    let known = Set(keys.flatMap { [log($0), nodes[$0]] }.compactMap { $0.map { SafeText.line($0) } }).sorted()
+    throw ToolError(
+      .negative, "no writer has a key that begins with \(Messages.escape(text.lowercased()))",
+      hints: known.isEmpty ? [] : ["nor is one called so; there are \(Self.list(known))"])
+  }
+
+  /// The writer for an argument; nil when it names none. A name counts before the beginning of a key.
+  ///
+  /// - Parameter shortest: the number of characters of a key that must be given.
+  /// - Throws: a usage error when it names several.
+  func find(_ text: String, among keys: [Fixed32], shortest: Int = 1) throws(ToolError) -> Fixed32? {
+    let (named, prefix) = (named(text, among: keys), text.lowercased())
+    let whole = try? KeyIdentifier.decode(text)
+    let begun = Set(keys).sorted().filter { key in
+      key == whole
+        || text.count >= shortest && [key.description, KeyIdentifier.encode(key)].contains { $0.hasPrefix(prefix) }
+    }
+    let found = named.isEmpty ? begun : named
+    guard found.count > 1 else { return found.first }
+    let names = WriterNames().drawn(keys, hex: false)
+    let what =
+      named.isEmpty ? "have keys that begin with \(Messages.escape(prefix))" : "are called \(Messages.escape(text))"
+    throw ToolError(
+      .usage, "\(found.count) writers \(what)",
+      hint: (named.isEmpty ? "give more of the key: " : "give the key: ") + Self.list(found.map { names($0) }))
+  }
+
+  private func named(_ text: String, among keys: [Fixed32]) -> [Fixed32] {
+    let keys = Set(keys).sorted()
+    let logs = keys.filter { key in
+      log(key).map { $0.isExactly(text) || DisplayText.escape($0).isExactly(text) } == true
+    }
+    return logs.isEmpty ? keys.filter { nodes[$0] == text } : logs
+  }
+
+  private static func list(_ names: [String]) -> String {
+    names.prefix(8).joined(separator: ", ") + (names.count > 8 ? ", …" : "")
+  }
+}
+
+extension WriterNames {
+  /// The names that a store knows.
+  init(_ store: Corestore) throws {
+    let logs = try LogNames(store)
+    // Logs can be ordered beside a registry that cannot be opened. In a writable store, opening it would run it.
+    let nodes = store.isReadOnly ? try? StoredNodeNames.all(of: RegistryNode(store)) : nil
+    self.init(log: { logs[$0] }, nodes: nodes ?? [:])
+  }
+}
