@@ -23,7 +23,7 @@ struct CountCommand: ParsableCommand {
     let specification = try view.specification()
     let (entry, terms) = try filter.target(terms, in: specification)
     let range = try bounds.bounds(entry, terms)
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let count = try opened.read {
       let database = try state.database(specification, at: state.length(version.at, specification))

@@ -18,7 +18,7 @@ struct DiffCommand: ParsableCommand {
 
   func run() throws {
     let specification = try view.specification()
-    let opened = try OpenView(location, view)
+    let opened = try OpenView(location, view, isPast: before.isNumber && after?.isNumber == true)
     let state = try opened.current()
     let writer = ChangeWriter(specification, options)
     var differences = try opened.read {

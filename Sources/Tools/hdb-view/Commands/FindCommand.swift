@@ -29,7 +29,7 @@ struct FindCommand: ParsableCommand {
     let specification = try view.specification()
     let (entry, terms) = try filter.target(terms, in: specification)
     let range = try bounds.bounds(entry, terms)
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let writer = RecordWriter(entry, specification, options)
     var records = try opened.read {

@@ -33,7 +33,7 @@ struct GetCommand: ParsableCommand {
     let specification = try view.specification()
     let entry = try specification.collection(named: collection)
     let queries = try queries(entry)
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let found = try opened.read { () -> Value? in
       let database = try state.database(specification, at: state.length(version.at, specification))

@@ -36,7 +36,7 @@ struct HistoryCommand: ParsableCommand {
     var key = try name.map { name in
       try PrimaryKey(name, entry ?? specification.onlyCollection())
     }
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let writer = ChangeWriter(specification, options)
     let (database, blocks) = try opened.read {

@@ -17,7 +17,7 @@ struct InfoCommand: ParsableCommand {
 
   func run() throws {
     let specification = try view.specification()
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let (length, hash, entries) = try opened.read {
       let length = try state.length(version.at, specification)

@@ -34,7 +34,7 @@ struct ScanCommand: ParsableCommand {
     let specification = try view.specification()
     let entry = try collection.map { try specification.entry(named: $0) } ?? specification.onlyCollection()
     let range = try bounds.bounds(entry, [])
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let writer = RecordWriter(entry, specification, options)
     var records = try opened.read {
@@ -49,7 +49,7 @@ struct ScanCommand: ParsableCommand {
   private func scanRaw() throws {
     let range = KeyRange(
       gt: try bytes(bounds.gt), gte: try bytes(bounds.gte), lt: try bytes(bounds.lt), lte: try bytes(bounds.lte))
-    let opened = try OpenView(location, view, peers)
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let state = try opened.current()
     let output = Output.standard()
     var entries = try opened.read {

@@ -4,6 +4,7 @@ import Corestore
 import HyperDB
 import Hyperbee
 import Hypercore
+import HypercoreCrypto
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -17,27 +18,38 @@ import TransportToolKit
 final class OpenView {
   private let source: Source
   private let encryption: EncryptionOptions
+  /// Tells whether a stored view has ended; nil when that does not matter.
+  private var present: PresentViews?
 
   private enum Source {
     case registry(RegistryNode)
-    case log(Hypercore, name: String?, Corestore)
+    /// A name stands for another log when the indexers of a view change, so it is looked up for each state.
+    case log(LogReference, name: String?, Corestore)
     case peers(SparseView)
   }
 
-  init(_ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions? = nil) throws {
+  /// - Parameter isPast: whether only states at given lengths are read, which a view that has ended has as well.
+  init(_ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions? = nil, isPast: Bool = false) throws {
     encryption = options.encryption
-    if let peers, try !peers.peers.isEmpty || Self.isElsewhere(location, options, peers) {
-      source = .peers(try Self.connect(location, options, peers))
+    if let peers, let view = try Self.connect(location, options, peers, isPast: isPast) {
+      source = .peers(view)
       return
     }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {
       let log = try reference.find(in: store)
-      source = .log(log, name: reference.key == nil ? reference.text : try LogNames(store)[log.key], store)
+      source = .log(reference, name: reference.key == nil ? reference.text : try LogNames(store)[log.key], store)
+      guard !isPast else { return }
+      present = PresentViews(store)
+      if let successor = try log.userData(ReplacedView.successorKey).flatMap({ Fixed32($0) }) {
+        Messages.warning(
+          "these records may be old: a peer has said that the key of the view is now \(KeyIdentifier.encode(successor))"
+        )
+      }
     } else if try RegistryNode.baseKey(in: store) != nil {
       source = .registry(try RegistryNode(store))
-    } else if try store.has(name: RegistryView.name) {
-      source = .log(try store.get(name: RegistryView.name, isReadOnly: true), name: RegistryView.name, store)
+    } else if try store.has(name: RegistryView.name), let reference = LogReference(argument: RegistryView.name) {
+      source = .log(reference, name: RegistryView.name, store)
     } else {
       throw ToolError(
         .negative, "the store holds no registry",
@@ -45,28 +57,51 @@ final class OpenView {
     }
   }
 
-  /// Whether `--view` names a view by its key that the store does not have, and a DHT is chosen in which to look for it.
-  private static func isElsewhere(
-    _ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions
-  ) throws -> Bool {
-    // Ask the store first: finding the DHT may take a look-up of a name.
-    guard let key = options.view?.key, (try? location.open(isReadOnly: true).has(key: key)) != true else {
-      return false
-    }
-    return try !peers.dht.nodes().isEmpty
-  }
-
-  /// Opens the view that `--view` names by its key, from peers. If a store was named, it keeps the fetched blocks.
+  /// Opens the view that `--view` names by its key, from peers; nil when it is read from the store. If a store was named,
+  /// it keeps the fetched blocks.
   private static func connect(
-    _ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions
-  ) throws -> SparseView {
+    _ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions, isPast: Bool
+  ) throws -> SparseView? {
     guard let key = options.view?.key else {
+      if peers.peers.isEmpty { return nil }
       throw ToolError(
         .usage, "--peer needs the key of the view", hint: "--view KEY; `registry-admin status` on a node prints it")
     }
-    return try SparseView(
-      key: key, peers: peers.peers, dht: peers.dht, directory: location.isNamed ? location.resolve().path : nil,
-      timeoutMilliseconds: peers.timeoutMilliseconds(), isVerbose: peers.verbose)
+    func fetch() throws -> SparseView {
+      try SparseView(
+        key: key, peers: peers.peers, dht: peers.dht, directory: location.isNamed ? location.resolve().path : nil,
+        timeoutMilliseconds: peers.timeoutMilliseconds(), isVerbose: peers.verbose, mayHaveEnded: isPast)
+    }
+    guard peers.peers.isEmpty else { return try fetch() }
+    // Ask the store first: finding the DHT may take a look-up of a name.
+    let stored = (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing
+    guard stored != .original, try !peers.dht.nodes().isEmpty else { return nil }
+    do { return try fetch() } catch let error as ToolError where stored == .copy && error.status == .temporary {
+      Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
+      for hint in error.hints { Messages.hint(hint) }
+      return nil
+    }
+  }
+
+  private enum StoredAs {
+    case nothing
+    /// A view that was fetched from peers, which may have more of it now.
+    case copy
+    /// A view of a base that the store keeps, or a log that is no view of a base.
+    case original
+
+    init(_ key: Fixed32, in store: Corestore) throws {
+      guard try store.has(key: key) else {
+        self = .nothing
+        return
+      }
+      let log = try store.get(key: key, isReadOnly: true)
+      guard let manifest = log.manifest else {
+        self = log.length == 0 ? .nothing : .original
+        return
+      }
+      self = try ViewIdentity.isOfView(manifest) && log.userData(UserDataKey.referrer) == nil ? .copy : .original
+    }
   }
 
   /// Checks that the store still exists. A store that was moved or removed gets no more changes.
@@ -127,7 +162,9 @@ final class OpenView {
         let view = try node.base.view(RegistryView.name)
         let core = try node.store.get(key: view.key, isReadOnly: true)
         return try ViewState(name: RegistryView.name, core, log: view.snapshot())
-      case .log(let core, let name, _):
+      case .log(let reference, let name, let store):
+        let core = try reference.find(in: store)
+        try present?.check(core)
         return try ViewState(name: name, core, log: nil, cipher: encryption.cipher(core.manifest))
       case .peers(let view): return try ViewState(view, cipher: encryption.cipher(view.manifest()))
       }

@@ -32,6 +32,8 @@ enum LengthArgument: ExpressibleByArgument, Hashable {
   case number(UInt64)
   case signed
 
+  var isNumber: Bool { self != .signed }
+
   init?(argument: String) {
     if argument == "signed" {
       self = .signed

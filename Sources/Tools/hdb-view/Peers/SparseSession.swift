@@ -1,4 +1,6 @@
+import ByteCoding
 import Protomux
+import RegistryNode
 import Replication
 import Transport
 
@@ -6,7 +8,11 @@ import Transport
 final class SparseSession: ConnectionSession, @unchecked Sendable {
   private let replicator: CoreReplicator
   private var peer: CorePeer?
+  /// Whether the peer is one of our nodes. Others may wait for blocks of a view long after it has ended.
+  private var isNode = false
   var onClose: ((TransportError) -> Void)?
+  /// Called once, as soon as it is known what the peer does with the log.
+  var onHolding: ((PeerAnswer.Holding) -> Void)?
 
   init(_ replicator: CoreReplicator, _ connection: Connection) {
     self.replicator = replicator
@@ -16,11 +22,16 @@ final class SparseSession: ConnectionSession, @unchecked Sendable {
 
   func handle(_ event: MuxEvent, on connection: Connection) throws(ProtomuxError) {
     switch event {
-    case .offered(let key): connection.mux.reject(key)
+    case .offered(let key):
+      isNode = isNode || key.protocolName == CardExchange.protocolName
+      connection.mux.reject(key)
     case .opened(let channel, let handshake):
       if let peer, peer.channel == channel { try peer.opened(handshake: handshake, now: connection.now) }
     case .message(let channel, let type, let payload):
-      if let peer, peer.channel == channel { try peer.receive(type: type, payload: payload, now: connection.now) }
+      guard let peer, peer.channel == channel else { return }
+      try peer.receive(type: type, payload: payload, now: connection.now)
+      guard type == MessageType.sync.rawValue, let sync = try? SyncMessage(decoding: Array(payload)) else { return }
+      onHolding.take()?(isNode && sync.downloading ? .follows : .keeps)
     case .closed(let channel, _):
       guard let peer, peer.channel == channel else { return }
       peer.closed()
@@ -48,5 +59,6 @@ final class SparseSession: ConnectionSession, @unchecked Sendable {
     peer = nil
     replicator.flush()
     onClose?(reason)
+    onHolding.take()?(.lacks)
   }
 }

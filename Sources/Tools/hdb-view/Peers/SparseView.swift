@@ -1,8 +1,11 @@
+import Autobase
 import CompactEncoding
 import Corestore
 import Dispatch
 import Hypercore
 import HypercoreCrypto
+import Registry
+import RegistryNode
 import Replication
 import Synchronization
 import ToolKit
@@ -23,8 +26,8 @@ final class SparseView: @unchecked Sendable {
   private var store: Corestore?
   private var replicator: CoreReplicator?
   private var connectionCount = 0
-  private var waiting: [Int: (ToolError) -> Void] = [:]
-  private var nextWaiting = 0
+  private var pending: [Int: (ToolError) -> Void] = [:]
+  private var nextPending = 0
   private var fetchedCount = 0
   private var fetchedByteCount = 0
 
@@ -33,34 +36,54 @@ final class SparseView: @unchecked Sendable {
   /// - Parameters:
   ///   - peers: when there are none, the nodes that announce the view in the DHT.
   ///   - directory: the store that keeps the fetched blocks; nil to keep them only in memory.
+  ///   - mayHaveEnded: whether a view will do that its indexers have left.
   /// - Throws: ``ToolError`` with status 3 when no peer can be reached or none has the view, 4 when all reachable peers
-  ///   have other keys.
+  ///   have other keys; ``ReplacedView``.
   init(
     key: Fixed32, peers: [ServerArgument], dht: DHTOptions, directory: String?, timeoutMilliseconds: Int64,
-    isVerbose: Bool
+    isVerbose: Bool, mayHaveEnded: Bool
   ) throws {
     loop = try .forTool()
     try loop.find(peers, in: dht)
-    let peers =
-      peers.isEmpty
-      ? try loop.peers(of: key, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds)) : peers
     self.key = key
     self.timeoutMilliseconds = timeoutMilliseconds
     self.isVerbose = isVerbose
     try ask("the store") { [self] done in
       done(Result { try open(directory) })
     }
-    try connect(peers)
+    let answers = try peers.isEmpty ? search(dht) : survey(peers)
+    guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
     let length: UInt64 = try ask("the head of the view") { [self] done in
       replicator?.update { [self] _ in done(.success(self.length)) }
       replicator?.flush()
     }
-    guard length > 0 else {
-      throw ToolError(
-        .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
-        hint: "the key changes when indexers are added or removed; `registry-admin status` prints the current one")
-    }
+    guard length > 0 else { throw absence(answers) }
+    if !mayHaveEnded { try checkPresence(answers) }
     if isVerbose { Messages.note("the view has \(length) blocks") }
+  }
+
+  private func absence(_ answers: [PeerAnswer]) -> ToolError {
+    ToolError(
+      .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
+      hints: ["the key changes when indexers are added or removed; `registry-admin status` prints the current one"]
+        + withStatus(answers).compactMap { $0.hint(key) })
+  }
+
+  /// Refuses a view that has ended, and warns of one that may have.
+  private func checkPresence(_ answers: [PeerAnswer]) throws {
+    guard let manifest = try manifest(), ViewIdentity.isOfView(manifest) else { return }
+    let answers = withStatus(answers)
+    for answer in answers {
+      guard let successor = answer.successor(of: manifest) else { continue }
+      try ask("the store") { [self] done in
+        done(Result { try replicator?.log.setUserData(ReplacedView.successorKey, successor.bytes) ?? () })
+      }
+      throw ReplacedView(key: key, successor: successor, teller: "\(answer.peer)")
+    }
+    guard !answers.contains(where: { $0.confirms(key) }) else { return }
+    Messages.warning(
+      "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old")
+    for hint in answers.compactMap({ $0.hint(key) }) { Messages.hint(hint) }
   }
 
   /// The number of blocks, all of which are signed.
@@ -76,59 +99,107 @@ final class SparseView: @unchecked Sendable {
 
   // MARK: Connections
 
-  private func connect(_ peers: [ServerArgument]) throws {
-    let results = Mutex<[Result<Void, TransportError>]>([])
-    let box = Shared(results)
-    let isOver = DispatchSemaphore(value: 0)
-    for peer in peers {
-      Task.detached { [self] in
-        let result = await connect(to: peer)
-        let isLast = box.value.withLock { results in
-          results.append(result)
-          return results.count == peers.count
-        }
-        if case .success = result { isOver.signal() } else if isLast { isOver.signal() }
-      }
+  /// How long to wait for the other peers after one that has the view: they may know more.
+  private static let graceMilliseconds = 500
+
+  /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
+  private func search(_ dht: DHTOptions) throws -> [PeerAnswer] {
+    func announcers(of log: Fixed32) throws -> [ServerArgument] {
+      try loop.announcers(of: log, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds))
     }
-    let isInTime = isOver.wait(timeout: .now() + .milliseconds(Int(clamping: timeoutMilliseconds))) == .success
-    let found = box.value.withLock { $0 }
-    if found.contains(where: { if case .success = $0 { true } else { false } }) { return }
-    var failures: [ToolError] = []
-    for case .failure(let error) in found { failures.append(ToolError(error)) }
-    // A temporary error is more useful, since another peer may be reachable later.
-    let failure = failures.first { $0.status != .integrity } ?? (isInTime ? failures.first : nil)
-    if let failure { throw failure }
-    throw ToolError(.temporary, isInTime ? "there is no peer" : "no peer answered within \(timeoutMilliseconds) ms")
+    let peers = try announcers(of: key)
+    let direct = peers.isEmpty ? nil : Result { try survey(peers) }
+    if case .success(let answers)? = direct, answers.contains(where: { $0.holding != .lacks }) { return answers }
+    let others = try announcers(of: FormerViews.signpost(of: key))
+    if !others.isEmpty { return try survey(others) }
+    if let direct { return try direct.get() }
+    throw ToolError(
+      .temporary, "no peer announces the log \(KeyIdentifier.encode(key)) in the DHT",
+      hint: "the nodes of a registry announce its key and that of its view; --peer KEY names a node")
   }
 
-  private func connect(to peer: ServerArgument) async -> Result<Void, TransportError> {
-    var generator = SystemRandomNumberGenerator()
-    let keyPair = KeyPair(using: &generator)
-    var settings = TransportSettings()
-    settings.connectTimeoutMilliseconds = UInt64(timeoutMilliseconds)
-    settings.handshakeTimeoutMilliseconds = UInt64(timeoutMilliseconds)
+  /// Connects to the peers, and returns the answers of those that were reached, which is at least one.
+  private func survey(_ peers: [ServerArgument]) throws -> [PeerAnswer] {
+    let results = Shared(Mutex([Result<PeerAnswer, TransportError>?](repeating: nil, count: peers.count)))
+    let finished = DispatchSemaphore(value: 0)
+    for (index, peer) in peers.enumerated() {
+      Task.detached { [self] in
+        let result = await connect(to: peer)
+        results.value.withLock { $0[index] = result }
+        finished.signal()
+      }
+    }
+    func answers() -> [PeerAnswer] { results.value.withLock { $0 }.compactMap { try? $0?.get() } }
+    var deadline = DispatchTime.now() + .milliseconds(Int(clamping: timeoutMilliseconds))
+    var left = peers.count
+    while left > 0, finished.wait(timeout: deadline) == .success {
+      left -= 1
+      guard answers().contains(where: { $0.holding != .lacks }) else { continue }
+      deadline = min(deadline, .now() + .milliseconds(Self.graceMilliseconds))
+    }
+    if !answers().isEmpty { return answers() }
+    var failures: [ToolError] = []
+    for case .failure(let error)? in results.value.withLock({ $0 }) { failures.append(ToolError(error)) }
+    // A temporary error is more useful, since another peer may be reachable later.
+    if let failure = failures.first(where: { $0.status != .integrity }) ?? (left == 0 ? failures.first : nil) {
+      throw failure
+    }
+    throw ToolError(.temporary, "no peer answered within \(timeoutMilliseconds) ms")
+  }
+
+  private func connect(to peer: ServerArgument) async -> Result<PeerAnswer, TransportError> {
+    let (holdings, tell) = AsyncStream.makeStream(of: PeerAnswer.Holding.self)
     do throws(TransportError) {
       _ = try await Connector.connect(
-        on: loop, to: peer.address, serverKey: peer.key, keyPair: keyPair, settings: settings
+        on: loop, to: peer.address, serverKey: peer.key, keyPair: .random(), settings: settings
       ) { [self] _, connection in
         guard let replicator else { preconditionFailure("the store is opened before connections are made") }
         let session = SparseSession(replicator, connection)
         connectionCount += 1
         if isVerbose { Messages.note("connected to \(peer)") }
         session.onClose = { [self] reason in ended(reason) }
+        session.onHolding = { tell.yield($0) }
         return session
       }
-      return .success(())
     } catch {
       return .failure(error)
     }
+    var first = holdings.makeAsyncIterator()
+    return .success(PeerAnswer(peer: peer, holding: await first.next() ?? .lacks))
+  }
+
+  /// Adds the status of its registry to the answer of each peer that does not follow the view.
+  private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
+    waiting(for: { [self] in
+      let tasks = answers.map { answer in Task { answer.holding == .follows ? nil : await self.status(of: answer.peer) }
+      }
+      var answers = answers
+      for index in answers.indices { answers[index].status = await tasks[index].value }
+      return answers
+    })
+  }
+
+  /// Nil if the peer does not tell, like the nodes of other programs.
+  private func status(of peer: ServerArgument) async -> Status? {
+    let client = try? await RPCClient.connect(
+      on: loop, to: peer.address, serverKey: peer.key, keyPair: .random(), settings: settings)
+    defer { client?.close() }
+    let reply = try? await client?.call("status", [], timeoutMilliseconds: UInt64(timeoutMilliseconds))
+    return reply.flatMap { try? Status(decoding: $0) }
+  }
+
+  private var settings: TransportSettings {
+    var settings = TransportSettings()
+    settings.connectTimeoutMilliseconds = UInt64(timeoutMilliseconds)
+    settings.handshakeTimeoutMilliseconds = UInt64(timeoutMilliseconds)
+    return settings
   }
 
   private func ended(_ reason: TransportError) {
     connectionCount -= 1
     guard connectionCount == 0 else { return }
-    let failures = waiting
-    waiting = [:]
+    let failures = pending
+    pending = [:]
     for fail in failures.values { fail(ToolError(.temporary, "the connection to the last peer ended: \(reason)")) }
   }
 
@@ -141,10 +212,10 @@ final class SparseView: @unchecked Sendable {
     let answer = Shared(Mutex<Result<R, any Error>?>(nil))
     let isAnswered = DispatchSemaphore(value: 0)
     loop.execute { [self] in
-      let number = nextWaiting
-      nextWaiting += 1
+      let number = nextPending
+      nextPending += 1
       let finish: (Result<R, any Error>) -> Void = { [self] result in
-        waiting[number] = nil
+        pending[number] = nil
         let isFirst = answer.value.withLock { held in
           if held != nil { return false }
           held = result
@@ -152,7 +223,7 @@ final class SparseView: @unchecked Sendable {
         }
         if isFirst { isAnswered.signal() }
       }
-      waiting[number] = { finish(.failure($0)) }
+      pending[number] = { finish(.failure($0)) }
       body(finish)
     }
     let limit = DispatchTime.now() + .milliseconds(Int(clamping: timeoutMilliseconds))

@@ -1,0 +1,40 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import Registry
+import RegistryNode
+
+/// Finds the present keys of the views of the bases that a store keeps.
+final class PresentViews {
+  private let store: Corestore
+  private var node: RegistryNode?
+
+  init(_ store: Corestore) { self.store = store }
+
+  /// - Throws: ``ReplacedView`` if the log is a view that its base has left.
+  func check(_ log: Hypercore) throws {
+    guard let base = try log.userData(UserDataKey.referrer), let name = try log.userData(UserDataKey.view) else {
+      return
+    }
+    let present = try keys(name, of: base)
+    if let first = present.first, !present.contains(log.key) { throw ReplacedView(key: log.key, successor: first) }
+  }
+
+  /// Several namespaces may keep the same base.
+  private func keys(_ name: [UInt8], of base: [UInt8]) throws -> [Fixed32] {
+    // `ab-linearize follow` gives the present views their names.
+    var keys = try store.aliases().filter { $0.alias.name == name }.map(\.core.key).filter { key in
+      let log = try store.get(key: key, isReadOnly: true)
+      defer { log.close() }
+      return try log.userData(UserDataKey.referrer) == base && log.userData(UserDataKey.view) == name
+    }
+    if name == Array(RegistryView.name.utf8), try RegistryNode.baseKey(in: store)?.bytes == base {
+      let node = try node ?? RegistryNode(store)
+      self.node = node
+      try node.base.reload()
+      keys.insert(try node.base.view(RegistryView.name).key, at: 0)
+    }
+    return keys
+  }
+}

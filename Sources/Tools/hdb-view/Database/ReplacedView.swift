@@ -1,0 +1,22 @@
+import ByteCoding
+import HypercoreCrypto
+import ToolKit
+
+/// A view was named by a key that it had before its indexers changed.
+struct ReplacedView: ToolErrorConvertible {
+  /// Beside a copy of a view: the key that a peer named as its successor.
+  static let successorKey = "hypertools/successor"
+
+  let key: Fixed32
+  let successor: Fixed32
+  /// The peer that says so; nil when the base in the store does.
+  var teller: String?
+
+  var toolError: ToolError {
+    let new = KeyIdentifier.encode(successor)
+    let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
+    return ToolError(
+      .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
+      hints: ["--view \(new) reads the present records"] + check)
+  }
+}

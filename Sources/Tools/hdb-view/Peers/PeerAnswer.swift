@@ -1,0 +1,45 @@
+import Autobase
+import ByteCoding
+import Hypercore
+import HypercoreCrypto
+import Registry
+import ToolKit
+import TransportToolKit
+
+/// What a peer says about a view.
+///
+/// A view gets another key whenever its indexers change, and peers go on serving the old one. Its blocks do not show that
+/// it has ended: the old indexers need not sign the handover. So only the word of peers tells, and that is never enough
+/// to read another view than the one that the user trusts.
+struct PeerAnswer: Sendable {
+  enum Holding {
+    /// It is one of our nodes, and waits for new blocks of the view.
+    case follows
+    /// It serves the view, which may have ended.
+    case keeps
+    case lacks
+  }
+
+  let peer: ServerArgument
+  let holding: Holding
+  /// The status of its registry, for which it is asked unless it follows the view; nil if it gives none.
+  var status: Status?
+
+  /// The key that the view has now according to this peer; nil if it names no other.
+  func successor(of manifest: Manifest) -> Fixed32? {
+    guard holding == .keeps, let status, status.viewKey != manifest.key else { return nil }
+    // A node may also share views of other bases. Those of its registry were signed by its writers.
+    let writers = Set((status.writers ?? []).map(\.key) + [status.baseKey])
+    let isOfRegistry = manifest.signers.contains { writers.contains(Manifest(publicKey: $0.publicKey).key) }
+    return isOfRegistry ? status.viewKey : nil
+  }
+
+  /// Whether the peer takes the view for the present one.
+  func confirms(_ key: Fixed32) -> Bool { holding == .follows || status?.viewKey == key }
+
+  /// What it says instead, for people.
+  func hint(_ key: Fixed32) -> String? {
+    guard let status, status.viewKey != key else { return nil }
+    return "\(peer) says that the view of its registry has the key \(KeyIdentifier.encode(status.viewKey))"
+  }
+}
