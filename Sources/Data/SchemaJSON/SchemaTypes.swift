@@ -189,6 +189,8 @@ package struct SchemaTypes: Sendable {
       guard json.double != nil || json.string == nil && json.bool == nil else {
         throw FormError("expected a number, found \(json.kind)")
       }
+      // It would become NaN, which an optional field takes for no value.
+      if json.exactNumber != nil, json.double?.isFinite != true { throw FormError("the number is too large") }
       return Value(json)
     }
   }
