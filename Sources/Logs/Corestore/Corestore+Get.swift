@@ -88,9 +88,10 @@ extension Corestore {
         let created = try store(key: key, manifest: manifest, keyPair: keyPair, alias: nil)
         return try open(created, keyPair: keyPair, isReadOnly: isReadOnly)
       }
+      // Opened as it is stored, or the session would find nothing to change.
+      let session = try open(record, keyPair: keyPair, isReadOnly: isReadOnly)
       record.manifest = record.manifest ?? manifest?.encoded()
       record.publicKey = record.publicKey ?? keyPair?.publicKey
-      let session = try open(record, keyPair: keyPair, isReadOnly: isReadOnly)
       try session.updateRecord(record)
       return session
     }

@@ -40,9 +40,10 @@ extension Corestore {
       if try !has(name: name) {
         var record = try store(manifest: manifest(of: pair), keyPair: pair, alias: alias)
         if record.publicKey == nil {
+          let session = try open(record, keyPair: pair)
           record.publicKey = pair.publicKey
           record.manifest = record.manifest ?? manifest(of: pair).encoded()
-          try open(record, keyPair: pair).updateRecord(record)
+          try session.updateRecord(record)
         }
       }
       return try get(name: name)
