@@ -55,6 +55,30 @@ public enum Connector {
     makeSession: @escaping @Sendable (Peer, Connection) -> (any ConnectionSession)?,
     onEnd: @escaping @Sendable (Connection?, TransportError) -> Void
   ) {
+    let end = milliseconds() + min(settings.persistenceMilliseconds, 1 << 48)
+    attempt(
+      on: loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: settings, budget: budget,
+      makeSession: makeSession
+    ) { connection, reason in
+      let now = milliseconds()
+      // A shorter attempt could fail for another reason than the true one.
+      guard connection?.peer == nil, reason.isTimeout, now + 1_000 < end else { return onEnd(connection, reason) }
+      var rest = settings
+      rest.persistenceMilliseconds = end - now
+      rest.connectTimeoutMilliseconds = min(rest.connectTimeoutMilliseconds, end - now)
+      rest.handshakeTimeoutMilliseconds = min(rest.handshakeTimeoutMilliseconds, end - now)
+      open(
+        on: loop, to: address, serverKey: serverKey, keyPair: keyPair, settings: rest, budget: budget,
+        makeSession: makeSession, onEnd: onEnd)
+    }
+  }
+
+  private static func attempt(
+    on loop: TransportLoop, to address: TransportAddress, serverKey: Fixed32, keyPair: KeyPair,
+    settings: TransportSettings, budget: ConnectionBudget,
+    makeSession: @escaping @Sendable (Peer, Connection) -> (any ConnectionSession)?,
+    onEnd: @escaping @Sendable (Connection?, TransportError) -> Void
+  ) {
     let eventLoop = loop.group.any()
     if address == .dht {
       guard let endpoint = loop.dht else { return eventLoop.execute { onEnd(nil, TransportError(.noDHT)) } }

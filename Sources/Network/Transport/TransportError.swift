@@ -43,6 +43,14 @@ public enum TransportError: Error, Equatable, Sendable {
     }
   }
 
+  /// Whether the other side has said nothing in time. It may only stand still.
+  package var isTimeout: Bool {
+    switch self {
+    case .connectTimeout, .handshakeTimeout, .idleTimeout: true
+    default: dhtFailure == .noAnswer || dhtFailure == .unreachable
+    }
+  }
+
   /// The system's text for an error number, beginning in lower case like all our messages.
   static func text(of code: Int32) -> String {
     let text = String(cString: strerror(code))

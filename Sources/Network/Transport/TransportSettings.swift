@@ -23,6 +23,8 @@ public struct TransportSettings: Sendable {
   public var maximumOutputByteCount = 64 << 20
   /// The most bytes that one read takes from a socket that this side has connected. A connection keeps four such buffers.
   package var readByteCount = 65_536
+  /// For how long attempts to connect are repeated that only timed out.
+  package var persistenceMilliseconds: UInt64 = 0
 
   /// The default settings.
   public init() {}

@@ -41,8 +41,10 @@ struct EntryLookup {
     try loop.find(peers.peers, in: peers.dht)
     var failure: ToolError?
     var answering: ServerArgument?
+    var settings = TransportSettings(patienceMilliseconds: timeout)
+    if peers.peers.count == 1 { settings.persistenceMilliseconds = timeout }
     for peer in peers.peers {
-      let answer = waiting { [name] in await Self.ask(peer, for: name, on: loop, timeout) }
+      let answer = waiting { [name, settings] in await Self.ask(peer, for: name, on: loop, settings, timeout) }
       do { if let entry = try answer.get().entry { return entry.driveKey } else { answering = peer } } catch {
         failure = error
         if peers.peers.count > 1 { Messages.warning(error.message) }
@@ -57,7 +59,7 @@ struct EntryLookup {
   }
 
   private static func ask(
-    _ peer: ServerArgument, for name: String, on loop: TransportLoop, _ timeout: UInt64
+    _ peer: ServerArgument, for name: String, on loop: TransportLoop, _ settings: TransportSettings, _ timeout: UInt64
   ) async -> Result<EntryResult, ToolError> {
     var generator = SystemRandomNumberGenerator()
     let keyPair = KeyPair(using: &generator)
@@ -65,7 +67,7 @@ struct EntryLookup {
     do {
       client = try await RPCClient.connect(
         on: loop, to: peer.address, serverKey: peer.key, keyPair: keyPair,
-        settings: TransportSettings(patienceMilliseconds: timeout))
+        settings: settings)
     } catch {
       return .failure(ToolError(error))
     }

@@ -15,7 +15,9 @@ struct RequestFault: Error {
       switch error {
       case .headerOverflow: .headTooLarge(settings)
       case .invalidURL: .malformed("the address has a character that must be percent-encoded, as %C3%A9 for é")
-      case .invalidVersion: Self(.versionNotSupported, "BAD_REQUEST", "this server speaks HTTP/1.1 and HTTP/1.0")
+      case .invalidVersion:
+        Self(
+          .versionNotSupported, "BAD_REQUEST", "this server speaks HTTP/1.1 and HTTP/1.0, whose lines end with CR LF")
       default: .malformed("this is no HTTP/1.1 request: \(error)")
       }
   }

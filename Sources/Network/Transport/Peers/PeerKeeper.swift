@@ -24,6 +24,8 @@ public final class PeerKeeper: @unchecked Sendable {
   private let swarm: Swarm<KeptConnection>
   /// The addresses of the peers that the program has named.
   private let addresses: [Fixed32: TransportAddress]
+  /// The addresses of peers that were found elsewhere than in the DHT.
+  private var foundAddresses: [Fixed32: TransportAddress] = [:]
   private var makeSession: MakeSession?
   private var alarm: Alarm?
   private var outgoing: [ObjectIdentifier: Connection] = [:]
@@ -62,6 +64,12 @@ public final class PeerKeeper: @unchecked Sendable {
   /// Also connects to a peer of which only the key is known, through ``TransportLoop/dht``. On the event loop.
   public func found(_ key: Fixed32) { change { swarm.found(key, now: $0) } }
 
+  /// The same for a peer that was found at an address. On the event loop.
+  package func found(_ peer: PeerAddress) {
+    foundAddresses[peer.publicKey] = peer.address
+    found(peer.publicKey)
+  }
+
   /// Calls the swarm with the time, and sets the alarm to its next deadline.
   private func change<Result>(_ body: (_ now: UInt64) -> Result) -> Result {
     defer { alarm?.set(swarm.nextDeadline) }
@@ -84,7 +92,7 @@ public final class PeerKeeper: @unchecked Sendable {
   /// Whether the program has named a peer. Any stranger can get itself found. From any thread.
   public func isNamed(_ key: Fixed32) -> Bool { addresses[key] != nil }
 
-  private func address(of key: Fixed32) -> TransportAddress { addresses[key] ?? .dht }
+  private func address(of key: Fixed32) -> TransportAddress { addresses[key] ?? foundAddresses[key] ?? .dht }
 
   private func status(of peer: SwarmPeer<KeptConnection>, at now: UInt64) -> PeerStatus {
     let state: PeerStatus.State =

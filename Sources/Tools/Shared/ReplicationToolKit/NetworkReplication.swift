@@ -171,6 +171,9 @@ package struct NetworkReplication {
   private func dial(_ settings: TransportSettings) {
     let (job, makeSession) = (job, makeSession)
     let peers = Set((connect + found).map(\.peer))
+    var settings = settings
+    // Among several peers, one that is gone would hold the others up.
+    if connect.count == 1, peers.count == 1 { settings.persistenceMilliseconds = UInt64(clamping: timeoutMilliseconds) }
     for peer in peers {
       Connector.dial(peer, on: loop, keyPair: keyPair, settings: settings) { remote, connection in
         guard !job.isOver else { return nil }

@@ -20,6 +20,7 @@ final class SparseView: @unchecked Sendable {
   let key: Fixed32
   private let loop: TransportLoop
   private let timeoutMilliseconds: Int64
+  private let hasOneNamedPeer: Bool
   private let isVerbose: Bool
 
   // The following properties belong to the event loop.
@@ -47,6 +48,7 @@ final class SparseView: @unchecked Sendable {
     try loop.find(peers, in: dht)
     self.key = key
     self.timeoutMilliseconds = timeoutMilliseconds
+    hasOneNamedPeer = peers.count == 1
     self.isVerbose = isVerbose
     try ask("the store") { [self] done in
       done(Result { try open(directory) })
@@ -192,6 +194,7 @@ final class SparseView: @unchecked Sendable {
     var settings = TransportSettings()
     settings.connectTimeoutMilliseconds = UInt64(timeoutMilliseconds)
     settings.handshakeTimeoutMilliseconds = UInt64(timeoutMilliseconds)
+    if hasOneNamedPeer { settings.persistenceMilliseconds = UInt64(timeoutMilliseconds) }
     return settings
   }
 

@@ -292,12 +292,9 @@ final class CallRunner {
   }
 
   private func cause(_ reason: TransportError) -> Cause {
-    switch reason {
-    case _ where reason.isIntegrityFailure: .integrity
-    case .connectTimeout, .handshakeTimeout, .idleTimeout: .timeout
-    case _ where reason.dhtFailure == .noAnswer || reason.dhtFailure == .unreachable: .timeout
-    default: if case .open = link { .hangUp } else { .other }
-    }
+    if reason.isIntegrityFailure { return .integrity }
+    if reason.isTimeout { return .timeout }
+    return if case .open = link { .hangUp } else { .other }
   }
 
   private func text(of reason: TransportError) -> String {
@@ -359,7 +356,9 @@ final class CallRunner {
     window.abandon(timeout)
     return ToolError(
       .temporary, "\(settings.method): \(text)",
-      hint: "it counts once a majority of the indexers votes; `rpc-call node-status` tells what the node waits for")
+      hint:
+        "it counts once a majority of the indexers votes; at that server, `rpc-call node-status` tells what the node waits for"
+    )
   }
 
   private func giveUp(_ error: RPCError, _ text: String) -> ToolError {
@@ -377,7 +376,8 @@ final class CallRunner {
 
   private var nextStep: String? {
     guard lastCause == .hangUp else {
-      return settings.servers.count == 1 ? "is the server running? `rpc-call --ping` tells more" : nil
+      return settings.servers.count == 1
+        ? "is the server running? `rpc-call --ping` with the same server tells more" : nil
     }
     guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
     return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "

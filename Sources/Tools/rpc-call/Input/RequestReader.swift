@@ -69,6 +69,10 @@ struct RequestReader: ~Copyable {
         return
       }
       if let table = try TableReader(header: line, fields: fields) {
+        // A program that sorts a table may move its header.
+        for above in seen.dropLast() where table.resemblesRow(above) {
+          Messages.warning("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
+        }
         form = .table(table)
         return
       }

@@ -22,10 +22,10 @@ struct SingleRequest {
     guard kind == S_IFREG, lseek(0, 0, SEEK_CUR) == 0 else { return try encode(nil) }
     defer { lseek(0, 0, SEEK_SET) }
     var reader = RecordReader(descriptor: 0, name: "standard input", framing: .text, limit: 1 << 16)
-    guard let text = try? reader.next(), let json = try? JSON(parsingExactly: text), json.object != nil else {
+    guard let text = try? reader.next(), text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else {
       return try encode(nil)
     }
-    do { return try encode(json) } catch {
+    do { return try encode(JSON(parsingExactly: text)) } catch {
       // The file may be meant for a later command of a script.
       Messages.warning("standard input is ignored: \(error)")
       return try encode(nil)

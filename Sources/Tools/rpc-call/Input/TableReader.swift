@@ -51,6 +51,14 @@ struct TableReader {
     return MemberName.match(row.cells, to: fields)
   }
 
+  /// Whether a line above the header has as many cells as a request needs, unlike a title.
+  func resemblesRow(_ line: LineSource.Line) -> Bool {
+    var row = TableRow(separator: separator)
+    row.take(line.bytes)
+    return zip(row.cells, columns).count { !$0.isEmpty && $1.field?.isRequired == true }
+      == columns.count { $0.field?.isRequired == true }
+  }
+
   func next(_ source: inout LineSource) throws(ToolError) -> RequestReader.Item? {
     while let first = try source.next() {
       var row = TableRow(separator: separator)
@@ -91,6 +99,7 @@ struct TableReader {
     }
     // A crash, or a download into a file of its final size, leaves zeros where the text stops.
     if bytes.last == 0 { throw FormError("the row ends with NUL bytes: the table was cut off") }
+    let width = lines.contains(where: \.lacksEnd) ? columns.count : width
     guard row.cells.count < width else { return }
     throw FormError(
       "the row has \(counted(row.cells.count, "cell")), the header \(width): it was cut off, "

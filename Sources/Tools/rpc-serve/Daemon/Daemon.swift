@@ -42,30 +42,30 @@ struct Daemon {
     let loop = try TransportLoop.forTool()
     if !nodes.isEmpty { try loop.join(nodes, isServing: true) }
     let watcher = storeDirectory.map { StoreWatcher(directory: $0) }
-    var peers = peers
-    if givesWay, peers.isEmpty, nodes.isEmpty, let registry,
-      let neighbour = waiting(for: { await Neighbour.find(at: addresses[0], of: registry, on: loop) })
-    {
-      peers = [neighbour]
-    }
     let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: settings.transport, backoff: .scaled) {
       [reporter] in
       reporter.peer($0)
     }
     service.start(on: loop, peers: keeper)
     let web = try http.map { try service.listen($0, on: loop, logger: logger) }
+    var looksForNeighbour = false
     var started = start(loop, addresses, keyPair, settings, keeper)
     if givesWay, case .failure(.listenFailed(.tcp(let host, let port), let reason)) = started {
       started = start(loop, [.tcp(host: host, port: 0)], keyPair, settings, keeper)
       if case .success(let server) = started {
-        let isAlone = storeDirectory != nil && peers.isEmpty && nodes.isEmpty
-        reporter.gaveWay(.tcp(host: host, port: port), because: reason, to: server.addresses[0], isAlone: isAlone)
+        reporter.gaveWay(.tcp(host: host, port: port), because: reason, to: server.addresses[0])
+        looksForNeighbour = peers.isEmpty && nodes.isEmpty
       }
     }
     if case .failure = started, let web { waiting { await web.drain(timeoutMilliseconds: 0) } }
     let server = try started.get()
     LogTime.begin()
     keeper.start { peer, connection in server.session(with: peer, on: connection) }
+    if looksForNeighbour, let registry {
+      loop.execute { [reporter] in
+        Neighbour(at: addresses[0], of: registry, for: keeper, on: loop) { reporter.isAlone() }
+      }
+    }
     // Before the node's own addresses: scripts take the last line for the newest address of the node.
     if let web { reporter.listening(web.address) }
     for address in server.addresses { reporter.listening(address, key: keyPair.publicKey) }

@@ -31,13 +31,15 @@ final class Reporter: Sendable {
   }
 
   /// Reports that the default address cannot be used.
-  ///
-  /// - Parameter isAlone: whether the node has no way to find others. The address is usually taken by one of them.
-  func gaveWay(_ standard: TransportAddress, because reason: String, to address: TransportAddress, isAlone: Bool) {
+  func gaveWay(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
     notice(
       "cannot listen on \(standard): \(reason); using \(address) this time, --listen names an address that stays",
       event: "other-address")
-    guard isAlone, !isJSON else { return }
+  }
+
+  /// Reports that the node has no way to find others.
+  func isAlone() {
+    guard !isJSON else { return }
     Messages.hint(
       "to connect to another node, give --peer KEY@ADDRESS as that node prints it, or give both the same --dht")
   }

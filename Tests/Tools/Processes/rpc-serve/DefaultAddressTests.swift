@@ -29,11 +29,24 @@ import Testing
       grep -c '^listening .*@127.0.0.1:9737$' one.log
       second=$(sed -n 's/^listening //p' two.log)
       grep -c "cannot listen on 127.0.0.1:9737: address already in use; using ${second#*@} " two.log
-      grep -c 'hint: .*--peer' two.log
+      await grep hint: two.log; grep -c 'hint: .*--peer' two.log
       rpc-call --server $second --timeout 2m --ping >/dev/null; echo $?
       registry-admin run --storage three --listen 127.0.0.1:9737 >/dev/null 2>&1; echo $?
       """)
     #expect(result.lines == ["1", "1", "1", "0", "7"], "\(result.messages)")
+  }
+
+  @Test(.enabled(if: network != nil, "a network needs root or user name spaces, and ip"))
+  func nodesMeetWhicheverHasTheAddress() throws {
+    let result = try run(
+      """
+      window one; first=$!; window two --bootstrap $(key one baseKey); second=$!
+      window three --bootstrap $(key one baseKey)
+      stop $first; stop $second; rm one.log two.log; window two; window one
+      registry-admin add-writer --storage one $(key three localKey) >/dev/null
+      await grep 'have become' three.log && echo met
+      """)
+    #expect(result.lines == ["met"], "\(result.messages)")
   }
 
   /// The three windows of docs/workshop.md.
