@@ -56,6 +56,10 @@ public final class NodeDriver {
   /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
   /// over.
   private(set) var haveCallsFailed = false
+  /// When a trial write last showed whether that problem is over, and whether it was.
+  var storeTrial: (time: UInt64, hasPassed: Bool)?
+  /// Since when another process has kept the node from writing.
+  private(set) var lockedOutTime: UInt64?
 
   let settings: Settings
   private let acknowledger: Acknowledger
@@ -319,12 +323,14 @@ public final class NodeDriver {
       countTime = counter.isCounting ? now + settings.turnMilliseconds : nil
       // A node with nothing to write would not notice otherwise that the store's files are gone.
       note(displacement)
-      retryTime = nil
+      (retryTime, lockedOutTime) = (nil, nil)
     } catch LogError.blockNotAvailable {
       // The base has listed the blocks, and the node is fetching them.
       note(nil)
+      lockedOutTime = nil
       retryTime = now + settings.retryMilliseconds
     } catch is NotOurTurn {
+      lockedOutTime = lockedOutTime ?? now
       retryTime = now + settings.turnMilliseconds
     } catch let error as StoreError where error.category == .temporary {
       // Another process began to write at the same moment.
@@ -338,7 +344,7 @@ public final class NodeDriver {
 
   /// Notes whether the last calls that write succeeded, or why the store failed.
   public func callsWrote(_ failure: RegistryFailure?) {
-    haveCallsFailed = false
+    (haveCallsFailed, storeTrial) = (false, nil)
     note(failure)
     haveCallsFailed = failure != nil
   }

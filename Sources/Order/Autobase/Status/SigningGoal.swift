@@ -1,10 +1,10 @@
-import AutobaseOrder
+package import AutobaseOrder
 import ByteCoding
 import Hypercore
 
-/// Tells when all values that a base had applied at one moment are final, and a quorum has signed the views with them.
+/// Tells when all values up to some nodes are final, and a quorum has signed the views with them.
 ///
-/// The lengths of the views at that moment do not say it: a value that changes nothing yet may do so in another order.
+/// The lengths of the views alone do not say it: a value that changes nothing yet may do so in another order.
 package struct SigningGoal: Sendable {
   private enum Stage {
     /// Waits until these nodes are final. They were not at this indexed length.
@@ -15,7 +15,8 @@ package struct SigningGoal: Sendable {
 
   private var stage: Stage
 
-  package init(_ base: Autobase) { stage = .final(heads: base.info.heads, lookedAt: nil) }
+  /// - Parameter heads: the newest of the nodes to wait for, which need not have arrived yet.
+  package init(_ heads: [Checkout]) { stage = .final(heads: heads, lookedAt: nil) }
 
   /// - Throws: `LogError.blockNotAvailable` while the records of members are missing after a fast-forward.
   package mutating func isReached(by base: Autobase) throws -> Bool {

@@ -7,6 +7,8 @@ import RegistryCalls
 package final class CallProgress: @unchecked Sendable {
   private var scan: EntryScan?
   private var goal: SigningGoal?
+  /// The log of the node whose writes are waited for.
+  private var writer: Fixed32?
 
   package init() {}
 
@@ -19,14 +21,24 @@ package final class CallProgress: @unchecked Sendable {
     return page
   }
 
+  /// Makes ``isSigned(by:)`` wait for what another node had when it gave its status.
+  func follow(_ status: Status, at node: RegistryNode) throws(RegistryFailure) {
+    guard goal == nil, status.localKey != node.localKey else { return }
+    guard status.baseKey == node.base.key, let writers = status.writers else {
+      throw .refused("The status names no writers of this registry", code: "BAD_REQUEST")
+    }
+    goal = SigningGoal(writers.filter { !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) })
+    writer = status.localKey
+  }
+
   /// Whether all that the node had applied at the first question is final and signed.
   package func isSigned(by node: RegistryNode) throws -> Bool {
+    if goal == nil { (goal, writer) = (SigningGoal(node.base.info.heads), node.localKey) }
     // The registry skips the entries of a writer that come after its removal in the final order.
-    if let key = node.localKey, try node.base.member(key)?.isRemoved == true {
+    if let writer, try node.base.member(writer)?.isRemoved == true {
       throw RegistryFailure.refused(
         "The node is not a writer any more, so what it has stored last may not count", code: "NOT_WRITABLE")
     }
-    if goal == nil { goal = SigningGoal(node.base) }
     return try goal?.isReached(by: node.base) == true
   }
 }

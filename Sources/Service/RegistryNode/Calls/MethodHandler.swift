@@ -39,7 +39,9 @@ enum MethodHandler: Sendable {
       return try service.share(of: call.caller) { try progress.list(request, in: view, work: &$0) }.encoded()
     },
     RegistryMethod.waitSigned: .read { service, call in
-      guard try (call.progress ?? CallProgress()).isSigned(by: service.node) else { throw RegistryFailure.notSigned }
+      let progress = call.progress ?? CallProgress()
+      if !call.value.isEmpty { try progress.follow(decode(call.value), at: service.node) }
+      guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },

@@ -38,7 +38,7 @@ extension NodeDriver {
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
     }
-    live.storeProblem = storeProblem
+    live.storeProblem = storeProblem(at: now)
     let waited = standstill.milliseconds(at: now)
     if waited >= settings.cards.voteMilliseconds { live.standstill = waited }
     return try NodeStatus(node, live: live, others: others)
@@ -51,11 +51,26 @@ extension NodeDriver {
   }
 
   /// Why the node cannot continue, or why the last write failed.
-  private var storeProblem: LiveStatus.StoreProblem? {
+  private func storeProblem(at now: UInt64) -> LiveStatus.StoreProblem? {
     if let displacement { return .init(displacement) }
-    // A problem that calls have met stays until a call can write. The base notices earlier that it is over.
-    if let problem, !haveCallsFailed { return .init(problem) }
+    if let problem, !haveCallsFailed || !canWrite(at: now) { return .init(problem) }
+    if let lockedOutTime, now >= lockedOutTime + Self.lockMilliseconds, !isOurTurn {
+      return .init("another process has been writing to it for \((now - lockedOutTime) / 1_000) s")
+    }
     if case .storeFailed(let reason) = node.base.obstacle { return .init(reason) }
     return nil
+  }
+
+  /// As long as calls wait for another process.
+  private static let lockMilliseconds: UInt64 = 10_000
+
+  /// Tries a write, once a second at most. No call would show that the store works again while a load balancer sends none.
+  private func canWrite(at now: UInt64) -> Bool {
+    if let storeTrial, storeTrial.hasPassed || now < storeTrial.time + 1_000 { return storeTrial.hasPassed }
+    // About as much as a put changes.
+    let values: [[UInt8]?] = [[UInt8](repeating: 0, count: 64 << 10), nil]
+    let hasPassed = isOurTurn && values.allSatisfy { (try? node.viewLog().setUserData("registry/trial", $0)) != nil }
+    storeTrial = (now, hasPassed)
+    return hasPassed
   }
 }

@@ -6,7 +6,7 @@ struct CallRequest: Sendable {
   var line: UInt64 = 0
   /// Why there is nothing to send: this item of a batch is not a valid request.
   var problem: InputProblem?
-  /// Whether the call went to another server before, which may still carry it out.
+  /// Whether the call was sent before without an answer, and so may be carried out twice.
   var isRepeated = false
 }
 

@@ -1,8 +1,10 @@
 import CompactEncoding
 import DequeModule
+import Glibc
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
+import Synchronization
 import ToolKit
 import Transport
 import TransportToolKit
@@ -19,10 +21,9 @@ final class CallRunner {
     case inputEnded(ToolError?)
     case connected(Int, RPCClient, sent: CallWindow.Batch)
     case finished(Int, connection: Int, Result<[UInt8], RPCError>)
-    case signed([Int], connection: Int, Result<[UInt8], RPCError>)
+    case status(connection: Int, Result<[UInt8], RPCError>)
+    case signed(Set<Int>, connection: Int, Result<[UInt8], RPCError>)
     case disconnected(Int, TransportError)
-    /// The network has sent all that it was given.
-    case flushed
   }
 
   struct Settings: Sendable {
@@ -83,8 +84,10 @@ final class CallRunner {
   private var connection = 0
   private var isIntegrityFailure = false
   private var lastCause: Cause?
-  /// Whether the server was asked to say when the stored calls are signed.
-  private var isAskingForSignatures = false
+  private let interruption = Interruption()
+  private var stored = StoredWrites()
+  /// What the server was asked about them, and has not answered.
+  private var isAsking = (status: false, signatures: false)
   /// Why the last server could not be reached by its key.
   private var dhtFailure: DHTFailure?
   private var generator = SystemRandomNumberGenerator()
@@ -103,12 +106,13 @@ final class CallRunner {
   ///   received all calls that were sent; those without an answer have the failure as their result.
   func run(_ take: ([(CallRequest, Result<[UInt8], RPCError>)]) throws -> Void) throws {
     var events: [Event] = []
+    if settings.mayWrite { try interruption.start(loop) }
     while true {
       do throws(ToolError) {
         for event in events { try handle(event) }
         try advance()
       } catch {
-        flush()
+        loop.flush()
         try take(window.takeAnswered())
         throw error
       }
@@ -122,15 +126,6 @@ final class CallRunner {
       events = mailbox.take(until: nextTime)
     }
     if let inputError { throw inputError }
-  }
-
-  /// Waits until the server was told of the end. Nobody does that for a stream of datagrams when the process exits.
-  private func flush() {
-    loop.execute { [loop, mailbox] in loop.execute { mailbox.post(.flushed) } }
-    let end = monotonicMilliseconds() + Self.graceMilliseconds
-    while monotonicMilliseconds() < end {
-      for case .flushed in mailbox.take(until: end) { return }
-    }
   }
 
   private var nextTime: UInt64 {
@@ -168,19 +163,26 @@ final class CallRunner {
       let batch = window.unsent
       window.sent(batch)
       Self.send(batch, on: client, connection, settings, mailbox)
-      if settings.waitsUntilSigned, !isAskingForSignatures { askForSignatures(client) }
+      askAboutStored(client)
     default: break
     }
   }
 
-  /// This question has no limit of its own: another server would only store the same writes once more.
-  private func askForSignatures(_ client: RPCClient) {
-    let numbers = window.stored
-    guard !numbers.isEmpty else { return }
-    isAskingForSignatures = true
-    client.call(RegistryMethod.waitSigned, [], timeoutMilliseconds: nil) { [mailbox, connection] result in
+  /// These questions have no limit of their own: another server would wait for the same signatures.
+  private func askAboutStored(_ client: RPCClient) {
+    if stored.needsStatus, !isAsking.status {
+      isAsking.status = true
+      Self.askForStatus(client, connection, mailbox)
+    }
+    guard !isAsking.signatures, let (status, numbers) = stored.question else { return }
+    isAsking.signatures = true
+    client.call(RegistryMethod.waitSigned, status, timeoutMilliseconds: nil) { [mailbox, connection] result in
       mailbox.post(.signed(numbers, connection: connection, result))
     }
+  }
+
+  private static func askForStatus(_ client: RPCClient, _ connection: Int, _ mailbox: Mailbox<Event>) {
+    client.call("status", [], timeoutMilliseconds: nil) { mailbox.post(.status(connection: connection, $0)) }
   }
 
   private var time: String { DurationArgument(milliseconds: Int64(settings.timeoutMilliseconds)).description }
@@ -203,9 +205,9 @@ final class CallRunner {
     transport.connectTimeoutMilliseconds = limit
     transport.handshakeTimeoutMilliseconds = limit
     transport.maximumFrameByteCount = 16 << 20
-    let server = settings.servers[rotation.current]
     let (mailbox, settings, number, batch) = (mailbox, settings, connection, window.unsent)
-    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { client in
+    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { [interruption] client in
+      interruption.client.withLock { $0 = client }
       // After the limit, the runner may already have sent the calls elsewhere.
       let batch = monotonicMilliseconds() <= now + limit ? batch : CallWindow.Batch(end: 0)
       mailbox.post(.connected(number, client, sent: batch))
@@ -224,6 +226,8 @@ final class CallRunner {
     client.call(settings.method, batch: batch.bodies, timeoutMilliseconds: limit) { index, result in
       mailbox.post(.finished(numbers[index], connection: connection, result))
     }
+    // Right behind the writes, so that a node that is stopping answers both.
+    if settings.waitsUntilSigned { askForStatus(client, connection, mailbox) }
   }
 
   // MARK: What happens
@@ -242,30 +246,57 @@ final class CallRunner {
       link = .open(client)
       window.sent(batch)
     case .finished(let number, let connection, let result): try finished(number, connection, result)
-    case .signed(let numbers, let connection, let result): if connection == self.connection { signed(numbers, result) }
+    case .status(let connection, let result):
+      guard connection == self.connection else { return }
+      isAsking.status = false
+      switch result {
+      case .success(let status): stored.cover(with: status, of: server)
+      case .failure(let error): cannotWait(error) { $0.status == nil }
+      }
+    case .signed(let numbers, let connection, let result):
+      guard connection == self.connection else { return }
+      isAsking.signatures = false
+      switch result {
+      case .success:
+        for write in stored.take(where: { numbers.contains($0.number) }) {
+          _ = window.answer(write.number, .success(write.reply))
+        }
+      case .failure(let error): cannotWait(error) { numbers.contains($0.number) }
+      }
     case .disconnected(let number, let reason):
       guard number == connection else { return }
+      // The signal is about to end the process.
+      while Signals.termination != nil { pause() }
       dhtFailure = reason.dhtFailure
       try linkFailed(text(of: reason), cause(reason))
-    case .flushed: break
     }
   }
 
-  private func signed(_ numbers: [Int], _ result: Result<[UInt8], RPCError>) {
-    guard case .failure(var error) = result else {
-      isAskingForSignatures = false
-      for number in numbers { window.sign(number) }
+  private var server: ServerArgument { settings.servers[rotation.current] }
+
+  /// Handles the failure of a question about stored writes.
+  private func cannotWait(_ error: RPCError, _ isMeant: (StoredWrites.Write) -> Bool) {
+    // The question is asked again, after the end of a connection at the next server.
+    if error.code == .channelClosed || error.code == .channelDestroyed || error.cause?.code == FailureCode.notSigned {
       return
     }
-    // The end of the connection is a separate event.
-    if error.code == .channelClosed || error.code == .channelDestroyed { return }
-    isAskingForSignatures = false
-    if error.cause?.code == FailureCode.notSigned { return }
-    if error.code == RPCError.unknownMethod("").code {
-      error = .requestFailed(
-        .init("the server has stored the write, but cannot tell when it is signed", code: "CANNOT_WAIT"))
+    let reason = error.cause.map { ": " + $0.message } ?? ""
+    let text = "the server has stored the write, but cannot tell when it is signed" + reason
+    for write in stored.take(where: isMeant) {
+      _ = window.answer(write.number, .failure(.requestFailed(.init(text, code: "CANNOT_WAIT"))))
     }
-    for number in numbers { _ = window.answer(number, .failure(error)) }
+  }
+
+  /// Gives up the wait for stored writes.
+  ///
+  /// - Returns: what the caller is told about the first of them.
+  @discardableResult
+  private func leaveUnsigned(_ when: String, where isMeant: (StoredWrites.Write) -> Bool = { _ in true }) -> String? {
+    stored.take(where: isMeant).map { write in
+      let text = "stored at \(write.server.place), but not signed \(when)"
+      _ = window.answer(write.number, .failure(.requestFailed(.init(text, code: FailureCode.notSigned))))
+      return text
+    }.first
   }
 
   private func finished(_ number: Int, _ connection: Int, _ result: Result<[UInt8], RPCError>) throws(ToolError) {
@@ -280,9 +311,10 @@ final class CallRunner {
       }
     }
     if settings.waitsUntilSigned, case .success(let reply) = result {
-      // Only the server that has stored a write can say when it is signed.
+      // A late reply: the call is on its way again.
       guard connection == self.connection else { return }
-      window.store(number, reply)
+      window.store(number)
+      stored.add(number, reply, at: server)
     } else if !window.answer(number, result) {
       return
     }
@@ -309,7 +341,7 @@ final class CallRunner {
     connection += 1
     if case .open(let client) = link { client.abort() }
     link = .none
-    isAskingForSignatures = false
+    isAsking = (false, false)
   }
 
   private func linkFailed(_ reason: String, _ cause: Cause) throws(ToolError) {
@@ -317,7 +349,7 @@ final class CallRunner {
     let doubtCount = window.inDoubt.count
     // A server may close an idle connection.
     guard window.hasUnanswered else { return window.rewind() }
-    let server = settings.servers[rotation.current]
+    let server = server
     Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)")
     isIntegrityFailure = isIntegrityFailure || cause == .integrity
     lastCause = cause
@@ -328,12 +360,12 @@ final class CallRunner {
       throw giveUp(.closed, rotation.failureCount == 1 ? "no answer" : "no answer in \(rotation.failureCount) attempts")
     }
     if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
-    // One node keeps the order of its own log.
-    let mayUndo =
-      settings.mayWrite && doubtCount > 0 && settings.servers.contains { $0.peer.publicKey != server.peer.publicKey }
+    // Without a status, only their own server knows where they are in its log.
+    if self.server.key != server.key { leaveUnsigned("before the connection ended") { $0.status == nil } }
+    let mayUndo = settings.mayWrite && doubtCount > 0
     if mayUndo {
       Messages.warning(
-        "\(server.place) may have stored what is now repeated (\(Self.calls(doubtCount))): "
+        "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
           + "it may take effect again later, and undo newer writes")
     }
     window.rewind(marksRepeats: mayUndo)
@@ -341,35 +373,27 @@ final class CallRunner {
     if delay > 0 { link = .waiting(until: monotonicMilliseconds() + delay) }
   }
 
-  private static func calls(_ count: Int) -> String { count == 1 ? "1 call" : "\(count) calls" }
-
   private func timeOut() -> ToolError {
-    let timeout = RPCError.timeout(milliseconds: settings.timeoutMilliseconds)
-    guard let oldest = window.stored.first, oldest == window.inDoubt.first else {
-      return giveUp(timeout, "no answer within \(time)")
-    }
-    let text = "stored at \(settings.servers[rotation.current].place), but not signed within \(time)"
-    for number in window.stored {
-      _ = window.answer(number, .failure(.requestFailed(.init(text, code: FailureCode.notSigned))))
-    }
-    closeLink()
-    window.abandon(timeout)
-    return ToolError(
-      .temporary, "\(settings.method): \(text)",
-      hint:
-        "it counts once a majority of the indexers votes; at that server, `rpc-call node-status` tells what the node waits for"
-    )
+    giveUp(.timeout(milliseconds: settings.timeoutMilliseconds), "no answer within \(time)", when: "within \(time)")
   }
 
-  private func giveUp(_ error: RPCError, _ text: String) -> ToolError {
+  private func giveUp(_ error: RPCError, _ text: String, when: String = "before the connection ended") -> ToolError {
     closeLink()
+    let waitsForSignatures = window.waitsForSignatures
+    let unsigned = leaveUnsigned(when)
     let doubtCount = window.abandon(error)
+    if waitsForSignatures, let unsigned {
+      return ToolError(
+        .temporary, "\(settings.method): \(unsigned)",
+        hint: "it counts once a majority of the indexers votes; "
+          + "at that server, `rpc-call node-status` tells what the node waits for")
+    }
     if isIntegrityFailure, rotation.isExhausted {
       return ToolError(.integrity, text, hint: "check the key and the address of the server")
     }
     var hints = [dhtFailure?.nextStep ?? nextStep].compactMap(\.self)
     if settings.mayWrite, doubtCount > 0 {
-      hints.append("what was sent without an answer (\(Self.calls(doubtCount))) may have taken effect, or may yet")
+      hints.append("what was sent without an answer (\(counted(doubtCount, "call"))) may have taken effect, or may yet")
     }
     return ToolError(.temporary, "\(settings.method): \(text)", hints: hints)
   }

@@ -4,8 +4,8 @@ import ProtomuxRPC
 struct CallWindow {
   private enum State {
     case open
-    /// The server has replied, and has yet to say that the write is signed.
-    case stored([UInt8])
+    /// Among the ``StoredWrites``.
+    case stored
     case answered(Result<[UInt8], RPCError>)
   }
 
@@ -16,7 +16,6 @@ struct CallWindow {
     var state = State.open
 
     var isOpen: Bool { if case .open = state { true } else { false } }
-    var reply: [UInt8]? { if case .stored(let reply) = state { reply } else { nil } }
     var result: Result<[UInt8], RPCError>? { if case .answered(let result) = state { result } else { nil } }
   }
 
@@ -71,26 +70,21 @@ struct CallWindow {
   }
 
   /// The calls that were sent on this connection and have no answer. The server may have carried them out, or may yet.
-  var inDoubt: [Int] { (first..<nextToSend).filter { slots[$0 - first].result == nil } }
+  var inDoubt: [Int] { (first..<nextToSend).filter { slots[$0 - first].isOpen } }
 
-  /// The calls that wait for signatures.
-  var stored: [Int] { (first..<nextToSend).filter { slots[$0 - first].reply != nil } }
+  /// Whether the oldest call without an answer only waits for signatures.
+  var waitsForSignatures: Bool { slots.first { $0.result == nil }?.isOpen == false }
 
   /// After a connection has ended, all unanswered calls must be sent again.
   ///
   /// - Parameter marksRepeats: whether it matters that those in doubt may be carried out twice.
   mutating func rewind(marksRepeats: Bool = false) {
-    for number in inDoubt {
-      slots[number - first].state = .open
-      if marksRepeats { slots[number - first].request.isRepeated = true }
-    }
+    if marksRepeats { for number in inDoubt { slots[number - first].request.isRepeated = true } }
     nextToSend = first
   }
 
-  /// Keeps a reply until ``sign(_:)``.
-  mutating func store(_ number: Int, _ reply: [UInt8]) { slots[number - first].state = .stored(reply) }
-
-  mutating func sign(_ number: Int) { _ = slots[number - first].reply.map { answer(number, .success($0)) } }
+  /// Sends a call no more, though it has no answer yet.
+  mutating func store(_ number: Int) { slots[number - first].state = .stored }
 
   /// Stores an answer. Returns false when the call has one already.
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {

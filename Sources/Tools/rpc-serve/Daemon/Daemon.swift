@@ -76,6 +76,7 @@ struct Daemon {
     ready()
     Messages.goOnUnread()
     wait(loop, watcher, storeDirectory.flatMap { StatusSocket(directory: $0) })
+    loop.execute { [service] in service.registry?.stopWaiting() }
     let deadline = ContinuousClock.now + .milliseconds(drainMilliseconds)
     waiting {
       async let outgoing: Void = keeper.drain(timeoutMilliseconds: UInt64(drainMilliseconds))

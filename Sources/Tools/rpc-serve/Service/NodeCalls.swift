@@ -20,6 +20,8 @@ final class NodeCalls: @unchecked Sendable {
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
   private var signing: [LateCall] = []
+  /// Whether the node is stopping. It then hears no more votes.
+  private var isStopping = false
   private var isRetrying = false
   private var alarm: Alarm?
   /// Called when the state of the node may have changed.
@@ -155,7 +157,7 @@ final class NodeCalls: @unchecked Sendable {
       setAlarm()
     case .failure(.repliesAreLarge): late.postpone()
     case .failure(.missingBlock) where late.start + Self.patience > .now: fetching.append(late)
-    case .failure(.notSigned) where late.start + Self.patience > .now: signing.append(late)
+    case .failure(.notSigned) where late.start + Self.patience > .now && !isStopping: signing.append(late)
     default: return false
     }
     return true
@@ -185,6 +187,12 @@ final class NodeCalls: @unchecked Sendable {
     defer { isRetrying = false }
     let calls = (take(&fetching) + take(&writing)).sorted { $0.start < $1.start }
     answer(calls)
+  }
+
+  /// Sends those who wait for signatures to other nodes.
+  func stopWaiting() {
+    isStopping = true
+    for late in take(&signing) { reply(late, .failure(.notSigned)) }
   }
 
   private func answerSigned() {

@@ -1,0 +1,45 @@
+import Dispatch
+import Glibc
+import Pipelines
+import Synchronization
+import ToolKit
+import Transport
+
+/// Tells the server that its caller gives up when SIGINT or SIGTERM ends the process.
+///
+/// The system does not do that for a stream of datagrams, and over TCP only behind all calls that the server has not read.
+final class Interruption: Sendable {
+  /// The newest connection.
+  let client = Mutex<RPCClient?>(nil)
+
+  func start(_ loop: TransportLoop) throws(ToolError) {
+    // A shell lets its jobs in the background ignore SIGINT.
+    let ignored = [SIGINT, SIGTERM].filter { unsafeBitCast(signal($0, SIG_DFL), to: Int.self) == 1 }
+    let onClosedPipe = signal(SIGPIPE, SIG_DFL)
+    let descriptor = try Signals.catchTermination(finishingWithin: 1)
+    signal(SIGPIPE, onClosedPipe)
+    for number in ignored { signal(number, SIG_IGN) }
+    do throws(WorkerThreadError) {
+      try WorkerThread.detach { [self] in
+        var item = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+        while Signals.termination == nil { poll(&item, 1, -1) }
+        client.withLock { $0 }?.abort()
+        loop.flush()
+        Signals.release()
+        if let number = Signals.termination { raise(number) }
+      }
+    } catch {
+      throw .system("cannot start a thread", error.code)
+    }
+  }
+}
+
+extension TransportLoop {
+  /// Waits until the network has sent what it was given, such as the end of a connection.
+  func flush() {
+    let done = DispatchSemaphore(value: 0)
+    // Datagrams leave in a task of their own.
+    execute { [self] in execute { done.signal() } }
+    _ = done.wait(timeout: .now() + .milliseconds(250))
+  }
+}
