@@ -1,4 +1,4 @@
-package import AutobaseOrder
+import AutobaseOrder
 import ByteCoding
 import Hypercore
 
