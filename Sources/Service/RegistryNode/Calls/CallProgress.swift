@@ -21,9 +21,10 @@ package final class CallProgress: @unchecked Sendable {
     return page
   }
 
-  /// Makes ``isSigned(by:)`` wait for what another node had when it gave its status.
+  /// Makes ``isSigned(by:)`` wait for what a node had when it gave its status.
   func follow(_ status: Status, at node: RegistryNode) throws(RegistryFailure) {
-    guard goal == nil, status.localKey != node.localKey else { return }
+    // A node that lacks its list of members still knows its own log.
+    guard goal == nil, status.writers != nil || status.localKey != node.localKey else { return }
     guard status.baseKey == node.base.key, let writers = status.writers else {
       throw .refused("The status names no writers of this registry", code: "BAD_REQUEST")
     }
