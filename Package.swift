@@ -192,7 +192,8 @@ let package = Package(
       "hc-log",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
-        "Replication", "Transport", "RecordStream", "StoreToolKit", "TransportToolKit", "ReplicationToolKit",
+        "Replication", "Transport", "Hyperdrive", "RecordStream", "StoreToolKit", "TransportToolKit",
+        "ReplicationToolKit",
       ]),
     tool(
       "hc-drive",

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Hypercore
+import Hyperdrive
 import JSON
 import StoreToolKit
 import ToolKit
@@ -69,6 +70,11 @@ struct AppendCommand: ParsableCommand {
   func run() throws {
     let store = try location.open()
     let target = try log.findToChange(in: store, at: location)
+    if (try? Drive.isDrive(target, in: store)) == true {
+      throw ToolError(
+        .refused, "\(log.text) is the list of files of a drive, which could not be read after a foreign block",
+        hint: "`hc-drive put DRIVE PATH FILE` adds a file")
+    }
     try log.rememberNamespace(in: store)
     let output = Output.standard()
     var count: UInt64 = 0

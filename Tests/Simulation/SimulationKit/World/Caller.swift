@@ -3,8 +3,8 @@ import Registry
 import RegistryNode
 import TestSupport
 
-/// A program that writes one name again and again, like `rpc-call --wait-signed` with several servers: when a node does not
-/// answer, it gives the call up and repeats it at another one.
+/// A program that writes one name again and again, and waits for the signatures. When a node does not answer
+/// in time, it gives the call up and repeats it at another one.
 final class Caller {
   /// One call at one node. The description of its entry is its number.
   private final class Attempt: @unchecked Sendable {
