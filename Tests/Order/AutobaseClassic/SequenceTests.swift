@@ -1,5 +1,6 @@
 import AutobaseClassic
 import CompactEncoding
+import Glibc
 import Hypercore
 import Testing
 
@@ -42,6 +43,20 @@ import Testing
       try scene.base.addInput(late)
       try scene.base.append(Array("end".utf8), clock: CausalClock(), input: late)
     }
+  }
+
+  /// A base is for one thread at a time, and its actor may change it while a sequence waits.
+  @MainActor @Test func `Sequences read on the actor of their loop`() async throws {
+    let logs = try scene().logs.map { SparseLog($0, missing: Set(0..<$0.length)) }
+    let base = ClassicAutobase(inputs: logs)
+    var threads: Set<pthread_t> = [pthread_self()]
+    let fetch: MissingEntryHook = { key, seq in
+      threads.insert(pthread_self())
+      logs.first { $0.key == key }?.missing.remove(seq)
+    }
+    for try await _ in base.causalSequence(onMissing: fetch) {}
+    for try await thread in base.readSequence(map: { _ in pthread_self() }) { threads.insert(thread) }
+    #expect(threads.count == 1)
   }
 
   @Test func `Sequences request missing entries`() async throws {

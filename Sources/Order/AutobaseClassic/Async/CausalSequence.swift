@@ -25,7 +25,10 @@ public struct CausalSequence: AsyncSequence {
     /// Returns the next older entry; nil at the end.
     ///
     /// - Throws: the errors of ``CausalStream/next()``, and `CancellationError`.
-    public mutating func next() async throws -> CausalNode? {
+    public mutating func next() async throws -> CausalNode? { try await next(isolation: #isolation) }
+
+    /// The same on the caller's actor. Without this, `for try await` would read the base on another thread.
+    public mutating func next(isolation actor: isolated (any Actor)?) async throws -> CausalNode? {
       try Task.checkCancellation()
       if stream == nil {
         stream = try sequence.base.causalStream(from: sequence.clock, includesAcks: sequence.includesAcks)

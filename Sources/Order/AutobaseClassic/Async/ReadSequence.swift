@@ -36,7 +36,10 @@ public struct ReadSequence<Element>: AsyncSequence {
     /// Returns the next entry; nil at the end.
     ///
     /// - Throws: the errors of ``ReadStream/step()`` and of the hooks, and `CancellationError`.
-    public mutating func next() async throws -> Element? {
+    public mutating func next() async throws -> Element? { try await next(isolation: #isolation) }
+
+    /// The same on the caller's actor. Without this, `for try await` would read the base on another thread.
+    public mutating func next(isolation actor: isolated (any Actor)?) async throws -> Element? {
       if let element = given {
         given = nil
         try await sequence.onWait?(element)
