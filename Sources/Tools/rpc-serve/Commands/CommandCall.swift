@@ -31,6 +31,8 @@ struct CommandCall: Sendable {
   func fail(_ failure: CommandFailure) { finish(.failure(failure.error)) }
 
   private func finish(_ result: Result<[UInt8], RPCError>) {
+    // The command is not at fault, and without an answer the caller tries another server.
+    guard !ProcessGroups.isEnding else { return }
     pending.remove()
     answer(result)
   }

@@ -10,6 +10,10 @@ public enum ProcessGroups {
   /// commands run than there are places, only ``ChildProcess`` ends the rest.
   private static let places = InlineArray<256, Atomic<pid_t>> { _ in Atomic(0) }
   private static let isArmed = Atomic(false)
+  private static let hasEndedAll = Atomic(false)
+
+  /// Whether this process has killed its commands, and is about to end. Other threads still run for a moment.
+  package static var isEnding: Bool { hasEndedAll.load(ordering: .sequentiallyConsistent) }
 
   /// Kills the groups when this process exits, or when SIGTERM, SIGINT, SIGHUP or SIGQUIT ends it. Signals that are
   /// ignored or have a handler stay as they are. Call this before starting commands.
@@ -34,10 +38,11 @@ public enum ProcessGroups {
   }
 
   /// Initialises the globals that a signal handler uses.
-  static func prepare() { _ = places[0].load(ordering: .relaxed) }
+  static func prepare() { _ = (places[0].load(ordering: .relaxed), isEnding) }
 
   /// Kills all groups; safe in a signal handler.
   static func endAll() {
+    hasEndedAll.store(true, ordering: .sequentiallyConsistent)
     for index in places.indices {
       let group = places[index].exchange(0, ordering: .relaxed)
       if group > 1 { kill(-group, SIGKILL) }
