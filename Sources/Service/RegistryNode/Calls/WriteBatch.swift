@@ -45,9 +45,8 @@ struct WriteBatch {
     case .putEntry(let entry):
       if entry.name.isEmpty { throw RegistryFailure.refused("The entry has no name", code: "BAD_ENTRY") }
       for (field, text) in [("name", entry.name), ("type", entry.type), ("owner", entry.owner)] {
-        try RegistryMethod.excess("The entry's " + field, text).map {
-          throw RegistryFailure.refused($0, code: "TOO_LARGE")
-        }
+        guard let excess = RegistryMethod.excess(field, text) else { continue }
+        throw RegistryFailure.refused("The entry's \(excess)", code: "TOO_LARGE")
       }
     case .deleteEntry:
       let doubt = try deletionDoubt ?? service.membersInDoubt?(operation)

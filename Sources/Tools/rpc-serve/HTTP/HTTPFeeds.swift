@@ -74,12 +74,13 @@ final class HTTPFeeds {
       switch result {
       case .success(let events):
         // A fast client that begins far back would have the node to itself.
-        client.isAsking = events.count >= ChangeFeed.portionByteCount
+        let takesTurn = events.count >= ChangeFeed.portionByteCount
+        client.isAsking = takesTurn
         if !events.isEmpty {
           client.isBehind = true
           client.stream.write(events)
         }
-        guard events.count >= ChangeFeed.portionByteCount else { return advance(client) }
+        guard takesTurn else { return advance(client) }
         turns.add { [weak self] in
           client.isAsking = false
           self?.advance(client)

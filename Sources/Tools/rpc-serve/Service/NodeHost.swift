@@ -205,7 +205,7 @@ final class NodeHost: @unchecked Sendable {
     for (method, result) in results {
       switch result {
       // Questions of the HTTP server have no method, and only read.
-      case .success: hasWritten = hasWritten || RegistryMethod.named(method).map { $0.need != .read } == true
+      case .success: hasWritten = hasWritten || RegistryMethod.writes(method)
       case .failure(let error):
         if case .store = error { failure = error }
         if case .missingBlock = error { isCatchingUp = true }

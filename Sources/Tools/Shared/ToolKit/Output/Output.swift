@@ -33,7 +33,7 @@ public final class Output {
   public static func standard() -> Output { shared }
   private nonisolated(unsafe) static let shared = Output(descriptor: 1, name: "standard output")
 
-  /// Adds raw bytes, even on a terminal; ``writeData(_:force:hint:)`` checks them first.
+  /// Adds raw bytes, even on a terminal; ``writeData(_:force:)`` checks them first.
   public func write(_ bytes: [UInt8]) throws(ToolError) {
     buffer.append(contentsOf: bytes)
     if buffer.count >= Output.capacity { try flush() }
@@ -146,9 +146,12 @@ extension Output {
   /// Adds arbitrary bytes. A terminal accepts only text, unless `force` is set.
   ///
   /// - Throws: ``ToolError`` with status ``ExitStatus/usage`` for binary data on a terminal.
-  ///
-  /// - Parameter hint: another way that the command offers.
-  public func writeData(_ bytes: [UInt8], force: Bool = false, hint: String? = nil) throws(ToolError) {
+  public func writeData(_ bytes: [UInt8], force: Bool = false) throws(ToolError) {
+    try writeData(bytes, force: force, hint: nil)
+  }
+
+  /// The same, with a hint at another way that the command offers.
+  package func writeData(_ bytes: [UInt8], force: Bool = false, hint: String?) throws(ToolError) {
     if isTerminal, !force, !Terminal.isText(bytes) {
       throw ToolError(
         .usage, "refusing to write binary data to the terminal",
