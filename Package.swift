@@ -145,13 +145,20 @@ let package = Package(
       "Network/HTTP",
       ["ByteCoding", "Transport", nioCore, nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"), logging]),
 
-    // Service: the registry.
-    library("Service/RegistryCalls", ["JSON", "CompactEncoding", "Hyperschema", "Hyperdispatch", "HyperDB"]),
+    // Service: databases, and the registry as one of them.
+    library(
+      "Service/Definitions",
+      [
+        "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hyperschema", "Hyperdispatch", "HyperDB",
+        "SchemaJSON",
+      ]),
+    library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
+    library("Service/RegistryCalls", ["Definitions"]),
     library(
       "Service/Registry",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB",
-        "Autobase", "RegistryCalls",
+        "Autobase", "Database", "RegistryCalls",
       ]),
     library(
       "Service/RegistryNode",
@@ -178,7 +185,8 @@ let package = Package(
       ]),
     library(
       "Tools/Shared/ApplyProgram", ["ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
-    library("Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit"]),
+    library(
+      "Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit", "ApplyProgram"]),
     library(
       "Tools/Shared/TransportToolKit",
       ["ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging, argumentParser]),

@@ -15,11 +15,21 @@ package struct SchemaTypes: Sendable {
   /// Whether the schema represents values of type `json` as text.
   private let hasJSONText: Bool
 
-  package init(_ schema: Schema) {
+  /// Whether the values are for a database, whose members read `json` as JavaScript does.
+  private let isStored: Bool
+
+  /// Converts the values that a database stores. It refuses what it would have to round.
+  package init(storing schema: Schema) { self.init(schema, isStored: true) }
+
+  package init(_ schema: Schema) { self.init(schema, isStored: false) }
+
+  private init(_ schema: Schema, isStored: Bool) {
+    self.isStored = isStored
     // The schema may define its own type with this name.
     let isOwn = schema.definition.types.contains { $0.fullName == "json" }
     let other =
-      isOwn ? nil : try? Schema(schema.definition.withJSONAsText, dialect: schema.dialect, options: schema.options)
+      isOwn || isStored
+      ? nil : try? Schema(schema.definition.withJSONAsText, dialect: schema.dialect, options: schema.options)
     hasJSONText = other != nil
     self.schema = other ?? schema
     definitions = Dictionary(schema.definition.types.map { (ExactText($0.fullName), $0) }) { first, _ in first }
@@ -184,7 +194,11 @@ package struct SchemaTypes: Sendable {
       guard let text = json.string else { throw FormError("expected text, found \(json.kind)") }
       return .string(text)
     case .json where isText(ofJSON: type): return .string(json.text())
-    case .json, .rawJSON, .ndjson, .any: return Value(json)
+    case .json, .rawJSON, .ndjson, .any:
+      if isStored, let number = json.firstInexactNumber {
+        throw FormError("the number \(number) would be rounded; write it as text")
+      }
+      return Value(json)
     default:
       guard json.double != nil || json.string == nil && json.bool == nil else {
         throw FormError("expected a number, found \(json.kind)")
@@ -250,6 +264,12 @@ package struct SchemaTypes: Sendable {
 }
 
 extension JSON {
+  /// A number in it that no double holds.
+  fileprivate var firstInexactNumber: String? {
+    if case .integer(let number) = self, number.magnitude > 1 << 53 { return "\(number)" }
+    return exactNumber ?? (array ?? object?.map(\.value))?.lazy.compactMap(\.firstInexactNumber).first
+  }
+
   fileprivate var kind: String {
     switch self {
     case .null: "null"

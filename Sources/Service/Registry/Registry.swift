@@ -1,3 +1,4 @@
+@_exported public import Database
 @_exported public import RegistryCalls
 
 /// # Registry
@@ -13,13 +14,8 @@
 /// | ``RegistryView`` | the database: entries by name, drive, type and owner |
 /// | ``RegistryApply`` | the rule: applies an operation to the view and the host |
 ///
-/// ## The rule
+/// The rule is that of every database, `DatabaseRule`: *put-entry* and *delete-entry* are a transaction each, and append
+/// nothing to the view when they change nothing. Invalid bytes and unknown operations are ignored and counted.
 ///
-/// * *add-writer* makes the key an indexer. *remove-writer* removes a writer, unless it is the last indexer.
-/// * *put-entry* inserts the entry in a transaction of its own. An unchanged entry appends nothing to the view.
-/// * *delete-entry* deletes by name. An unknown name appends nothing.
-/// * *replace-indexers* continues with other indexers after the old ones are lost: see ``IndexerReplacement``.
-/// * Keys that are not 32 bytes long, operations with an unknown id, and invalid bytes are ignored and counted. An
-///   error would stop every node, since all of them apply the same bytes.
 /// Source: docs/formats/databases.md §8, §9. The JavaScript workshop knows only the ids 0 and 1 and stops at others.
 public enum RegistryOverview {}

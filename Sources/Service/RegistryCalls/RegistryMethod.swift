@@ -1,3 +1,5 @@
+import Definitions
+
 /// A method of a registry (docs/formats/databases.md §8.5, §9.4): a row of the table ``all``.
 public struct RegistryMethod: Sendable {
   public enum Content: Sendable, Hashable {
@@ -29,6 +31,7 @@ public struct RegistryMethod: Sendable {
     read("node-status", .nothing, .json),
     read(waitSigned, .nothing, .nothing),
     write("add-writer", "@registry/writer", need: .admin),
+    write("add-plain-writer", "@registry/writer", need: .admin),
     write("remove-writer", "@registry/writer", need: .admin),
   ]
 
@@ -37,12 +40,14 @@ public struct RegistryMethod: Sendable {
   /// The method that answers when all that the node has stored so far is final and signed.
   package static let waitSigned = "wait-signed"
 
-  /// Whether a method of the registry may change it.
-  package static func writes(_ name: String) -> Bool { named(name).map { $0.need != .read } ?? false }
+  /// Whether a method may change the database that has it.
+  package static func writes(_ name: String) -> Bool {
+    named(name).map { $0.need != .read } ?? DatabaseMethod.writes(name)
+  }
 
   /// The longest name, type or owner of a new entry, in bytes. They are keys of the database, which every search
   /// compares, and a name must fit into an address.
-  package static let maximumNameSize = 1_024
+  package static let maximumNameSize = RecordCollection.maximumKeySize
 
   /// Why a node refuses a text as the name, type or owner of an entry; nil when it does not.
   package static func excess(_ field: String, _ text: String?) -> String? {

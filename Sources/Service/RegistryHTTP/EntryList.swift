@@ -18,7 +18,8 @@ struct EntryList: Sendable {
     case newest
   }
 
-  private var scan: EntryScan
+  private var scan: RecordScan
+  private let request: ListRequest
   private let search: TextSearch?
   private var source = Source.first(nil)
   private let fields: HTTPFields
@@ -36,7 +37,8 @@ struct EntryList: Sendable {
       guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("driveKey is a key, not \(text)") }
       request.driveKey = key
     }
-    scan = EntryScan(request, maximumCheckCount: Self.maximumCheckCount)
+    self.request = request
+    scan = RecordScan(request.query, maximumCheckCount: Self.maximumCheckCount)
     search = try query["search"].map { text throws(Refusal) in try TextSearch(text) }
     if let text = query["at"] { source = .named(try ViewState(text)) }
     parameters =
@@ -52,8 +54,12 @@ struct EntryList: Sendable {
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
-    let page = try service.share { try list.scan.advance(in: database, work: &$0) { search?.matches($0) ?? true } }
-    guard let page else { return .more(list.step) }
+    let page = try service.share { work in
+      try list.scan.advance(in: database.database, work: &work) {
+        Entry($0).map { request.wants($0) && search?.matches($0) ?? true } == true
+      }
+    }
+    guard let page = page.map({ ListResponse($0) }) else { return .more(list.step) }
     var object = JSONObject([("entries", .array(try page.entries.map { try EntryForm.json($0) }))])
     if let next = page.next { object["next"] = .string(next) }
     var response = HTTPResponse.json(.object(object), .ok, tag)

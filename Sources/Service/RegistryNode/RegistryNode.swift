@@ -10,7 +10,7 @@ public import Registry
 
 /// # Registry node
 ///
-/// One node of a registry over a store: the base with the registry's rules, and its database. ``RegistryService``
+/// One node of a registry, or of any other database, over a store: the base with its rule, and the records. ``RegistryService``
 /// answers calls to it.
 ///
 /// | what | where in the store |
@@ -20,8 +20,8 @@ public import Registry
 /// | the key pair of the RPC server | key pair `public-key` of the root, so that the address survives a restart |
 /// | `node.lock` | locked by the process that is the node; holds its process id |
 ///
-/// A new registry starts with a log entry without a value. The first entry of a base gives its view a new key, so
-/// this entry settles the key before any caller reads it.
+/// A new registry starts with a log entry without a value, and any other database with its definition. The first entry
+/// of a base gives its view a new key, so this entry settles the key before any caller reads it.
 ///
 /// A batch of calls is one transaction. The node appends the values of all writes as one atomic batch, orders them,
 /// applies them to the view and commits. Then it answers the reads of the batch, and only after that does it send any
@@ -44,9 +44,19 @@ public final class RegistryNode {
   ///   - store: the root of the store.
   ///   - bootstrap: the key of the registry; nil for the one that the store remembers, or a new one.
   /// - Throws: ``StoreError``, ``AutobaseError``, ``RegistryNodeError``.
-  public init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
+  public convenience init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
+    try self.init(store, bootstrap: bootstrap, founding: nil, programs: nil)
+  }
+
+  /// - Parameters:
+  ///   - founding: the definition of the database, if a new one is created; nil for a registry.
+  ///   - programs: carries out the operations that the definition leaves to programs.
+  package init(
+    _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, programs: (any OperationPrograms)?
+  ) throws {
     self.store = store
     application = RegistryApplication()
+    application.programs = programs
     let logs = store.namespace(Self.namespace)
     if let bootstrap, let known = try Self.baseKey(in: store), known != bootstrap {
       throw RegistryNodeError.otherRegistry(expected: bootstrap, found: known)
@@ -55,14 +65,19 @@ public final class RegistryNode {
     let application = application
     func open() throws -> Autobase {
       let base = try Autobase(logs, application, key: bootstrap)
-      if !store.isReadOnly, base.info.members == 0, base.isWritable { try base.appendAck() }
+      guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
+      if let founding, !founding.isRegistry {
+        try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())
+      } else {
+        try base.appendAck()
+      }
       return base
     }
     // One transaction, so that only one of several processes that open an empty store creates the registry.
     base = try store.isReadOnly ? open() : store.write(open)
     if !store.isReadOnly {
-      do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable {
-        // Peers have the missing data. The node must start to be able to fetch it.
+      do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply {
+        // The node must start to be able to fetch the missing data, and to say which program it lacks.
       }
     }
     view = try application.database(base)
@@ -72,6 +87,14 @@ public final class RegistryNode {
       serverKeyPair = nil
     }
     try noticeOlderDatabase()
+  }
+
+  /// The records of the database, whichever it is.
+  package var records: DatabaseView { view.records }
+
+  /// The newest definition that is signed. Writes that use a later one could lose their meaning in another order.
+  package func definition() throws -> Definition {
+    try records.definition(at: base.view(RegistryView.name).signedLength)
   }
 
   /// The namespace of the store that holds the base.

@@ -33,7 +33,7 @@ struct ConfirmCommand: ParsableCommand {
   /// - Returns: the named members, or all members in doubt when the user named none.
   private func confirm(_ node: RegistryNode) throws -> [Fixed32] {
     guard !writers.isEmpty else {
-      return try node.membersInDoubt(aboutReplacementOf: [])?.members.map(\.key) ?? []
+      return try node.membersInDoubt(about: .reindex)?.members.map(\.key) ?? []
     }
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key))
     guard let local = node.localKey, members.contains(local) else { throw AutobaseError.notWritable }

@@ -13,5 +13,10 @@ struct InitCommand: ParsableCommand {
     help: ArgumentHelp("The registry's key: join it instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
-  func run() throws { try Setup(location: location, options: options, bootstrap: bootstrap?.key).perform() }
+  @Option(help: ArgumentHelp("Create a database of your own from this description.", valueName: "file"))
+  var schema: String?
+
+  func run() throws {
+    try Setup(location: location, options: options, bootstrap: bootstrap?.key, schema: schema).perform()
+  }
 }

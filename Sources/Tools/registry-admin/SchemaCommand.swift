@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import JSON
+import RegistryCalls
 import ToolKit
 
 struct SchemaCommand: ParsableCommand {
@@ -84,7 +85,7 @@ extension SchemaCommand {
 
     func run() throws {
       let output = Output.standard()
-      try output.write(Specification.registry.text(of: file) ?? "")
+      try output.write(Definition.registry.specification.text(of: file) ?? "")
       try output.flush()
     }
   }

@@ -110,7 +110,9 @@ import Testing
     #expect(try Confirmations(decoding: bytes) == confirmations)
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
-    #expect(RegistryOperation.ids.max() == IndexerReplacement.id, "`confirm` asks about the newest operation")
+    #expect(
+      RegistryOperation.ids.max() == DatabaseOperation.Common.reindex.rawValue,
+      "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }
     }

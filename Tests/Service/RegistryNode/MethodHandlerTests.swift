@@ -6,9 +6,10 @@ import Testing
 @Suite struct MethodHandlerTests {
   /// Callers and nodes read two tables, in two modules.
   @Test func eachMethodHasAHandlerOfItsKind() {
-    #expect(Set(RegistryMethod.all.map(\.name)) == Set(MethodHandler.all.keys))
+    let handlers = MethodHandler.common.merging(MethodHandler.registry) { first, _ in first }
+    #expect(Set(RegistryMethod.all.map(\.name)) == Set(handlers.keys))
     for method in RegistryMethod.all {
-      let writes = if case .write = MethodHandler.all[method.name] { true } else { false }
+      let writes = if case .write = handlers[method.name] { true } else { false }
       #expect(writes == (method.need != .read), "\(method.name)")
     }
   }

@@ -1,15 +1,7 @@
 public import Autobase
-public import CompactEncoding
-
-extension ApplyHost: RegistryHost {
-  /// Makes a key a writer and an indexer.
-  public func addIndexer(_ key: Fixed32) throws { try addWriter(key, isIndexer: true) }
-
-  /// Replaces the indexers without their votes.
-  public func replaceIndexers(by keys: [Fixed32], from system: Checkout) throws -> Bool {
-    try fork(indexers: keys, from: system)
-  }
-}
+import ByteCoding
+package import Database
+import Definitions
 
 /// Applies the registry's rule in a base. The base has a single view, the registry's database.
 public final class RegistryApplication: Application {
@@ -18,6 +10,9 @@ public final class RegistryApplication: Application {
   /// The rule, which counts the outcomes of all operations. Operations that are applied again are counted again.
   public private(set) var rule = RegistryApply()
   private var view: (log: View, database: RegistryView)?
+
+  /// Carries out the operations that a database leaves to programs.
+  package var programs: (any OperationPrograms)?
 
   public init() {}
 
@@ -28,7 +23,11 @@ public final class RegistryApplication: Application {
   /// Applies the operations of one batch.
   public func apply(_ nodes: [AppliedNode], _ host: ApplyHost) throws {
     let database = database(over: try host.view(RegistryView.name))
-    for node in nodes { try rule.apply(node.value, to: database, host: host) }
+    for node in nodes {
+      let origin = DatabaseRule.Origin(
+        Ticket(writer: node.from, length: node.length), isFirst: node.length == 1 && node.from == host.key)
+      try rule.apply(node.value, from: origin, to: database, host: host, programs: programs)
+    }
   }
 
   private func database(over log: View) -> RegistryView {

@@ -1,24 +1,4 @@
-public import Autobase
-public import CompactEncoding
-
-/// The changes that an operation can make to the base.
-public protocol RegistryHost {
-  /// Makes a key a writer and an indexer.
-  func addIndexer(_ key: Fixed32) throws
-  /// Removes a writer that ``isRemovable(_:)`` allows to remove.
-  func removeWriter(_ key: Fixed32) throws
-  /// Whether the writer can be removed: it is not the only indexer.
-  func isRemovable(_ key: Fixed32) -> Bool
-  /// Replaces the indexers without their votes, from a state of the base on.
-  ///
-  /// - Returns: false when this is not a state of the base, or not a final one.
-  func replaceIndexers(by keys: [Fixed32], from system: Checkout) throws -> Bool
-}
-
-extension RegistryHost {
-  /// Does nothing, for hosts that cannot replace indexers.
-  public func replaceIndexers(by keys: [Fixed32], from system: Checkout) throws -> Bool { false }
-}
+public import Database
 
 /// The rule that turns ordered operations into the registry's view. See the module's head comment.
 public struct RegistryApply: Sendable {
@@ -51,36 +31,17 @@ public struct RegistryApply: Sendable {
   public mutating func apply(
     _ message: [UInt8], to view: RegistryView, host: some RegistryHost
   ) throws -> Outcome {
-    let outcome = try Self.outcome(message, view, host)
-    counts[outcome, default: 0] += 1
-    return outcome
+    try apply(message, from: nil, to: view, host: host, programs: nil)
   }
 
-  private static func outcome(
-    _ message: [UInt8], _ view: RegistryView, _ host: some RegistryHost
+  @discardableResult
+  package mutating func apply(
+    _ message: [UInt8], from origin: DatabaseRule.Origin?, to view: RegistryView, host: some RegistryHost,
+    programs: (any OperationPrograms)?
   ) throws -> Outcome {
-    let operation: RegistryOperation
-    do {
-      operation = try RegistryOperation(decoding: message)
-    } catch {
-      guard case .unknown(_, let id) = error else { return .undecodable }
-      guard id == IndexerReplacement.id else { return .unknownOperation }
-      guard let replacement = try? IndexerReplacement(decoding: message) else { return .undecodable }
-      // After the replacement this operation is applied again, on the new indexers' core, where it has no effect.
-      _ = try host.replaceIndexers(by: replacement.indexers, from: replacement.system)
-      return .applied
-    }
-    switch operation {
-    case .putEntry(let entry): try view.put(entry)
-    case .deleteEntry(let name): try view.delete(name.name)
-    case .addWriter(let writer):
-      guard let key = writer.key else { return .wrongKeyLength }
-      try host.addIndexer(key)
-    case .removeWriter(let writer):
-      guard let key = writer.key else { return .wrongKeyLength }
-      guard host.isRemovable(key) else { return .notRemovable }
-      try host.removeWriter(key)
-    }
-    return .applied
+    let result = try DatabaseRule(programs: programs).apply(message, from: origin, to: view.records, host: host)
+    let outcome = Outcome(rawValue: result.rawValue) ?? .applied
+    counts[outcome, default: 0] += 1
+    return outcome
   }
 }

@@ -1,4 +1,5 @@
 public import CompactEncoding
+import Definitions
 
 /// An operation of the registry, as a writer appends it to its log: `uint` id ‖ request.
 ///
@@ -18,8 +19,8 @@ public enum RegistryOperation: Sendable, Hashable {
   case removeWriter(WriterKey)
   case deleteEntry(EntryName)
 
-  /// The ids of all operations, including ``IndexerReplacement``.
-  public static let ids: [UInt64] = [0, 1, 2, 3, IndexerReplacement.id]
+  /// The ids of all operations, including ``IndexerReplacement`` and the others that every database has.
+  public static let ids: [UInt64] = ([1, 3] + DatabaseOperation.Common.allCases.map(\.rawValue)).sorted()
 
   /// The number at the start of the message.
   public var id: UInt64 {

@@ -1,49 +1,34 @@
 public import CompactEncoding
+package import Database
+package import Definitions
 public import HyperDB
-import Hyperbee
 public import Hypercore
 import IndexEncoder
+public import RegistryCalls
 
 /// The database of a registry: its entries by name, drive key, type and owner.
 public final class RegistryView {
+  /// The same log, for any database.
+  package let records: DatabaseView
+
   /// The underlying database.
   public let database: HyperDB
 
   /// Makes the registry's database in a log, which may be empty.
-  public init(_ log: any ReadableLog) {
-    let bee = Hyperbee(log, options: Hyperbee.Options(cachedNodes: Self.cachedNodes))
-    database = HyperDB(bee, RegistrySpecification.database, autoUpdate: true)
-  }
+  public convenience init(_ log: any ReadableLog) { self.init(DatabaseView(log, initial: .registry)) }
 
-  private init(_ database: HyperDB) { self.database = database }
-
-  /// 15 MB for tree nodes: all of about 40,000 entries, or the upper levels of some million.
-  private static let cachedNodes = 10_000
+  private init(_ records: DatabaseView) { (self.records, database) = (records, records.initialDatabase) }
 
   /// The name of the view in a base.
   public static let name = "db-view"
 
-  static let entries = "@registry/entry"
-  private static let byDriveKey = "@registry/entry-by-drive-key"
-  private static let byType = "@registry/entry-by-type"
-  private static let byOwner = "@registry/entry-by-owner"
+  static let entries = RecordCollection.entries.fullName
 
   /// A copy that later changes do not affect.
-  public func snapshot() throws -> RegistryView { RegistryView(try database.snapshot()) }
+  public func snapshot() throws -> RegistryView { RegistryView(DatabaseView(try database.snapshot(), .registry)) }
 
   /// The database as it was when its log had `length` blocks; nil unless a transaction ended there.
-  public func at(_ length: UInt64) throws -> RegistryView? {
-    let log = database.bee.log
-    return try log.reading {
-      guard length <= log.length else { return nil }
-      // The last block of a transaction belongs to a record, never to an index.
-      if length > 1, length < log.length {
-        let last = Bounds(gte: Int64(length) - 1, lt: Int64(length))
-        if try database.changes(last).collect().isEmpty { return nil }
-      }
-      return RegistryView(HyperDB(database.bee.at(length), database.schema))
-    }
-  }
+  public func at(_ length: UInt64) throws -> RegistryView? { try records.at(length).map { RegistryView($0) } }
 
   // MARK: Writing
 
@@ -69,26 +54,28 @@ public final class RegistryView {
 
   /// The entry of a drive; nil when there is none. If several entries have the same drive, the first by name.
   public func get(driveKey: Fixed32) throws -> Entry? {
-    try database.findOne(Self.byDriveKey, .exactly(Self.filter("driveKey", .fixed32(driveKey)))).flatMap { Entry($0) }
+    let filter = Value.object([("driveKey", .fixed32(driveKey))])
+    return try database.findOne("\(Self.entries)-by-drive-key", .exactly(filter)).flatMap { Entry($0) }
   }
 
   /// All entries of a type, in the order of their names.
-  public func entries(ofType type: String) throws -> [Entry] { try all(Self.byType, "type", type) }
+  public func entries(ofType type: String) throws -> [Entry] { try all("type", type) }
 
   /// All entries of an owner, in the order of their names. "" selects the entries without an owner.
-  public func entries(ofOwner owner: String) throws -> [Entry] { try all(Self.byOwner, "owner", owner) }
+  public func entries(ofOwner owner: String) throws -> [Entry] { try all("owner", owner) }
 
   /// The number of entries. Takes as long as reading all tree nodes; see ``EntryCount``.
   public func count() throws -> Int { try database.count(Self.entries) }
 
-  private func all(_ index: String, _ field: String, _ text: String) throws -> [Entry] {
-    try database.find(index, .exactly(Self.filter(field, .string(text)))).collect().compactMap { Entry($0) }
+  private func all(_ field: String, _ text: String) throws -> [Entry] {
+    try database.find("\(Self.entries)-by-\(field)", .exactly(.object([(field, .string(text))]))).collect()
+      .compactMap { Entry($0) }
   }
 
   /// The size in bytes at which a page of entries ends.
-  public static let maximumPageSize = 512 << 10
+  public static let maximumPageSize = RecordScan.maximumPageSize
   /// The maximum number of entries that are checked for one page.
-  public static let maximumScan = 10_000
+  public static let maximumScan = RecordScan.maximumCheckCount
 
   /// One page of the entries that pass all filters of a request, in the order of their names, and the name to continue
   /// from.
@@ -99,38 +86,39 @@ public final class RegistryView {
 
   /// One page of the entries that pass all filters of a request and another one; see ``list(_:)``.
   public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool) throws -> ListResponse {
-    var (scan, work) = (EntryScan(request), Int.max)
-    while true { if let page = try scan.advance(in: self, work: &work, where: isWanted) { return page } }
-  }
-
-  /// The records among which the entries of a request are.
-  func candidates(_ request: ListRequest) throws -> RecordIterator {
-    let (name, filter) = Self.selection(request)
-    var bounds = Bounds<Value>(gte: filter, lte: filter)
-    if let after = request.after {
-      let position = Self.join(filter, after)
-      if request.reverse { bounds.lt = position } else { bounds.gt = position }
+    var (scan, work) = (RecordScan(request.query), Int.max)
+    let page = try scan.advance(in: database, work: &work) {
+      Entry($0).map { request.wants($0) && isWanted($0) } == true
     }
-    return try database.find(name, bounds, reverse: request.reverse)
-  }
-
-  /// The index to search and its filter. Uses the filter that is likely to leave the fewest entries.
-  private static func selection(_ request: ListRequest) -> (name: String, filter: Value?) {
-    if let key = request.driveKey { return (byDriveKey, filter("driveKey", .fixed32(key))) }
-    if let owner = request.owner { return (byOwner, filter("owner", .string(owner))) }
-    if let type = request.type { return (byType, filter("type", .string(type))) }
-    return (entries, nil)
-  }
-
-  private static func filter(_ field: String, _ value: Value) -> Value { .object([(field, value)]) }
-
-  private static func join(_ filter: Value?, _ name: String) -> Value {
-    .object((filter?.record.map { Array($0.members) } ?? []) + [("name", .string(name))])
+    return page.map { ListResponse($0) } ?? ListResponse(entries: [])
   }
 
   private static let nameLayout = Record.Layout(["name"])
 
-  private static func key(_ name: String) -> Value {
+  package static func key(_ name: String) -> Value {
     .object(Record(layout: nameLayout, values: [.string(name)]))
+  }
+}
+
+extension ListRequest {
+  /// The records among which the entries are. Uses the filter that is likely to leave the fewest.
+  package var query: RecordQuery {
+    let filters: [(index: String, field: String, value: Value?)] = [
+      ("by-drive-key", "driveKey", driveKey.map { .fixed32($0) }), ("by-owner", "owner", owner.map { .string($0) }),
+      ("by-type", "type", type.map { .string($0) }),
+    ]
+    let filter = filters.first { $0.value != nil }
+    let members = filter.map { [($0.field, $0.value ?? .null)] } ?? []
+    var query = RecordQuery(
+      .entries, index: filter.flatMap { RecordCollection.entries.index($0.index) },
+      bounds: filter == nil ? Bounds() : .exactly(.object(members)), limit: effectiveLimit, reverse: reverse)
+    if let after { query.continueAfter(.object(members + [("name", .string(after))])) }
+    return query
+  }
+}
+
+extension ListResponse {
+  package init(_ page: RecordScan.Page) {
+    self.init(entries: page.records.compactMap { Entry($0) }, next: page.last?["name"].string)
   }
 }

@@ -1,4 +1,5 @@
 public import CompactEncoding
+@_exported public import Definitions
 public import HyperDB
 public import Hyperdispatch
 public import Hyperschema
@@ -27,14 +28,10 @@ public enum RegistrySpecification {
   }
 
   /// The operations of the registry.
-  public static let dispatch: Dispatch = must {
-    try Dispatch(DispatchDefinition(dispatchFile), schema: schema)
-  }
+  public static let dispatch: Dispatch = Definition.registry.dispatch
 
   /// The collection of entries and its indexes.
-  public static let database: DatabaseSchema = must {
-    try DatabaseSchema(DatabaseDefinition(databaseFile), schema: schema)
-  }
+  public static let database: DatabaseSchema = Definition.registry.database
 
   /// The field names of an entry, shared by all entries as dynamic values.
   public static let entryLayout = Record.Layout(["name", "driveKey", "type", "description", "owner"])
@@ -43,4 +40,23 @@ public enum RegistrySpecification {
   static func must<T>(_ body: () throws -> T) -> T {
     do { return try body() } catch { preconditionFailure("the registry's own files do not compile: \(error)") }
   }
+}
+
+extension Definition {
+  package static let registry = RegistrySpecification.must {
+    let files = try Specification(
+      schema: RegistrySpecification.schema.definition, database: DatabaseDefinition(RegistrySpecification.databaseFile),
+      dispatch: DispatchDefinition(RegistrySpecification.dispatchFile))
+    return try Definition(text: text(files, name: "registry", version: 0))
+  }
+
+  /// The definition of a new database. The registry's own description gives the registry.
+  package static func first(_ description: Description) throws -> Definition {
+    (try? description.build(after: nil)) == registry.specification ? registry : try Definition(description, after: nil)
+  }
+}
+
+extension RecordCollection {
+  /// The only collection of the registry.
+  package static let entries = Definition.registry.collections[0]
 }

@@ -1,24 +1,34 @@
 import Autobase
-import ByteCoding
+import CompactEncoding
+import HyperDB
 import Registry
-import RegistryCalls
 
 /// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
 package final class CallProgress: @unchecked Sendable {
-  private var scan: EntryScan?
+  private var scan: RecordScan?
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
   private var writer: Fixed32?
 
   package init() {}
 
-  /// The reply to `list-entries`.
-  ///
-  /// - Throws: ``RegistryFailure/repliesAreLarge`` when the work is used up before.
-  func list(_ request: ListRequest, in view: RegistryView, work: inout Int) throws -> ListResponse {
-    if scan == nil { scan = EntryScan(request) }
-    guard let page = try scan?.advance(in: view, work: &work) else { throw RegistryFailure.repliesAreLarge }
+  /// - Throws: ``RegistryFailure/repliesAreLarge`` when the work is used up before the page is complete.
+  func page(
+    _ query: RecordQuery, in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool
+  ) throws
+    -> RecordScan.Page
+  {
+    if scan == nil { scan = RecordScan(query) }
+    guard let page = try scan?.advance(in: database, work: &work, where: isWanted) else {
+      throw RegistryFailure.repliesAreLarge
+    }
     return page
+  }
+
+  /// Makes ``isSigned(by:)`` wait for one write.
+  func follow(_ ticket: Ticket) {
+    guard goal == nil else { return }
+    (goal, writer) = (SigningGoal([Checkout(key: ticket.writer, length: ticket.length)]), ticket.writer)
   }
 
   /// Makes ``isSigned(by:)`` wait for what a node had when it gave its status.

@@ -1,43 +1,20 @@
-import ByteCoding
+import CompactEncoding
+import JSON
 import Registry
-import RegistryCalls
 
-/// What a node does for a ``RegistryMethod``.
+/// What a node does for a method.
 enum MethodHandler: Sendable {
   /// Computes the reply to a request from the stored data.
   typealias Answer = @Sendable (RegistryService, RegistryService.Call) throws -> [UInt8]
-  /// Decides which operations a request appends. ``WriteBatch`` checks them. The reply is empty.
-  typealias Operations = @Sendable (inout WriteBatch, [UInt8]) throws -> [RegistryOperation]
+  /// Appends the operations of a request.
+  typealias Operations = @Sendable (inout WriteBatch, [UInt8]) throws -> Void
 
   case read(Answer)
-  /// `looksAtEntries`: whether the operations depend on the stored entries.
-  case write(Operations, looksAtEntries: Bool)
+  /// `looksAtRecords`: whether the operations depend on the stored records.
+  case write(Operations, looksAtRecords: Bool)
 
-  /// The handlers, by the names of their methods.
-  static let all: [String: MethodHandler] = [
-    "put-entry": writing { (_, entry: Entry) in [.putEntry(entry)] },
-    "ensure-entry": writing(looksAtEntries: true) { (batch, entry: Entry) in
-      // Compare bytes: two texts can look the same and still differ.
-      try batch.entry(entry.name)?.encoded() == entry.encoded() ? [] : [.putEntry(entry)]
-    },
-    "rename-entry": writing(looksAtEntries: true) { (batch, names: Renaming) in
-      guard var entry = try batch.entry(names.name) else {
-        throw RegistryFailure.refused("There is no entry \(names.name)", code: "NO_SUCH_ENTRY")
-      }
-      guard try batch.entry(names.newName) == nil else {
-        throw RegistryFailure.refused("There already is an entry \(names.newName)", code: "NAME_TAKEN")
-      }
-      entry.name = names.newName
-      return [.deleteEntry(EntryName(names.name)), .putEntry(entry)]
-    },
-    "delete-entry": writing { (_, name: EntryName) in [.deleteEntry(name)] },
-    "get-entry": reading { (view, request: EntryName) in EntryResult(try view.get(request.name)) },
-    "get-entry-by-drive-key": reading { (view, request: DriveKey) in EntryResult(try view.get(driveKey: request.key)) },
-    "list-entries": .read { service, call in
-      let (request, view): (ListRequest, _) = (try decode(call.value), service.node.view)
-      guard let progress = call.progress else { return try view.list(request).encoded() }
-      return try service.share(of: call.caller) { try progress.list(request, in: view, work: &$0) }.encoded()
-    },
+  /// The handlers of the rows of ``RegistryMethod/all`` that every database has.
+  static let common: [String: MethodHandler] = [
     RegistryMethod.waitSigned: .read { service, call in
       let progress = call.progress ?? CallProgress()
       if !call.value.isEmpty { try progress.follow(decode(call.value), at: service.node) }
@@ -46,24 +23,103 @@ enum MethodHandler: Sendable {
     },
     "status": .read { service, _ in try service.status().encoded() },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
-    "add-writer": writing { (_, writer: WriterKey) in [.addWriter(writer)] },
-    "remove-writer": writing { (_, writer: WriterKey) in [.removeWriter(writer)] },
+    "add-writer": writing { (batch, writer: WriterKey) in try batch.addWriter(writer) },
+    "add-plain-writer": writing { (batch, writer: WriterKey) in try batch.addPlainWriter(writer) },
+    "remove-writer": writing { (batch, writer: WriterKey) in try batch.removeWriter(writer) },
   ]
 
-  private static func reading<Request: CompactDecodable & SendableMetatype>(
-    _ handler: @escaping @Sendable (RegistryView, Request) throws -> any CompactEncodable
-  ) -> MethodHandler {
-    .read { service, call in try handler(service.node.view, decode(call.value)).encoded() }
+  /// The handlers of the other rows, which only the registry has.
+  static let registry: [String: MethodHandler] = [
+    "put-entry": writing { (batch, entry: Entry) in try batch.appendEach([Change(.put, .entries, entry.value)]) },
+    "ensure-entry": writing(looksAtRecords: true) { (batch, entry: Entry) in
+      // Compare bytes: two texts can look the same and still differ.
+      guard try batch.entry(entry.name)?.encoded() != entry.encoded() else { return }
+      try batch.appendEach([Change(.put, .entries, entry.value)])
+    },
+    "rename-entry": writing(looksAtRecords: true) { (batch, names: Renaming) in
+      guard var entry = try batch.entry(names.name) else {
+        throw RegistryFailure.refused("There is no entry \(names.name)", code: "NO_SUCH_ENTRY")
+      }
+      guard try batch.entry(names.newName) == nil else {
+        throw RegistryFailure.refused("There already is an entry \(names.newName)", code: "NAME_TAKEN")
+      }
+      entry.name = names.newName
+      try batch.appendEach([
+        Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value),
+      ])
+    },
+    "delete-entry": writing { (batch, key: EntryName) in
+      try batch.appendEach([Change(.delete, .entries, RegistryView.key(key.name))])
+    },
+    "get-entry": .read { service, call in
+      EntryResult(try service.node.view.get((decode(call.value) as EntryName).name)).encoded()
+    },
+    "get-entry-by-drive-key": .read { service, call in
+      EntryResult(try service.node.view.get(driveKey: (decode(call.value) as DriveKey).key)).encoded()
+    },
+    "list-entries": .read { service, call in
+      let request: ListRequest = try decode(call.value)
+      return ListResponse(try service.page(request.query, for: call) { Entry($0).map(request.wants) == true }).encoded()
+    },
+  ]
+
+  init(_ method: DatabaseMethod, of definition: Definition) {
+    switch method {
+    case .describe: self = .read { _, _ in definition.text }
+    case .write: self = Self.writingJSON { try $0.append(definition.changes($1), asOne: true) }
+    case .put(let collection):
+      self = Self.writingJSON { try $0.append([Change(.put, collection, collection.record($1))]) }
+    case .delete(let collection):
+      self = Self.writingJSON { try $0.append([Change(.delete, collection, collection.key($1))]) }
+    case .program(let program):
+      self = Self.writingJSON { try $0.run(program, definition.types.stored($1, program.requestType).bytes) }
+    case .get(let collection):
+      self = .read { service, call in
+        let record = try service.node.records.get(collection, collection.key(Self.json(call.value)))
+        return try (record.map { try collection.json($0) } ?? .null).utf8()
+      }
+    case .list(let collection):
+      self = .read { service, call in
+        let query = try RecordQuery(Self.json(call.value), of: collection)
+        return try service.page(query, for: call).json(for: query).utf8()
+      }
+    case .outcome:
+      self = .read { service, call in
+        let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallProgress())
+        progress.follow(ticket)
+        guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
+        try service.node.records.refusal(of: ticket).map { throw $0 }
+        return Array("{}".utf8)
+      }
+    }
   }
 
   private static func writing<Request: CompactDecodable & SendableMetatype>(
-    looksAtEntries: Bool = false,
-    _ handler: @escaping @Sendable (inout WriteBatch, Request) throws -> [RegistryOperation]
+    looksAtRecords: Bool = false, _ handler: @escaping @Sendable (inout WriteBatch, Request) throws -> Void
   ) -> MethodHandler {
-    .write({ batch, bytes in try handler(&batch, decode(bytes)) }, looksAtEntries: looksAtEntries)
+    .write({ batch, bytes in try handler(&batch, decode(bytes)) }, looksAtRecords: looksAtRecords)
+  }
+
+  private static func writingJSON(
+    _ handler: @escaping @Sendable (inout WriteBatch, JSON) throws -> Void
+  ) -> MethodHandler {
+    .write({ batch, bytes in try handler(&batch, json(bytes)) }, looksAtRecords: true)
   }
 
   private static func decode<T: CompactDecodable>(_ bytes: [UInt8]) throws(RegistryFailure) -> T {
     do { return try T(decoding: bytes) } catch { throw .undecodable("\(error)") }
+  }
+
+  /// No bytes stand for an object without members.
+  static func json(_ bytes: [UInt8]) throws(RegistryFailure) -> JSON {
+    do { return bytes.isEmpty ? .object(JSONObject()) : try JSON(parsingExactly: bytes) } catch {
+      throw .undecodable("\(error)")
+    }
+  }
+}
+
+extension WriteBatch {
+  mutating func entry(_ name: String) throws -> Entry? {
+    try record(of: .entries, key: RegistryView.key(name)).flatMap { Entry($0) }
   }
 }

@@ -1,7 +1,7 @@
 import Autobase
 public import Corestore
 import Hypercore
-import RegistryCalls
+import Registry
 
 /// Why a call failed, or why a node cannot continue. A failed call has written nothing.
 public enum RegistryFailure: Error, Sendable, Hashable {
@@ -66,6 +66,9 @@ extension RegistryFailure {
   init(_ error: any Error) {
     switch error {
     case let failure as RegistryFailure: self = failure
+    case let error as FormError: self = .refused("\(error)", code: "BAD_REQUEST")
+    case let refusal as WriteRefusal: self = .refused("\(refusal)", code: refusal.code.rawValue)
+    case is CannotApply: self = .refused("\(error)", code: FailureCode.cannotApply)
     case AutobaseError.notWritable: self = .refused("\(error)", code: "NOT_WRITABLE")
     case is AutobaseError: self = .refused("\(error)", code: "AUTOBASE_ERROR")
     case LogError.blockNotAvailable(let index, let length):

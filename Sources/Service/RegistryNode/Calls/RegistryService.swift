@@ -1,6 +1,8 @@
 import Autobase
 public import ByteCoding
+import CompactEncoding
 import Corestore
+import JSON
 public import Registry
 
 /// Answers batches of calls to a registry node; see ``RegistryNode`` for the order of commits and replies.
@@ -22,7 +24,16 @@ public final class RegistryService {
     /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
     package var progress: CallProgress?
     /// Answers the call instead of a method, which then only names it.
-    var answer: MethodHandler.Answer?
+    var handler: MethodHandler?
+
+    /// Whether the call may change the database.
+    package var writes: Bool {
+      switch handler {
+      case .read: false
+      case .write: true
+      case nil: RegistryMethod.writes(method)
+      }
+    }
 
     public init(caller: Fixed32, isLocal: Bool = false, method: String, value: [UInt8]) {
       self.caller = caller
@@ -43,7 +54,15 @@ public final class RegistryService {
     /// - Parameter name: must not be the name of a method.
     public init(named name: String, _ answer: @escaping @Sendable (RegistryService) throws -> [UInt8]) {
       self.init(right: .read, method: name, value: [])
-      self.answer = { service, _ in try answer(service) }
+      handler = .read { service, _ in try answer(service) }
+    }
+
+    /// A write that no method makes. Its reply is a ``Ticket``, or empty if no other order can refuse it.
+    package init(
+      named name: String, right: RegistryRights.Need, writing: @escaping @Sendable (inout WriteBatch) throws -> Void
+    ) {
+      self.init(right: right, method: name, value: [])
+      handler = .write({ batch, _ in try writing(&batch) }, looksAtRecords: true)
     }
   }
 
@@ -86,21 +105,17 @@ public final class RegistryService {
     var results = [Result<[UInt8], RegistryFailure>](repeating: .success([]), count: calls.count)
     var reads: [(index: Int, answer: MethodHandler.Answer)] = []
     var writes: [(index: Int, operations: MethodHandler.Operations)] = []
-    var looksAtEntries = false
+    var looksAtRecords = false
     shares = [:]
     for (index, call) in calls.enumerated() {
       do throws(RegistryFailure) {
-        if let answer = call.answer {
-          reads.append((index, answer))
-          continue
-        }
         switch try admit(call) {
         case .read(let answer): reads.append((index, answer))
         case .write(let operations, let looks):
           writes.append((index, operations))
-          looksAtEntries = looksAtEntries || looks
+          looksAtRecords = looksAtRecords || looks
         }
-        looksAtEntries = looksAtEntries || call.condition != nil
+        looksAtRecords = looksAtRecords || call.condition != nil
       } catch {
         results[index] = .failure(error)
       }
@@ -113,20 +128,18 @@ public final class RegistryService {
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
           if let condition = calls[index].condition { try condition.check(batch.entry(condition.name)) }
-          try batch.append(operations(&batch, calls[index].value))
-        } catch let error as RegistryFailure {
-          results[index] = .failure(error)
+          try operations(&batch, calls[index].value)
+          if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
+        } catch  where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply {
+          results[index] = .failure(RegistryFailure(error))
         }
       }
-      if isReadingOnly { throw RegistryFailure.writtenByOthers }
-      let operations = batch.operations.map { $0.encoded() }
-      if operations.isEmpty { try node.base.advance() } else { try node.base.append(operations) }
+      try batch.flush()
     }
-
     do throws(RegistryFailure) {
       try attempt {
-        guard looksAtEntries, !isReadingOnly else { return try append() }
-        // One transaction, so that no other process changes the entries between reading them and the commit.
+        guard looksAtRecords, !isReadingOnly else { return try append() }
+        // One transaction, so that no other process changes the records between reading them and the commit.
         try node.store.write {
           try node.base.advance()
           try append()
@@ -149,7 +162,7 @@ public final class RegistryService {
     return results
   }
 
-  /// Lends out the work that a caller may still cause in this batch, in the unit of ``EntryScan``: about 10 ms in all.
+  /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
   /// Callers without a key share one amount.
   package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
     var work = shares[caller] ?? 512
@@ -157,19 +170,57 @@ public final class RegistryService {
     return try body(&work)
   }
 
-  private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {
-    guard let method = RegistryMethod.named(call.method), let handler = MethodHandler.all[method.name],
-      method.reply != .json || describe != nil
-    else {
-      throw .unknownMethod(call.method)
+  /// A page of records. A call that can be made again gets it in parts.
+  func page(
+    _ query: RecordQuery, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
+  ) throws
+    -> RecordScan.Page
+  {
+    try requireComplete(query)
+    let database = try node.records.database()
+    var all = Int.max
+    guard let progress = call.progress else {
+      return try CallProgress().page(query, in: database, work: &all, where: isWanted)
     }
-    let isAllowed =
-      call.provenRight.map { $0.includes(method.need) }
-      ?? rights.allow(call.caller, isLocal: call.isLocal, method.need)
+    return try share(of: call.caller) { try progress.page(query, in: database, work: &$0, where: isWanted) }
+  }
+
+  /// Refuses a query whose answer would lack records.
+  package func requireComplete(_ query: RecordQuery) throws {
+    guard try node.records.isIncomplete(for: query) else { return }
+    throw RegistryFailure.refused(
+      "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
+        + "running, run it again", code: "INDEX_INCOMPLETE")
+  }
+
+  private func handler(of call: Call) throws -> MethodHandler {
+    if let handler = call.handler { return handler }
+    if let handler = MethodHandler.common[call.method], call.method != "node-status" || describe != nil {
+      return handler
+    }
+    let (definition, ofRegistry) = (try node.definition(), MethodHandler.registry[call.method])
+    if definition.isRegistry, let ofRegistry { return ofRegistry }
+    if call.method == DatabaseMethod.describe.name, node.base.info.members == 0 {
+      throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")
+    }
+    let method = definition.method(call.method)
+    if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
+      throw RegistryFailure.refused(
+        "This is the database \(definition.name), not a registry; its methods take JSON: "
+          + definition.methodNames.joined(separator: ", "), code: FailureCode.otherSchema)
+    }
+    guard let method else { throw RegistryFailure.unknownMethod(call.method) }
+    return MethodHandler(method, of: definition)
+  }
+
+  private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {
+    let handler = try attempt { try self.handler(of: call) }
+    let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
+    let isAllowed = call.provenRight.map { $0.includes(need) } ?? rights.allow(call.caller, isLocal: call.isLocal, need)
     guard isAllowed else {
       throw .refused("Not authorized", code: "NOT_AUTHORIZED")
     }
-    guard method.need == .read || call.value.count <= Self.maximumOperationSize else {
+    guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw .refused(
         "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", code: "TOO_LARGE")
     }
@@ -179,12 +230,12 @@ public final class RegistryService {
   func status() throws -> Status { try node.status(peers: peerCount, software: software) }
 
   private func attempt<R>(_ body: () throws -> R) throws(RegistryFailure) -> R {
-    do { return try body() } catch AutobaseError.notWritable where node.base.isRecovering {
+    do { return try body() } catch {
+      let error = (error as? WriteBatch.Failed)?.cause ?? error
+      guard case AutobaseError.notWritable = error, node.base.isRecovering else { throw RegistryFailure(error) }
       throw .refused(
         "Not writable: the end of the node's log may be lost, and its peers have not yet confirmed where it ends",
         code: "NOT_WRITABLE")
-    } catch {
-      throw RegistryFailure(error)
     }
   }
 }

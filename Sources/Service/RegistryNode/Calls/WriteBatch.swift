@@ -1,66 +1,172 @@
-import ByteCoding
+import Autobase
+package import CompactEncoding
+package import Definitions
+import Hypercore
 import Registry
 
 /// The operations that the calls of one transaction append, collected call by call.
-struct WriteBatch {
+///
+/// It refuses operations that would not hold here, so that the caller learns of it and the log stays free of them, and
+/// operations that would crash the programs of other members. A call that is refused adds nothing.
+package struct WriteBatch {
   private let service: RegistryService
-  /// Whether another process is writing. The entries are then unknown until it has finished.
+  /// Whether another process is writing. The records are then unknown until it has finished.
   private let isReadingOnly: Bool
-  private(set) var operations: [RegistryOperation] = []
-  /// The entries changed by the first `seenCount` operations, by the bytes of their names.
-  private var changed: [[UInt8]: Entry?] = [:]
+  /// The operations that are not in the log yet.
+  private var waiting: [DatabaseOperation] = []
+  /// The records that the first `seenCount` of them change.
+  private var targets: Set<[UInt8]> = []
   private var seenCount = 0
-  /// The answer to the check of deletions, which is the same for every entry.
-  private var deletionDoubt: MembersInDoubt??
+  /// The changes of members in this transaction.
+  private var membership: [RegistryOperation] = []
+  /// The members that may not know an operation, by its id.
+  private var doubts: [UInt64: MembersInDoubt?] = [:]
+  /// Set by a write that another order of the log entries can still refuse.
+  var ticket: Ticket?
+
+  private var node: RegistryNode { service.node }
+  private var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
   init(_ service: RegistryService, isReadingOnly: Bool) {
     self.service = service
     self.isReadingOnly = isReadingOnly
   }
 
-  /// The entry with this name after the operations collected so far.
-  mutating func entry(_ name: String) throws -> Entry? {
+  /// Appends and applies the operations that wait, as one atomic batch.
+  mutating func flush() throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
-    for operation in operations[seenCount...] {
+    let messages = try waiting.map { try $0.encoded() }
+    (waiting, targets, seenCount) = ([], [], 0)
+    do {
+      if messages.isEmpty { try node.base.advance() } else { try node.base.append(messages) }
+    } catch {
+      throw Failed(cause: error)
+    }
+  }
+
+  /// The log has not taken the operations of earlier calls, so all calls fail.
+  struct Failed: Error { let cause: any Error }
+
+  // MARK: Records
+
+  /// A record after the operations so far.
+  package mutating func record(of collection: RecordCollection, key: Value) throws -> Value? {
+    try applyOperations(on: [Change(.delete, collection, key)])
+    return try node.records.get(collection, key)
+  }
+
+  /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
+  private mutating func applyOperations(on changes: [Change]) throws {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    for operation in waiting[seenCount...] {
       switch operation {
-      case .putEntry(let entry): changed[Array(entry.name.utf8)] = .some(entry)
-      case .deleteEntry(let name): changed[Array(name.name.utf8)] = .some(nil)
-      case .addWriter, .removeWriter: break
+      case .change(let change): targets.insert(try change.target())
+      case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
+      case .program: return try flush()
+      default: break
       }
     }
-    seenCount = operations.count
-    return try changed[Array(name.utf8)] ?? service.node.view.get(name)
+    seenCount = waiting.count
+    if try changes.contains(where: { try targets.contains($0.target()) }) { try flush() }
   }
 
-  /// Adds the operations of a call: all of them, or none when one is refused.
-  mutating func append(_ new: [RegistryOperation]) throws {
-    for operation in new { try check(operation) }
-    operations += new
-  }
-
-  /// Refuses operations that `apply` would ignore, so that the caller learns of it, and operations that would crash
-  /// the programs of other members.
-  private mutating func check(_ operation: RegistryOperation) throws {
-    switch operation {
-    case .putEntry(let entry):
-      if entry.name.isEmpty { throw RegistryFailure.refused("The entry has no name", code: "BAD_ENTRY") }
-      for (field, text) in [("name", entry.name), ("type", entry.type), ("owner", entry.owner)] {
-        guard let excess = RegistryMethod.excess(field, text) else { continue }
-        throw RegistryFailure.refused("The entry's \(excess)", code: "TOO_LARGE")
-      }
-    case .deleteEntry:
-      let doubt = try deletionDoubt ?? service.membersInDoubt?(operation)
-      deletionDoubt = .some(doubt)
-      try doubt.map { throw RegistryFailure($0) }
-    case .addWriter(let writer):
-      _ = try key(writer)
-      if let excess = try TooManyIndexers(after: operations + [operation], in: service.node) {
-        throw RegistryFailure.refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
-      }
-    case .removeWriter(let writer):
-      try checkRemoval(key(writer))
-      try service.membersInDoubt?(operation).map { throw RegistryFailure($0) }
+  /// Adds changes of which all hold, or none.
+  ///
+  /// - Parameter asOne: whether a single change without a condition is the operation `write`, too.
+  package mutating func append(_ changes: [Change], asOne: Bool = false) throws {
+    guard let first = changes.first else { return }
+    let isPlain = changes.count == 1 && first.condition == nil && !asOne
+    try checkKeys(changes)
+    if !isPlain { try requireKnown(.write) }
+    let mayBeRefused = changes.contains(where: \.mayBeRefused)
+    if mayBeRefused {
+      // Any record may have taken the key of a unique index.
+      if changes.contains(where: { $0.collection.indexes.contains(where: \.isUnique) }) { try flush() }
+      try applyOperations(on: changes)
+      try rule.check(changes, in: node.records)
     }
+    if isPlain { try appendEach(changes) } else { waiting.append(.write(changes)) }
+    if mayBeRefused { issueTicket() }
+  }
+
+  /// Adds an operation for each change, which all versions of the registry know.
+  mutating func appendEach(_ changes: [Change]) throws {
+    try checkKeys(changes)
+    if changes.contains(where: { $0.kind == .delete && $0.collection === RecordCollection.entries }) {
+      try requireKnown(.deleteEntry(EntryName("")))
+    }
+    waiting += changes.map { .change($0) }
+  }
+
+  /// Adds the operation of a program, which must accept it as the records are now.
+  mutating func run(_ program: Definition.Program, _ request: [UInt8]) throws {
+    try flush()
+    let changes = try rule.changes(of: program, request, in: node.records)
+    try checkKeys(changes)
+    try rule.check(changes, in: node.records)
+    waiting.append(.program(program, request: request))
+    issueTicket()
+  }
+
+  private mutating func issueTicket() {
+    ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+  }
+
+  private func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
+    for change in changes where change.kind == .put {
+      guard let flaw = change.collection.flaw(of: change.value) else { continue }
+      throw .refused("The \(flaw.text)", code: flaw.isTooLarge ? "TOO_LARGE" : "BAD_ENTRY")
+    }
+  }
+
+  // MARK: What members know
+
+  /// Whether writes with conditions can be decided in the common order.
+  package mutating func allKnowConditions() throws -> Bool { try doubt(about: .write) == nil }
+
+  private mutating func doubt(about operation: DatabaseOperation.Common) throws -> MembersInDoubt? {
+    if let known = doubts[operation.rawValue] { return known }
+    let doubt = service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation)
+    doubts[operation.rawValue] = .some(doubt)
+    return doubt
+  }
+
+  private mutating func requireKnown(_ operation: DatabaseOperation.Common) throws {
+    try doubt(about: operation).map { throw RegistryFailure($0) }
+  }
+
+  private mutating func requireKnown(_ operation: RegistryOperation) throws {
+    let doubt = try doubts[operation.id] ?? service.membersInDoubt?(operation)
+    doubts[operation.id] = .some(doubt)
+    try doubt.map { throw RegistryFailure($0) }
+  }
+
+  // MARK: Members
+
+  mutating func addWriter(_ writer: WriterKey) throws {
+    _ = try key(writer)
+    if let excess = try TooManyIndexers(after: membership + [.addWriter(writer)], in: node) {
+      throw RegistryFailure.refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
+    }
+    membership.append(.addWriter(writer))
+    waiting.append(.addWriter(writer.bytes))
+  }
+
+  mutating func addPlainWriter(_ writer: WriterKey) throws {
+    let key = try key(writer)
+    // For the quorum, an indexer that loses its vote is one that leaves.
+    let isIndexer = node.base.info.indexers.contains { $0.key == key }
+    if isIndexer { try checkRemoval(key) }
+    try requireKnown(.addPlainWriter)
+    if isIndexer { membership.append(.removeWriter(writer)) }
+    waiting.append(.addPlainWriter(writer.bytes))
+  }
+
+  mutating func removeWriter(_ writer: WriterKey) throws {
+    try checkRemoval(key(writer))
+    try service.membersInDoubt?(.removeWriter(writer)).map { throw RegistryFailure($0) }
+    membership.append(.removeWriter(writer))
+    waiting.append(.removeWriter(writer.bytes))
   }
 
   private func key(_ writer: WriterKey) throws(RegistryFailure) -> Fixed32 {
@@ -71,10 +177,10 @@ struct WriteBatch {
   }
 
   private func checkRemoval(_ key: Fixed32) throws {
-    let leaving = operations.compactMap { if case .removeWriter(let writer) = $0 { writer.key } else { nil } }
+    let leaving = membership.compactMap { if case .removeWriter(let writer) = $0 { writer.key } else { nil } }
     let refusal: RegistryNode.RemovalRefusal?
     do {
-      refusal = try service.node.removalRefusal(of: key, leaving: Set(leaving), isSilent: service.isSilent)
+      refusal = try node.removalRefusal(of: key, leaving: Set(leaving), isSilent: service.isSilent)
     } catch let error as RegistryNodeError {
       // Writing entries does not need the list of members, so a node can be writable before the list has arrived.
       throw RegistryFailure(error)

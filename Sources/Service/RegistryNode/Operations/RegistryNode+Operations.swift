@@ -35,12 +35,20 @@ extension RegistryNode {
     return try membersInDoubt(about: operation.id, operation.name, except: withdrawn, card: card)
   }
 
-  /// The members that may not know ``IndexerReplacement``, the newest operation. A program that knows it knows all
-  /// others.
+  /// The members that may not know ``IndexerReplacement``.
   ///
   /// - Parameter lost: members that do not run any more.
   public func membersInDoubt(aboutReplacementOf lost: Set<Fixed32>) throws -> MembersInDoubt? {
-    try membersInDoubt(about: IndexerReplacement.id, "replace-indexers", except: lost, card: nil)
+    try membersInDoubt(about: .replaceIndexers, except: lost)
+  }
+
+  /// A program that knows an operation knows all with lower ids.
+  package func membersInDoubt(
+    about operation: DatabaseOperation.Common, except lost: Set<Fixed32> = []
+  ) throws
+    -> MembersInDoubt?
+  {
+    try membersInDoubt(about: operation.rawValue, operation.name, except: lost, card: nil)
   }
 
   private func membersInDoubt(
@@ -58,10 +66,13 @@ extension RegistryNode {
     members.subtract(absent)
     guard !members.isEmpty else { return nil }
     let confirmations = try confirmations()
+    // No program can follow another database without knowing the operations that all of them have.
+    let trustsStrangers = (try? records.definition().isRegistry) == false
     let inDoubt = try members.sorted(by: <).compactMap { member -> MembersInDoubt.Member? in
       guard !confirmations.knows(member, operation) else { return nil }
       let card = try card?(member) ?? self.card(of: member)
-      return card?.operations.contains(operation) == true ? nil : MembersInDoubt.Member(key: member, name: card?.name)
+      return card?.operations.contains(operation) ?? trustsStrangers
+        ? nil : MembersInDoubt.Member(key: member, name: card?.name)
     }
     return inDoubt.isEmpty ? nil : MembersInDoubt(operation: name, members: inDoubt)
   }

@@ -3,6 +3,7 @@ import CompactEncoding
 import Corestore
 import Glibc
 import JSON
+import RegistryCalls
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -13,10 +14,15 @@ struct Setup {
   var location: StoreLocation
   var options: OutputOptions
   var bootstrap: Fixed32?
+  /// The file that describes a new database; nil for a registry.
+  var schema: String?
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
-    let node = try RegistryNode(location.open(create: true), bootstrap: bootstrap)
+    let definition = try schema.map { path in
+      try Definition.first(Description(SpecificationFolder.parse(SpecificationFolder.bytes(path), path), name: path))
+    }
+    let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
     let keys = try Keys(node)
     let path = try Self.absolute(location.resolve().path)
     let output = Output.standard()

@@ -1,3 +1,4 @@
+import Definitions
 import Glibc
 import HyperDB
 import Hyperdispatch

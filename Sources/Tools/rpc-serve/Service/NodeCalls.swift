@@ -1,6 +1,7 @@
 import Corestore
 import Hypercore
 import ProtomuxRPC
+import RegistryCalls
 import RegistryHTTP
 import RegistryNode
 import Synchronization
@@ -106,7 +107,7 @@ final class NodeCalls: @unchecked Sendable {
     let results = host.node.store.context.turn {
       host.service.respond(to: calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
     }
-    host.answered(zip(calls, results).map { ($0.method, $1) })
+    host.answered(zip(calls, results).map { ($0.writes, $1) })
     return results
   }
 
@@ -198,10 +199,10 @@ final class NodeCalls: @unchecked Sendable {
   private func answerSigned() {
     for late in take(&signing) {
       switch try? late.call.progress?.isSigned(by: host.node) {
-      case true: reply(late, .success([]))
+      case true where late.call.method == RegistryMethod.waitSigned: reply(late, .success([]))
       case false where late.start + Self.patience > .now && !late.call.isAbandoned(): signing.append(late)
       case false: reply(late, .failure(.notSigned))
-      // The call itself finds out what is wrong.
+      // The call itself finds out what is wrong, or what became of a write.
       default: late.postpone()
       }
     }
@@ -224,8 +225,6 @@ extension RegistryService.Call {
     isAbandoned = { call.isAbandoned }
     progress = call.progress as? CallProgress ?? CallProgress()
   }
-
-  fileprivate var writes: Bool { RegistryMethod.writes(method) }
 }
 
 extension RPCError {

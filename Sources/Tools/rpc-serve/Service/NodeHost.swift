@@ -7,6 +7,7 @@ import HypercoreCrypto
 import JSON
 import Registry
 import RegistryNode
+import RegistryToolKit
 import Replication
 import StoreToolKit
 import ToolKit
@@ -48,7 +49,7 @@ final class NodeHost: @unchecked Sendable {
     sharesDrives = settings.sharesDrives
     patience = .milliseconds(store.patienceMilliseconds)
     lock = try NodeLock(directory: directory)
-    node = try RegistryNode(store)
+    node = try RegistryNode.forTool(store)
     // A node must start on a full disk, too.
     try? StoredNodeNames.keep(settings.name, of: node)
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
@@ -196,16 +197,15 @@ final class NodeHost: @unchecked Sendable {
       turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
   }
 
-  /// Takes note of the results of answered calls, given by method.
-  func answered(_ results: [(method: String, result: Result<[UInt8], RegistryFailure>)]) {
+  /// Takes note of the results of answered calls.
+  func answered(_ results: [(writes: Bool, result: Result<[UInt8], RegistryFailure>)]) {
     var failure: RegistryFailure?
     // Reading may still work while the store fails. Only a commit shows that the store works again.
     var hasWritten = false
     var isCatchingUp = false
-    for (method, result) in results {
+    for (writes, result) in results {
       switch result {
-      // Questions of the HTTP server have no method, and only read.
-      case .success: hasWritten = hasWritten || RegistryMethod.writes(method)
+      case .success: hasWritten = hasWritten || writes
       case .failure(let error):
         if case .store = error { failure = error }
         if case .missingBlock = error { isCatchingUp = true }

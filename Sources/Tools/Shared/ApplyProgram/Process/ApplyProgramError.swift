@@ -28,17 +28,19 @@ public struct ApplyProgramError: Error, Sendable, Hashable {
 }
 
 extension ApplyProgramError: CustomStringConvertible {
-  public var description: String {
-    let program = "the apply program `\(command.prefix(200))`"
-    return switch cause {
-    case .start(let reason): "\(program): \(reason)"
-    case .ended(let status?, let wait): "\(program) ended with status \(status); waited for \(wait)"
-    case .ended(nil, let wait): "\(program) closed its output; waited for \(wait)"
-    case .timeout(let time, let wait): "\(program) wrote no line for \(time) ms; waited for \(wait)"
+  public var description: String { "the apply program `\(command.prefix(200))`\(problem)" }
+
+  /// The words after the name of the program.
+  package var problem: String {
+    switch cause {
+    case .start(let reason): ": \(reason)"
+    case .ended(let status?, let wait): " ended with status \(status); waited for \(wait)"
+    case .ended(nil, let wait): " closed its output; waited for \(wait)"
+    case .timeout(let time, let wait): " wrote no line for \(time) ms; waited for \(wait)"
     case .interrupted(let wait):
-      "\(program) wrote no line within a second after the signal to end; waited for \(wait)"
-    case .nonsense(let error): "\(program) broke the protocol: \(error)"
-    case .notDeterministic(let text): "\(program) is not deterministic: \(text)"
+      " wrote no line within a second after the signal to end; waited for \(wait)"
+    case .nonsense(let error): " broke the protocol: \(error)"
+    case .notDeterministic(let text): " is not deterministic: \(text)"
     }
   }
 }

@@ -1,7 +1,7 @@
 import Glibc
 import ToolKit
 
-final class ProgramExchange {
+package final class ProgramExchange {
   private var child: ChildProcess
   private let command: String
   private let timeout: Duration
@@ -13,7 +13,7 @@ final class ProgramExchange {
   /// When this process was asked to terminate.
   private var signalled: ContinuousClock.Instant?
 
-  init(_ command: String, timeoutMilliseconds: Int64) throws(ApplyProgramError) {
+  package init(_ command: String, timeoutMilliseconds: Int64) throws(ApplyProgramError) {
     self.command = command
     self.timeoutMilliseconds = timeoutMilliseconds
     timeout = .milliseconds(timeoutMilliseconds)
@@ -34,10 +34,10 @@ final class ProgramExchange {
   }
 
   /// Whether there is more output after the lines that were returned.
-  var hasMore: Bool { input.count > 0 }
+  package var hasMore: Bool { input.count > 0 }
 
   /// Writes a line. Reads the program's output at the same time, so that neither side blocks the other.
-  func send(_ line: [UInt8], wait: String?) throws(ApplyProgramError) {
+  package func send(_ line: [UInt8], wait: String?) throws(ApplyProgramError) {
     var rest = line[...]
     let begin = ContinuousClock.now
     while !rest.isEmpty, endStatus == nil {
@@ -54,7 +54,7 @@ final class ProgramExchange {
   }
 
   /// Reads the next line, without its line feed.
-  func next(wait: String?) throws(ApplyProgramError) -> [UInt8] {
+  package func next(wait: String?) throws(ApplyProgramError) -> [UInt8] {
     let begin = ContinuousClock.now
     while true {
       if let line = try takeLine() { return line }

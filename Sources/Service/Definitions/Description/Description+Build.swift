@@ -1,13 +1,11 @@
 import Hyperschema
-import ToolKit
 
 extension Description {
   /// Builds the next version of `previous`. Applies the stages one after another if there is no previous version, or
   /// if the first stages produce exactly that version. Otherwise applies the whole description at once.
   ///
-  /// - Throws: ``ToolError`` with status ``ExitStatus/incompatible`` for a description that cannot follow `previous`,
-  ///   and ``ExitStatus/usage`` for one that is invalid by itself.
-  func build(after previous: Specification?) throws -> Specification {
+  /// - Throws: ``DescriptionError``.
+  package func build(after previous: Specification?) throws -> Specification {
     let specification: Specification
     if let previous {
       specification = try continued(from: previous) ?? build(whole, after: previous)
@@ -16,11 +14,7 @@ extension Description {
       for stage in stages { try Self.add(stage, to: &builder, isEvolution: false) }
       specification = builder.specification
     }
-    do {
-      try specification.link()
-    } catch {
-      throw Self.refusal("\(error)", isEvolution: previous != nil)
-    }
+    do { try specification.link() } catch { throw Self.refusal("\(error)", isEvolution: previous != nil) }
     return specification
   }
 
@@ -42,20 +36,20 @@ extension Description {
     return isKnown ? builder.specification : nil
   }
 
-  private func build(_ stage: Stage, after previous: Specification) throws -> Specification {
+  func build(_ stage: Stage, after previous: Specification, isEvolution: Bool = true) throws -> Specification {
     var builder = SpecificationBuilder(after: previous, self)
-    try Self.add(stage, to: &builder, isEvolution: true)
+    try Self.add(stage, to: &builder, isEvolution: isEvolution)
     return builder.specification
   }
 
   private static func add(_ stage: Stage, to builder: inout SpecificationBuilder, isEvolution: Bool) throws {
-    do { try builder.add(stage) } catch let error as ToolError { throw error } catch {
+    do { try builder.add(stage) } catch let error as DescriptionError { throw error } catch {
       throw refusal("\(error)", isEvolution: isEvolution)
     }
   }
 
-  static func refusal(_ text: String, isEvolution: Bool) -> ToolError {
-    if !isEvolution { return ToolError(.usage, "the description is not valid: \(text)") }
-    return ToolError(.incompatible, text, hint: Evolution.advice)
+  static func refusal(_ text: String, isEvolution: Bool) -> DescriptionError {
+    if !isEvolution { return DescriptionError(.invalid, "the description is not valid: \(text)") }
+    return DescriptionError(.incompatible, text, hint: Evolution.advice)
   }
 }

@@ -3,29 +3,33 @@ import HyperDB
 import Hyperdispatch
 import Hyperschema
 import JSON
-import ToolKit
 
 /// Checks whether one specification may replace another: data written under the old one must keep its meaning.
-struct Evolution {
+package struct Evolution {
   /// Incompatible changes, in the words of the reference implementation where it reports them too.
   private(set) var problems: [String] = []
   /// Allowed changes that alter how old data is read.
-  private(set) var warnings: [String] = []
+  package private(set) var warnings: [String] = []
+
+  /// Whether the database is running. Its nodes fill new indexes, and cannot live with the other warnings.
+  private let isRunning: Bool
 
   static let advice =
     "existing data has the old form: keep it as it is, and add types, optional fields, collections or operations "
     + "at the end"
 
-  init(from old: Specification, to new: Specification) {
+  package init(from old: Specification, to new: Specification, isRunning: Bool = false) {
+    self.isRunning = isRunning
     compare(old.schema, new.schema)
     compare(old.database, new.database)
     compare(old.dispatch, new.dispatch)
+    if isRunning { (problems, warnings) = (problems + warnings, []) }
   }
 
-  /// - Throws: ``ToolError`` with status ``ExitStatus/incompatible`` when there are problems.
-  func require() throws(ToolError) {
+  /// - Throws: ``DescriptionError`` when there are problems.
+  package func require() throws(DescriptionError) {
     guard let first = problems.first else { return }
-    throw ToolError(.incompatible, first, hints: problems.dropFirst().map { "also: \($0)" } + [Self.advice])
+    throw DescriptionError(.incompatible, first, hints: problems.dropFirst().map { "also: \($0)" } + [Self.advice])
   }
 
   // MARK: Types
@@ -46,6 +50,11 @@ struct Evolution {
       }
       if case .structure(let before) = type.kind, case .structure(let after) = next.kind {
         compare(type.fullName, before, after, since: old.version)
+      }
+      if case .enumeration(let before) = type.kind, case .enumeration(let after) = next.kind,
+        before.offset != after.offset || isRunning && before.strings != after.strings
+      {
+        problems.append("The values of an enum would change: \(type.fullName)")
       }
       if zip(type.versions, next.versions).contains(where: { $0 != $1 }) {
         problems.append("The version of a part was changed: \(type.fullName)")
@@ -126,7 +135,7 @@ struct Evolution {
     }
     let known = Set(exactly: old.indexes)
     let added = new.indexes.filter { !known.contains($0) }
-    if !added.isEmpty {
+    if !added.isEmpty, !isRunning {
       warnings.append("\(added.joined(separator: ", ")) will hold only records of \(name) that are written from now on")
     }
   }

@@ -1,37 +1,20 @@
 import CompactEncoding
-import HyperDB
-import Hyperdispatch
-import Hyperschema
+package import HyperDB
+package import Hyperdispatch
+package import Hyperschema
 import JSON
-import Registry
-import ToolKit
 
 /// The three definitions that belong together: types, records, operations.
-struct Specification: Equatable {
-  var schema = SchemaDefinition()
-  var database: DatabaseDefinition?
-  var dispatch: DispatchDefinition?
+package struct Specification: Equatable, Sendable {
+  package var schema: SchemaDefinition
+  package var database: DatabaseDefinition?
+  package var dispatch: DispatchDefinition?
 
-  static var registry: Specification {
-    Specification(
-      schema: RegistrySpecification.schema.definition, database: RegistrySpecification.database.definition,
-      dispatch: RegistrySpecification.dispatch.definition)
-  }
-
-  func version(of file: DefinitionFile) -> Int? {
-    switch file {
-    case .schema: schema.version
-    case .database: database?.version
-    case .dispatch: dispatch?.version
-    }
-  }
-
-  func text(of file: DefinitionFile) -> String? {
-    switch file {
-    case .schema: schema.text()
-    case .database: database?.text
-    case .dispatch: dispatch?.text
-    }
+  package init(
+    schema: SchemaDefinition = SchemaDefinition(), database: DatabaseDefinition? = nil,
+    dispatch: DispatchDefinition? = nil
+  ) {
+    (self.schema, self.database, self.dispatch) = (schema, database, dispatch)
   }
 
   /// Whether both are equal. Compares the sizes first, which is faster than comparing every type.
@@ -45,7 +28,7 @@ struct Specification: Equatable {
 
   /// Compiles all three definitions, and so checks that every name exists, every type has a layout and every key has
   /// an order.
-  func link() throws {
+  package func link() throws {
     let compiled = try compileSchema()
     if let dispatch {
       _ = try Dispatch(dispatch, schema: compiled)

@@ -1,10 +1,9 @@
 import ByteCoding
-import JSON
-import ToolKit
+package import JSON
 
 /// The description from which the three files are built: types, collections, indexes and operations in the order of
 /// their registration, optionally in stages; see `registry-admin(1)`.
-struct Description {
+package struct Description {
   enum List: String, CaseIterable {
     case types, collections, indexes, operations
 
@@ -18,7 +17,7 @@ struct Description {
         ]
       case .collections: ["name", "namespace", "schema", "key", "versionField", "trigger", "unsafe"]
       case .indexes: ["name", "namespace", "collection", "key", "unique", "deprecated", "unsafe"]
-      case .operations: ["name", "namespace", "requestType", "id"]
+      case .operations: ["name", "namespace", "requestType", "id", "program"]
       }
     }
   }
@@ -50,7 +49,9 @@ struct Description {
   let databaseVersion: Int?
   let databaseOffset: Int
   let dispatchOffset: Int
-  private let name: String
+  /// The file as it was read, and what messages call it.
+  let json: JSON
+  let name: String
 
   private static let members: Set<String> = [
     "namespace", "stages", "databaseVersion", "databaseOffset", "dispatchOffset",
@@ -58,10 +59,12 @@ struct Description {
 
   /// Reads a description. Error messages call it `name`.
   ///
-  /// - Throws: ``ToolError`` with status ``ExitStatus/usage``.
-  init(_ json: JSON, name: String) throws(ToolError) {
-    self.name = name
-    guard let object = json.object else { throw ToolError(.usage, "\(name): a description must be a JSON object") }
+  /// - Throws: ``DescriptionError``.
+  package init(_ json: JSON, name: String) throws(DescriptionError) {
+    (self.json, self.name) = (json, name)
+    guard let object = json.object else {
+      throw DescriptionError(.invalid, "\(name): a description must be a JSON object")
+    }
     let lists = Set(List.allCases.map(\.rawValue))
     try Self.check(object, Self.members.union(lists), name)
     databaseVersion = try Self.number(json, "databaseVersion", name)
@@ -74,13 +77,13 @@ struct Description {
       return
     }
     guard let list = given.array, !list.isEmpty, lists.isDisjoint(with: object.keys) else {
-      throw ToolError(.usage, "\(name): stages must be a list that contains everything else")
+      throw DescriptionError(.invalid, "\(name): stages must be a list that contains everything else")
     }
     var places: [List: [ExactText: Int]] = [:]
     var numbered = 0
     for (i, item) in list.enumerated() {
       let place = "\(name): stage \(i + 1)"
-      guard let object = item.object else { throw ToolError(.usage, "\(place) is not an object") }
+      guard let object = item.object else { throw DescriptionError(.invalid, "\(place) is not an object") }
       try Self.check(object, lists, place)
       var stage = try Self.stage(item, namespace, place)
       for (list, items) in stage.lists {
@@ -106,14 +109,16 @@ struct Description {
     }
   }
 
-  private static func stage(_ json: JSON, _ namespace: String?, _ place: String) throws(ToolError) -> Stage {
+  private static func stage(_ json: JSON, _ namespace: String?, _ place: String) throws(DescriptionError) -> Stage {
     var stage = Stage()
     for list in List.allCases {
       guard let given = json[list.rawValue] else { continue }
-      guard let items = given.array else { throw ToolError(.usage, "\(place): \(list.rawValue) is not a list") }
+      guard let items = given.array else {
+        throw DescriptionError(.invalid, "\(place): \(list.rawValue) is not a list")
+      }
       for (i, item) in items.enumerated() {
         guard let object = item.object, let name = item["name"]?.string, !name.isEmpty else {
-          throw ToolError(.usage, "\(place): \(list.rawValue)[\(i)] has no name")
+          throw DescriptionError(.invalid, "\(place): \(list.rawValue)[\(i)] has no name")
         }
         try check(object, list.members, "\(place): \(name)")
         if list == .types {
@@ -130,16 +135,17 @@ struct Description {
     return stage
   }
 
-  private static func check(_ object: JSONObject, _ known: Set<String>, _ place: String) throws(ToolError) {
+  private static func check(_ object: JSONObject, _ known: Set<String>, _ place: String) throws(DescriptionError) {
     guard let unknown = object.keys.first(where: { !known.contains($0) }) else { return }
-    throw ToolError(
-      .usage, "\(place): no member is called \(unknown)", hint: "there are: \(known.sorted().joined(separator: ", "))")
+    throw DescriptionError(
+      .invalid, "\(place): no member is called \(unknown)", hint: "there are: \(known.sorted().joined(separator: ", "))"
+    )
   }
 
-  private static func number(_ json: JSON, _ member: String, _ name: String) throws(ToolError) -> Int? {
+  private static func number(_ json: JSON, _ member: String, _ name: String) throws(DescriptionError) -> Int? {
     guard let value = json[member], !value.isNull else { return nil }
     guard let number = value.integer, (0...Int64(Int32.max)).contains(number) else {
-      throw ToolError(.usage, "\(name): \(member) is not a number from 0 to \(Int32.max)")
+      throw DescriptionError(.invalid, "\(name): \(member) is not a number from 0 to \(Int32.max)")
     }
     return Int(number)
   }

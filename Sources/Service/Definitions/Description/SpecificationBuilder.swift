@@ -2,7 +2,6 @@ import HyperDB
 import Hyperdispatch
 import Hyperschema
 import JSON
-import ToolKit
 
 /// Builds the three definitions from the stages of a description. The cost of a stage depends on its own size, not on
 /// the earlier stages.
@@ -75,7 +74,7 @@ struct SpecificationBuilder {
     else { throw changed(item, "cannot change its key, collection or uniqueness") }
   }
 
-  private static func changed(_ item: Description.Item, _ what: String) -> ToolError {
+  private static func changed(_ item: Description.Item, _ what: String) -> DescriptionError {
     Description.refusal("\(item.fullName) \(what)", isEvolution: true)
   }
 

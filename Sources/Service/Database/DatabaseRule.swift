@@ -1,0 +1,151 @@
+import Autobase
+import CompactEncoding
+package import Definitions
+import HyperDB
+import IndexEncoder
+
+/// The rule that turns ordered operations into the view of any database (docs/formats/databases.md).
+///
+/// Its result depends only on the operations before, so that all members compute the same view. What makes no sense is
+/// ignored: an error would stop every member, since all of them apply the same bytes.
+package struct DatabaseRule {
+  /// The log entry of an operation.
+  package struct Origin {
+    package let ticket: Ticket
+    /// Whether it is the first entry of the founder.
+    package let isFirst: Bool
+
+    package init(_ ticket: Ticket, isFirst: Bool) { (self.ticket, self.isFirst) = (ticket, isFirst) }
+  }
+
+  package enum Outcome: String { case applied, unknownOperation, undecodable, wrongKeyLength, notRemovable }
+
+  package let programs: (any OperationPrograms)?
+
+  /// How many records one `reindex` writes.
+  package static let reindexCount = 500
+
+  package init(programs: (any OperationPrograms)? = nil) { self.programs = programs }
+
+  /// Applies one operation.
+  ///
+  /// - Parameter origin: nil for a caller that does not know it, and so cannot apply an operation that is refused.
+  /// - Throws: ``CannotApply``, and errors of the view and the host when their storage fails.
+  @discardableResult
+  package func apply(
+    _ message: [UInt8], from origin: Origin?, to view: DatabaseView, host: some RegistryHost
+  ) throws
+    -> Outcome
+  {
+    let definition = try view.definition()
+    let operation: DatabaseOperation?
+    do { operation = try definition.operation(message) } catch { return .undecodable }
+    var outcome = Outcome.applied
+    do {
+      switch operation {
+      case nil: outcome = .unknownOperation
+      case .addWriter(let bytes), .addPlainWriter(let bytes), .removeWriter(let bytes):
+        guard let key = Fixed32(bytes) else { return .wrongKeyLength }
+        if case .addWriter = operation { try host.addIndexer(key); break }
+        guard host.isRemovable(key) else { return .notRemovable }
+        if case .removeWriter = operation { try host.removeWriter(key) } else { try host.addPlainWriter(key) }
+      case .replaceIndexers(let keys, let system, let length):
+        // After the replacement this operation is applied again, on the new indexers' core, where it has no effect.
+        _ = try host.replaceIndexers(by: keys, from: Checkout(key: system, length: length))
+      case .change(let change): try write([change], to: view)
+      case .write(let changes): try write(changes, to: view)
+      case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
+      case .reindex: try reindex(view)
+      case .setSchema(let parent, let text):
+        if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
+        guard definition.isRegistry || parent == definition.hash else { throw WriteRefusal(.staleSchema) }
+        try replace(definition, by: view.load(text), in: view)
+      }
+    } catch let refusal as WriteRefusal {
+      guard let origin else { throw CannotApply.schema("a refused write must be noted with its log entry") }
+      try view.setRefusal(refusal, of: origin.ticket)
+    } catch  where error is EncodingError || error is IndexError {
+      // A value can be read that cannot be written, such as too large a number in a key.
+      return .undecodable
+    }
+    view.keepDefinition()
+    return outcome
+  }
+
+  /// The changes that the program of an operation would make now.
+  ///
+  /// - Throws: ``WriteRefusal``, ``CannotApply``, and errors of the log.
+  package func changes(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> [Change] {
+    guard let programs else {
+      throw CannotApply.program("the operation \(program.operation) needs the program \(program.fileName)")
+    }
+    return try programs.changes(of: program, request, in: view)
+  }
+
+  /// Checks conditions and unique indexes against the records as they are before all these changes.
+  ///
+  /// - Throws: ``WriteRefusal``, and errors of the log.
+  package func check(_ changes: [Change], in view: DatabaseView) throws {
+    var taken: Set<[Value]> = []
+    for (position, change) in changes.enumerated() where change.mayBeRefused {
+      let collection = change.collection
+      func refusal(_ code: WriteRefusal.Code, _ cause: String) throws -> WriteRefusal {
+        WriteRefusal(
+          code, "\(position)", because: "the \(collection.name) \(try collection.keyJSON(change.value)) \(cause)")
+      }
+      switch (change.condition, change.condition == nil ? nil : try view.get(collection, change.value)) {
+      case (nil, _), (.absent, nil): break
+      case (.absent, _): throw try refusal(.conditionFailed, "exists")
+      case (.unchanged, nil): throw try refusal(.conditionFailed, "does not exist")
+      case (.unchanged(let read), let stored?):
+        guard try collection.bytes(read) == collection.bytes(stored) else {
+          throw try refusal(.conditionFailed, "has changed")
+        }
+      }
+      for index in collection.indexes where index.isUnique && change.kind == .put {
+        let holder = try view.database().get(index.fullName, change.value) ?? change.value
+        let key = [.string(index.fullName)] + index.key.map { $0.value(in: change.value) }
+        guard try collection.keyBytes(holder) == collection.keyBytes(change.value), taken.insert(key).inserted else {
+          throw try refusal(.notUnique, "is not alone in \(index.name)")
+        }
+      }
+    }
+  }
+
+  private func write(_ changes: [Change], to view: DatabaseView) throws {
+    try check(changes, in: view)
+    // A transaction leaves nothing pending when a later change fails.
+    let database = try changes.count > 1 ? view.database().transaction() : view.database()
+    for change in changes {
+      switch change.kind {
+      case .put: try database.insert(change.collection.fullName, change.value)
+      case .delete: try database.delete(change.collection.fullName, change.value)
+      }
+    }
+    try database.flush()
+  }
+
+  private func replace(_ old: Definition, by new: Definition, in view: DatabaseView) throws {
+    try view.setDefinition(new)
+    for collection in try view.definition().collections where !old.isRegistry {
+      guard let before = old.collection(collection.fullName), before.indexes.count < collection.indexes.count,
+        try view.database().findOne(collection.fullName) != nil
+      else { continue }
+      try view.setReindexed(collection, [])
+    }
+  }
+
+  /// Records carry the version at which they were written, so inserting one again adds it to the newer indexes.
+  private func reindex(_ view: DatabaseView) throws {
+    guard let collection = try view.incompleteCollections().first, let done = try view.reindexed(collection) else {
+      return
+    }
+    let database = try view.database().transaction()
+    let rest = Bounds(gt: done.isEmpty ? nil : try collection.key(decoding: done))
+    let records = try database.find(collection.fullName, rest, limit: Self.reindexCount).collect()
+    for record in records { try database.insert(collection.fullName, record) }
+    try database.flush()
+    try view.setReindexed(
+      collection, records.count < Self.reindexCount ? nil : collection.keyBytes(records[records.count - 1]))
+  }
+}

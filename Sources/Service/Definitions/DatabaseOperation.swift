@@ -1,0 +1,157 @@
+package import CompactEncoding
+import HypercoreCrypto
+import Hyperdispatch
+import Hyperschema
+package import JSON
+import SchemaJSON
+
+/// What a writer appends to its log: `uint` id ‖ request (docs/formats/databases.md).
+package enum DatabaseOperation: Sendable {
+  /// The operations that all databases have, by their ids. The others are listed in the ``Definition``.
+  package enum Common: UInt64, CaseIterable, Sendable {
+    case addWriter = 0
+    case removeWriter = 2
+    case replaceIndexers = 4
+    case write, addPlainWriter, setSchema, reindex
+
+    package var name: String {
+      switch self {
+      case .addWriter: "add-writer"
+      case .removeWriter: "remove-writer"
+      case .replaceIndexers: "replace-indexers"
+      case .write: "write"
+      case .addPlainWriter: "add-plain-writer"
+      case .setSchema: "set-schema"
+      case .reindex: "reindex"
+      }
+    }
+  }
+
+  /// The keys of writers are buffers of any length. Only 32 bytes count.
+  case addWriter([UInt8])
+  case addPlainWriter([UInt8])
+  case removeWriter([UInt8])
+  case replaceIndexers([Fixed32], systemKey: Fixed32, systemLength: UInt64)
+  /// `put-C` or `delete-C`.
+  case change(Change)
+  /// Changes of which all hold, or none.
+  case write([Change])
+  /// `parent` is the hash of the definition that the text replaces; zeros for the first one.
+  case setSchema(parent: Fixed32, text: [UInt8])
+  /// One step of putting old records into new indexes.
+  case reindex
+  case program(Definition.Program, request: [UInt8])
+
+  package func encoded() throws -> [UInt8] {
+    func message(_ id: Common, _ parts: [UInt8]...) -> [UInt8] { prefixed(id.rawValue, Array(parts.joined())) }
+    func counted(_ bytes: [UInt8]) -> [UInt8] { prefixed(UInt64(bytes.count), bytes) }
+    switch self {
+    case .addWriter(let key): return message(.addWriter, counted(key))
+    case .addPlainWriter(let key): return message(.addPlainWriter, counted(key))
+    case .removeWriter(let key): return message(.removeWriter, counted(key))
+    case .replaceIndexers(let keys, let system, let length):
+      return message(
+        .replaceIndexers, prefixed(UInt64(keys.count), keys.flatMap(\.bytes)), system.bytes, prefixed(length, []))
+    case .change(let change): return try change.message()
+    case .write(let changes):
+      var bytes = prefixed(UInt64(changes.count), [])
+      for change in changes {
+        bytes += counted(try change.message())
+        switch change.condition {
+        case nil: bytes.append(0)
+        case .absent: bytes.append(1)
+        case .unchanged(let record): bytes += [2] + counted(try change.collection.bytes(record))
+        }
+      }
+      return message(.write, bytes)
+    case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
+    case .reindex: return message(.reindex)
+    case .program(let program, let request): return prefixed(program.id, request)
+    }
+  }
+}
+
+extension Definition {
+  /// Reads an operation; nil when the database has none with its id. Ignores trailing bytes.
+  package func operation(_ message: [UInt8]) throws -> DatabaseOperation? {
+    var reader = Reader(message.span.bytes)
+    let id = try reader.uint()
+    switch DatabaseOperation.Common(rawValue: id) {
+    case .addWriter: return .addWriter(try reader.buffer())
+    case .addPlainWriter: return .addPlainWriter(try reader.buffer())
+    case .removeWriter: return .removeWriter(try reader.buffer())
+    case .replaceIndexers:
+      return try .replaceIndexers(
+        reader.array(minimumSize: 32), systemKey: reader.fixed32(), systemLength: reader.uint())
+    case .write: return .write(try changes(from: &reader))
+    case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
+    case .reindex: return .reindex
+    case nil:
+      guard let program = programs.first(where: { $0.id == id }) else { return try change(message).map { .change($0) } }
+      let request = Array(message[reader.position...])
+      _ = try types.encoding(program.requestType).decode(request)
+      return .program(program, request: request)
+    }
+  }
+
+  private func change(_ message: [UInt8]) throws -> Change? {
+    var reader = Reader(message.span.bytes)
+    let id = try reader.uint()
+    guard let collection = collections.first(where: { $0.putID == id || $0.deleteID == id }),
+      let route = dispatch.route(id)
+    else { return nil }
+    return Change(id == collection.putID ? .put : .delete, collection, try route.encoding.decode(from: &reader))
+  }
+
+  private func changes(from reader: inout Reader) throws -> [Change] {
+    var changes: [Change] = []
+    for _ in 0..<(try reader.count(minimumSize: 3)) {
+      guard var change = try change(reader.buffer()) else { throw DecodingError.invalid("Not a put or a delete") }
+      switch try reader.uint() {
+      case 0: break
+      case 1: change.condition = .absent
+      case 2: change.condition = .unchanged(try change.collection.record(decoding: reader.buffer()))
+      case let other: throw DecodingError.unknown(what: "condition", value: other)
+      }
+      changes.append(change)
+    }
+    guard try Change.repetition(in: changes) == nil else { throw DecodingError.invalid("Two changes of one record") }
+    return changes
+  }
+
+  /// The request of a program's operation, as the program gets it.
+  package func json(_ request: [UInt8], of program: Program) throws -> JSON {
+    try types.json(types.encoding(program.requestType).decode(request), program.requestType)
+  }
+
+  /// An operation for people; nil for bytes that members ignore.
+  package func shown(_ message: [UInt8]) -> (name: String, request: JSON)? {
+    guard let operation = try? operation(message) else { return nil }
+    return try? shown(operation)
+  }
+
+  private func shown(_ operation: DatabaseOperation) throws -> (name: String, request: JSON) {
+    func text(_ key: [UInt8]) -> JSON { .string(Fixed32(key).map { KeyIdentifier.encode($0) } ?? Hex.encode(key)) }
+    func common(_ id: DatabaseOperation.Common, _ request: JSON) -> (String, JSON) { (id.name, request) }
+    switch operation {
+    case .addWriter(let key): return common(.addWriter, ["key": text(key)])
+    case .addPlainWriter(let key): return common(.addPlainWriter, ["key": text(key)])
+    case .removeWriter(let key): return common(.removeWriter, ["key": text(key)])
+    case .replaceIndexers(let keys, let system, let length):
+      let indexers = JSON.array(keys.map { text($0.bytes) })
+      return common(
+        .replaceIndexers,
+        ["indexers": indexers, "systemKey": text(system.bytes), "systemLength": .integer(Int64(clamping: length))])
+    case .change(let change):
+      return (
+        "\(change.kind)-\(change.collection.name)", try change.json()[change.kind == .put ? "record" : "key"] ?? .null
+      )
+    case .write(let changes): return common(.write, ["changes": .array(try changes.map { try $0.json() })])
+    case .setSchema(_, let text):
+      let json = try JSON(parsing: text)
+      return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
+    case .reindex: return common(.reindex, .object(JSONObject()))
+    case .program(let program, let request): return (program.operation, try json(request, of: program))
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package import ByteCoding
+package import HyperDB
+import HypercoreCrypto
+package import Hyperdispatch
+import Hyperschema
+package import JSON
+@_exported public import SchemaJSON
+
+/// All that members must agree on to compute the same database: its types, collections, indexes and operations.
+///
+/// It is built from a ``Description``, and travels in the log as JSON text: `{format, version, name, description, schema,
+/// database, dispatch, programs}`. Three of these members are the files of the JavaScript builders. The registry is the
+/// database that has no such text in its log.
+package final class Definition: Sendable {
+  /// An operation that a program carries out.
+  package struct Program: Sendable, Hashable {
+    /// The name of the operation, and of its method.
+    package let operation: String
+    package let id: UInt64
+    package let requestType: String
+    /// `NAME@VERSION`. Another version is another file, so that a member with an old one waits instead of differing.
+    package let fileName: String
+  }
+
+  package let text: [UInt8]
+  package let hash: Fixed32
+  /// 1 for the first definition of a database, and one more with each change; 0 for the registry.
+  package let version: Int
+  /// The namespace.
+  package let name: String
+  /// What the user wrote; null for the registry.
+  package let description: JSON
+  package let specification: Specification
+  package let database: DatabaseSchema
+  package let dispatch: Dispatch
+  package let types: SchemaTypes
+  package let collections: [RecordCollection]
+  package let programs: [Program]
+
+  package var isRegistry: Bool { version == 0 }
+
+  static let keyNamespace = "keys"
+  private static let format: JSON = 1
+  /// The largest text, in bytes.
+  private static let maximumSize = 1 << 20
+
+  /// - Throws: when the text is not a definition, or one of a later format.
+  package init(text: [UInt8]) throws {
+    let json = try JSON(parsing: text)
+    guard json["format"] == Self.format, let name = json["name"]?.string, let version = json["version"]?.integer else {
+      throw DescriptionError(.incompatible, "its format is \(json["format"] ?? .null), not \(Self.format)")
+    }
+    (self.text, hash, self.name, self.version) = (text, Blake2b.hash(text), name, Int(version))
+    description = json["description"] ?? .null
+    let schema = try Schema(SchemaDefinition(json["schema"] ?? .null))
+    let database = try DatabaseSchema(DatabaseDefinition(json["database"] ?? .null), schema: schema)
+    let dispatch = try Dispatch(DispatchDefinition(json["dispatch"] ?? .null), schema: schema)
+    let types = SchemaTypes(storing: schema)
+    (self.database, self.dispatch, self.types) = (database, dispatch, types)
+    specification = Specification(
+      schema: schema.definition, database: database.definition, dispatch: dispatch.definition)
+    func operation(_ short: String) throws(DispatchError) -> OperationDefinition {
+      guard let found = dispatch.definition.operations.first(where: { $0.name == "@\(name)/\(short)" }) else {
+        throw DispatchError("there is no operation \(short)")
+      }
+      return found
+    }
+    collections = try database.definition.entries.filter { $0.collection != nil }.map {
+      try RecordCollection(
+        $0, in: database.definition, put: operation("put-\($0.name)"), delete: operation("delete-\($0.name)"), types)
+    }
+    programs = try (json["programs"]?.array ?? []).map { item in
+      let short = item["operation"]?.string ?? ""
+      let found = try operation(short)
+      guard let program = item["program"]?.string, !program.contains("/"), let version = item["version"]?.unsigned
+      else {
+        throw DispatchError("the program of \(short) has no valid name and version")
+      }
+      return Program(operation: short, id: found.id, requestType: found.requestType, fileName: "\(program)@\(version)")
+    }
+  }
+
+  /// Builds the first definition of a database, or the one after `previous`.
+  package convenience init(_ description: Description, after previous: Definition?) throws {
+    let text = try DefinitionBuilder(description, after: previous).text()
+    guard text.count <= Self.maximumSize else {
+      throw DescriptionError(
+        .invalid, "\(description.name): its schema would have \(text.count) bytes, more than \(Self.maximumSize)")
+    }
+    try self.init(text: text)
+  }
+
+  package static func text(
+    _ files: Specification, name: String, version: Int, description: JSON = .null, programs: [JSON] = []
+  ) -> [UInt8] {
+    let json: JSON = [
+      "format": format, "version": .integer(Int64(version)), "name": .string(name), "description": description,
+      "schema": files.schema.json, "database": files.database?.json ?? .null, "dispatch": files.dispatch?.json ?? .null,
+      "programs": .array(programs),
+    ]
+    return json.utf8()
+  }
+
+  /// Whether members do the same with both. The descriptions may differ in their form.
+  package func meansTheSame(as other: Definition) -> Bool {
+    specification == other.specification && Set(programs) == Set(other.programs)
+  }
+
+  /// The collection with a name, with or without its namespace.
+  package func collection(_ name: String) -> RecordCollection? {
+    collections.first { $0.name.isExactly(name) || $0.fullName.isExactly(name) }
+  }
+}

@@ -1,0 +1,133 @@
+import ByteCoding
+import HyperDB
+import Hyperdispatch
+import Hyperschema
+import JSON
+
+/// Makes the text of a ``Definition`` from a description: it adds the operations and key types of the collections.
+struct DefinitionBuilder {
+  private let description: Description
+  private let previous: Definition?
+  private let check: DescriptionCheck
+
+  /// Lower ids are for the operations that all databases have.
+  private static let firstID: UInt64 = 16
+
+  init(_ description: Description, after previous: Definition?) {
+    (self.description, self.previous) = (description, previous)
+    check = DescriptionCheck(description: description)
+  }
+
+  func text() throws(DescriptionError) -> [UInt8] {
+    let namespace = try check.items()
+    var stage = description.whole
+    stage.lists[.operations] = []
+    // The key types are made of the fields of records, so these come first.
+    let plain = try build(stage, after: nil)
+    let types = TypeTable(plain.schema.types)
+    try check.keys(plain.database ?? DatabaseDefinition(), types)
+    stage.lists[.types, default: []] += (plain.database?.entries ?? []).compactMap { Self.keyType($0, types) }
+    stage.lists[.operations] = try numbered(operations(in: namespace))
+    // What is wrong by itself must not be reported as a wrong change.
+    var whole = try build(stage, after: nil)
+    if let previous {
+      try refuseLosses(stage, previous)
+      whole = try build(stage, after: previous.specification)
+      do { try Evolution(from: previous.specification, to: whole, isRunning: true).require() } catch {
+        throw named(error)
+      }
+    }
+    let programs = stage[.operations].compactMap { item -> JSON? in
+      guard let name = item.json["program"]?["name"], let version = item.json["program"]?["version"] else { return nil }
+      return ["operation": .string(item.name), "program": name, "version": version]
+    }
+    return Definition.text(
+      whole, name: namespace, version: (previous?.version ?? 0) + 1, description: description.json, programs: programs)
+  }
+
+  private func build(_ stage: Description.Stage, after old: Specification?) throws(DescriptionError) -> Specification {
+    do {
+      let specification = try description.build(stage, after: old ?? Specification(), isEvolution: old != nil)
+      try specification.link()
+      return specification
+    } catch {
+      throw named(error as? DescriptionError ?? Description.refusal("\(error)", isEvolution: old != nil))
+    }
+  }
+
+  private func named(_ error: DescriptionError) -> DescriptionError {
+    DescriptionError(error.kind, "\(description.name): \(error)", hints: error.hints)
+  }
+
+  private static func keyType(_ entry: DatabaseEntry, _ types: TypeTable) -> Description.Item? {
+    guard let collection = entry.collection else { return nil }
+    let fields = collection.key.flatMap { types.fields(along: $0, in: collection.schema) }.map { field -> JSON in
+      ["name": .string(field.name), "type": .string(field.type), "required": true]
+    }
+    return Description.Item(
+      name: entry.name, namespace: Definition.keyNamespace,
+      json: ["name": .string(entry.name), "fields": .array(fields)])
+  }
+
+  /// The operations of the collections, then those of programs. A description may list the former to give them ids.
+  private func operations(in namespace: String) throws(DescriptionError) -> [Description.Item] {
+    var listed = description.whole[.operations].filter { !DescriptionCheck.membership.contains($0.name) }
+    var derived: [Description.Item] = []
+    for collection in description.whole[.collections] {
+      let keyType = JSON.string("@\(Definition.keyNamespace)/\(collection.name)")
+      for (verb, type) in [("put", collection.json["schema"] ?? .null), ("delete", keyType)] {
+        let name = "\(verb)-\(collection.name)"
+        var json = JSONObject([("requestType", type)])
+        if let item = listed.firstIndex(where: { $0.name == name }).map({ listed.remove(at: $0) }) {
+          guard verb == "delete" || item.json["requestType"] == type else {
+            throw check.wrong("its requestType must be \(type)", .operations, item)
+          }
+          json["id"] = item.json["id"]
+        }
+        derived.append(Description.Item(name: name, namespace: namespace, json: .object(json)))
+      }
+    }
+    if let item = listed.first(where: { $0.json["program"] == nil }) {
+      throw check.wrong("it is no put or delete of a collection, so it needs a program", .operations, item)
+    }
+    return derived + listed
+  }
+
+  /// An operation keeps its id, wherever the description has it now.
+  private func numbered(_ operations: [Description.Item]) throws(DescriptionError) -> [Description.Item] {
+    let taken = (previous?.dispatch.routes.map(\.id) ?? []) + operations.compactMap { $0.json["id"]?.unsigned }
+    var last = max(taken.max() ?? 0, Self.firstID - 1)
+    var result = operations
+    for (index, item) in operations.enumerated() {
+      if let id = item.json["id"] {
+        guard (Self.firstID...1_000_000).contains(id.unsigned ?? 0) else {
+          throw check.wrong("id must be a number from \(Self.firstID) to 1000000", .operations, item)
+        }
+        continue
+      }
+      let known = previous?.dispatch.route(item.fullName)?.id
+      if known == nil { last += 1 }
+      var json = item.json.object ?? JSONObject()
+      json["id"] = .integer(Int64(known ?? last))
+      result[index].json = .object(json)
+    }
+    return result
+  }
+
+  /// The builders keep what a description leaves out, and cannot make old records unique.
+  private func refuseLosses(_ stage: Description.Stage, _ previous: Definition) throws(DescriptionError) {
+    let old = previous.specification
+    let entries = (old.database?.entries ?? []).map(\.fullName)
+    let described = Set(exactly: stage.lists.values.joined().map(\.fullName))
+    let stored = Set(exactly: (stage[.collections] + stage[.indexes]).map(\.fullName))
+    let others = old.schema.types.map(\.fullName) + previous.dispatch.routes.map(\.name)
+    if let lost = entries.first(where: { !stored.contains($0) }) ?? others.first(where: { !described.contains($0) }) {
+      throw named(Description.refusal("\(lost) is missing, and nothing can be removed", isEvolution: true))
+    }
+    for index in stage[.indexes] where index.json["unique"] == true && !entries.contains(index.fullName) {
+      guard let collection = index.json["collection"]?.string, entries.contains(collection) else { continue }
+      throw named(
+        Description.refusal("the new index \(index.name) is unique, but stored records may not be", isEvolution: true))
+    }
+  }
+}

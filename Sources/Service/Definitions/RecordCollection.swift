@@ -1,0 +1,152 @@
+package import CompactEncoding
+import HyperDB
+import HypercoreCrypto
+import Hyperdispatch
+import Hyperschema
+package import JSON
+package import SchemaJSON
+
+/// A collection of a ``Definition``: its keys and indexes, and the forms of its records.
+package final class RecordCollection: Sendable {
+  /// A field of a key.
+  package struct Field: Sendable {
+    /// The name, with dots for a field inside others.
+    package let path: String
+    package let type: String
+
+    package func value(in record: Value) -> Value { path.split(separator: ".").reduce(record) { $0[String($1)] } }
+  }
+
+  package struct Index: Sendable {
+    package let name: String
+    package let fullName: String
+    package let key: [Field]
+    package let isUnique: Bool
+    /// Whether it is among the newest indexes of the collection, which older records enter only by `reindex`.
+    package let isNewest: Bool
+  }
+
+  package let name: String
+  package let fullName: String
+  /// The number at the start of its keys in the view.
+  package let id: UInt64
+  /// The full names of the types of records and of keys.
+  package let type: String
+  package let keyType: String
+  package let key: [Field]
+  package let indexes: [Index]
+  package let putID: UInt64
+  package let deleteID: UInt64
+  let types: SchemaTypes
+  private let recordEncoding: Encoding
+  private let keyEncoding: Encoding
+
+  /// The longest text or buffer in a key, in bytes: every search compares keys, and they must fit into an address.
+  package static let maximumKeySize = 1_024
+
+  init(
+    _ entry: DatabaseEntry, in database: DatabaseDefinition, put: OperationDefinition, delete: OperationDefinition,
+    _ types: SchemaTypes
+  ) throws {
+    let table = TypeTable(types.schema.definition.types)
+    func fields(_ entry: DatabaseEntry) -> [Field] {
+      entry.keyPaths.map { Field(path: $0, type: table.fields(along: $0, in: put.requestType).last?.type ?? "") }
+    }
+    (name, fullName, id, key) = (entry.name, entry.fullName, entry.id, fields(entry))
+    (type, keyType, putID, deleteID) = (put.requestType, delete.requestType, put.id, delete.id)
+    indexes = database.entries.filter { $0.index?.collection == entry.fullName }.map {
+      Index(
+        name: $0.name, fullName: $0.fullName, key: fields($0), isUnique: $0.index?.unique == true,
+        isNewest: $0.index?.version == entry.collection?.version)
+    }
+    self.types = types
+    (recordEncoding, keyEncoding) = (try types.encoding(type), try types.encoding(keyType))
+  }
+
+  /// The index with a name. The name of the collection may be left out: `by-type` for `entry-by-type`.
+  package func index(_ name: String) -> Index? {
+    indexes.first { $0.name.isExactly(name) || $0.fullName.isExactly(name) }
+      ?? indexes.first { $0.name.isExactly("\(self.name)-\(name)") }
+  }
+
+  // MARK: Forms
+
+  /// A record as it would be stored.
+  package func record(_ json: JSON) throws(FormError) -> Value { try types.stored(json, type).value }
+
+  package func key(_ json: JSON) throws(FormError) -> Value { try types.stored(json, keyType).value }
+
+  package func json(_ record: Value) throws(DecodingError) -> JSON { try types.json(record, type) }
+
+  /// The key fields of a record.
+  package func keyJSON(_ record: Value) throws(DecodingError) -> JSON { try types.json(record, keyType) }
+
+  /// Records are the same when these bytes are.
+  package func bytes(_ record: Value) throws(EncodingError) -> [UInt8] { try recordEncoding.encode(record) }
+
+  /// Keys are the same when these bytes are.
+  package func keyBytes(_ record: Value) throws(EncodingError) -> [UInt8] { try keyEncoding.encode(record) }
+
+  package func record(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try recordEncoding.decode(bytes) }
+
+  package func key(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try keyEncoding.decode(bytes) }
+
+  /// Why nodes refuse a new record although it can be stored, and whether it is too large; nil when they take it.
+  package func flaw(of record: Value) -> (text: String, isTooLarge: Bool)? {
+    for field in key where field.value(in: record).keySize == 0 { return ("\(name) has no \(field.path)", false) }
+    for field in key + indexes.flatMap(\.key) {
+      guard let size = field.value(in: record).keySize, size > Self.maximumKeySize else { continue }
+      return ("\(name)'s \(field.path) has \(size) bytes, more than \(Self.maximumKeySize)", true)
+    }
+    return nil
+  }
+}
+
+extension Value {
+  fileprivate var keySize: Int? {
+    switch self {
+    case .string(let text): text.utf8.count
+    case .bytes(let bytes): bytes.count
+    default: nil
+    }
+  }
+}
+
+extension SchemaTypes {
+  /// A value in its encoding, and as all members read it from there.
+  package func stored(_ json: JSON, _ type: String) throws(FormError) -> (value: Value, bytes: [UInt8]) {
+    let value = try value(json, type, isStrict: true)
+    do {
+      let encoding = try encoding(type)
+      let bytes = try encoding.encode(value)
+      return (try encoding.decode(bytes), bytes)
+    } catch {
+      throw FormError("\(error)")
+    }
+  }
+
+  package func json(_ value: Value, _ type: String) throws(DecodingError) -> JSON {
+    try json(value, type) { KeyIdentifier.encode($0) }
+  }
+}
+
+extension JSON {
+  /// The members of an object that may have only these.
+  func members(_ known: [String]) throws(FormError) -> JSONObject {
+    guard let object else { throw FormError("expected an object with \(known.joined(separator: ", "))") }
+    guard let unknown = object.keys.first(where: { !known.containsExactly($0) }) else { return object }
+    throw FormError("there is no member \(unknown); there are: \(known.joined(separator: ", "))")
+  }
+
+  /// Reads a member, and names it in errors; nil when it is missing or null.
+  func read<T>(_ name: String, _ body: (JSON) throws(FormError) -> T) throws(FormError) -> T? {
+    guard let member = self[name], !member.isNull else { return nil }
+    do { return try body(member) } catch { throw error.inside(name) }
+  }
+
+  func flag(_ name: String) throws(FormError) -> Bool {
+    guard let member = self[name], !member.isNull else { return false }
+    guard let flag = member.bool else { throw FormError("expected true or false").inside(name) }
+    return flag
+  }
+}
