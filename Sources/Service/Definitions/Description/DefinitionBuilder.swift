@@ -8,30 +8,27 @@ import JSON
 struct DefinitionBuilder {
   private let description: Description
   private let previous: Definition?
-  private let check: DescriptionCheck
 
   /// Lower ids are for the operations that all databases have.
   private static let firstID: UInt64 = 16
 
   init(_ description: Description, after previous: Definition?) {
     (self.description, self.previous) = (description, previous)
-    check = DescriptionCheck(description: description)
   }
 
   func text() throws(DescriptionError) -> [UInt8] {
-    let namespace = try check.items()
+    let namespace = try DescriptionCheck(description: description).items()
     var stage = description.whole
     stage.lists[.operations] = []
     // The key types are made of the fields of records, so these come first.
     let plain = try build(stage, after: nil)
     let types = TypeTable(plain.schema.types)
-    try check.keys(plain.database ?? DatabaseDefinition(), types)
     stage.lists[.types, default: []] += (plain.database?.entries ?? []).compactMap { Self.keyType($0, types) }
     stage.lists[.operations] = try numbered(operations(in: namespace))
     // What is wrong by itself must not be reported as a wrong change.
     var whole = try build(stage, after: nil)
     if let previous {
-      try refuseLosses(stage, previous)
+      try ChangeCheck(description: description, previous: previous, next: whole).require()
       whole = try build(stage, after: previous.specification)
       do { try Evolution(from: previous.specification, to: whole, isRunning: true).require() } catch {
         throw named(error)
@@ -65,7 +62,7 @@ struct DefinitionBuilder {
       ["name": .string(field.name), "type": .string(field.type), "required": true]
     }
     return Description.Item(
-      name: entry.name, namespace: Definition.keyNamespace,
+      list: .types, name: entry.name, namespace: Definition.keyNamespace,
       json: ["name": .string(entry.name), "fields": .array(fields)])
   }
 
@@ -80,15 +77,15 @@ struct DefinitionBuilder {
         var json = JSONObject([("requestType", type)])
         if let item = listed.firstIndex(where: { $0.name == name }).map({ listed.remove(at: $0) }) {
           guard verb == "delete" || item.json["requestType"] == type else {
-            throw check.wrong("its requestType must be \(type)", .operations, item)
+            throw description.wrong("its requestType must be \(type)", item)
           }
           json["id"] = item.json["id"]
         }
-        derived.append(Description.Item(name: name, namespace: namespace, json: .object(json)))
+        derived.append(Description.Item(list: .operations, name: name, namespace: namespace, json: .object(json)))
       }
     }
-    if let item = listed.first(where: { $0.json["program"] == nil }) {
-      throw check.wrong("it is no put or delete of a collection, so it needs a program", .operations, item)
+    if let item = listed.first(where: { !$0.has("program") }) {
+      throw description.wrong("it is no put or delete of a collection, so it needs a program", item)
     }
     return derived + listed
   }
@@ -101,7 +98,7 @@ struct DefinitionBuilder {
     for (index, item) in operations.enumerated() {
       if let id = item.json["id"] {
         guard (Self.firstID...1_000_000).contains(id.unsigned ?? 0) else {
-          throw check.wrong("id must be a number from \(Self.firstID) to 1000000", .operations, item)
+          throw description.wrong("id must be a number from \(Self.firstID) to 1000000", item)
         }
         continue
       }
@@ -112,22 +109,5 @@ struct DefinitionBuilder {
       result[index].json = .object(json)
     }
     return result
-  }
-
-  /// The builders keep what a description leaves out, and cannot make old records unique.
-  private func refuseLosses(_ stage: Description.Stage, _ previous: Definition) throws(DescriptionError) {
-    let old = previous.specification
-    let entries = (old.database?.entries ?? []).map(\.fullName)
-    let described = Set(exactly: stage.lists.values.joined().map(\.fullName))
-    let stored = Set(exactly: (stage[.collections] + stage[.indexes]).map(\.fullName))
-    let others = old.schema.types.map(\.fullName) + previous.dispatch.routes.map(\.name)
-    if let lost = entries.first(where: { !stored.contains($0) }) ?? others.first(where: { !described.contains($0) }) {
-      throw named(Description.refusal("\(lost) is missing, and nothing can be removed", isEvolution: true))
-    }
-    for index in stage[.indexes] where index.json["unique"] == true && !entries.contains(index.fullName) {
-      guard let collection = index.json["collection"]?.string, entries.contains(collection) else { continue }
-      throw named(
-        Description.refusal("the new index \(index.name) is unique, but stored records may not be", isEvolution: true))
-    }
   }
 }

@@ -24,12 +24,24 @@ package struct Description {
 
   /// A type, collection, index or operation.
   struct Item {
+    var list: List
     var name: String
     var namespace: String?
     var json: JSON
+    var place: SourceLines.Place = []
     var fullName: String { namespace.map { "@\($0)/\(name)" } ?? name }
     /// Whether an operation has no `id` of its own and gets the next number.
     var isNumbered: Bool { json["id"] == nil }
+    /// What messages call it.
+    var subject: String { "\(list == .indexes ? "index" : list.rawValue.dropLast()) \(name)" }
+
+    /// Whether a member says anything.
+    func has(_ member: String) -> Bool { json[member].map { !$0.isNull && $0 != false } ?? false }
+
+    /// Whether a reference that leads nowhere has the item's name, in another namespace or another case.
+    func isMeant(by reference: String) -> Bool {
+      reference.split { $0 == "/" || $0 == "@" }.last?.lowercased() == name.lowercased()
+    }
   }
 
   /// Items that are described together.
@@ -46,12 +58,13 @@ package struct Description {
   /// All stages combined. An item that is described again replaces the earlier one in its place.
   private(set) var whole = Stage()
   /// A fixed version for the database, instead of one that grows with each change.
-  let databaseVersion: Int?
-  let databaseOffset: Int
-  let dispatchOffset: Int
+  private(set) var databaseVersion: Int?
+  private(set) var databaseOffset = 0
+  private(set) var dispatchOffset = 0
   /// The file as it was read, and what messages call it.
   let json: JSON
   let name: String
+  private let lines: SourceLines
 
   private static let members: Set<String> = [
     "namespace", "stages", "databaseVersion", "databaseOffset", "dispatchOffset",
@@ -60,32 +73,32 @@ package struct Description {
   /// Reads a description. Error messages call it `name`.
   ///
   /// - Throws: ``DescriptionError``.
-  package init(_ json: JSON, name: String) throws(DescriptionError) {
-    (self.json, self.name) = (json, name)
-    guard let object = json.object else {
-      throw DescriptionError(.invalid, "\(name): a description must be a JSON object")
+  package init(_ json: JSON, name: String, lines: SourceLines = SourceLines()) throws(DescriptionError) {
+    (self.json, self.name, self.lines) = (json, name, lines)
+    guard let object = json.object else { throw wrong("a description must be a JSON object", at: []) }
+    if let (member, line) = lines.repetition {
+      throw DescriptionError(.invalid, "\(name):\(line): an object has the member \(member) twice")
     }
     let lists = Set(List.allCases.map(\.rawValue))
-    try Self.check(object, Self.members.union(lists), name)
-    databaseVersion = try Self.number(json, "databaseVersion", name)
-    databaseOffset = try Self.number(json, "databaseOffset", name) ?? 0
-    dispatchOffset = try Self.number(json, "dispatchOffset", name) ?? 0
-    let namespace = json["namespace"]?.string
+    try check(object, Self.members.union(lists), "", at: [])
+    databaseVersion = try number("databaseVersion")
+    databaseOffset = try number("databaseOffset") ?? 0
+    dispatchOffset = try number("dispatchOffset") ?? 0
     guard let given = json["stages"] else {
-      whole = try Self.stage(json, namespace, name)
+      whole = try stage(json, "", at: [])
       stages = [whole]
       return
     }
     guard let list = given.array, !list.isEmpty, lists.isDisjoint(with: object.keys) else {
-      throw DescriptionError(.invalid, "\(name): stages must be a list that contains everything else")
+      throw wrong("stages must be a list that contains everything else", at: ["stages"])
     }
     var places: [List: [ExactText: Int]] = [:]
     var numbered = 0
     for (i, item) in list.enumerated() {
-      let place = "\(name): stage \(i + 1)"
-      guard let object = item.object else { throw DescriptionError(.invalid, "\(place) is not an object") }
-      try Self.check(object, lists, place)
-      var stage = try Self.stage(item, namespace, place)
+      let (subject, place) = ("stage \(i + 1)", ["stages", "\(i)"])
+      guard let object = item.object else { throw wrong("\(subject) is not an object", at: place) }
+      try check(object, lists, subject + ": ", at: place)
+      var stage = try stage(item, subject + ": ", at: place)
       for (list, items) in stage.lists {
         let known = whole.lists[list]?.count ?? 0
         var described: Set<Int> = []
@@ -109,44 +122,61 @@ package struct Description {
     }
   }
 
-  private static func stage(_ json: JSON, _ namespace: String?, _ place: String) throws(DescriptionError) -> Stage {
+  /// - Parameter prefix: what messages begin with.
+  private func stage(_ part: JSON, _ prefix: String, at place: SourceLines.Place) throws(DescriptionError) -> Stage {
     var stage = Stage()
     for list in List.allCases {
-      guard let given = json[list.rawValue] else { continue }
+      guard let given = part[list.rawValue] else { continue }
       guard let items = given.array else {
-        throw DescriptionError(.invalid, "\(place): \(list.rawValue) is not a list")
+        throw wrong("\(prefix)\(list.rawValue) is not a list", at: place + [list.rawValue])
       }
       for (i, item) in items.enumerated() {
+        let place = place + [list.rawValue, "\(i)"]
         guard let object = item.object, let name = item["name"]?.string, !name.isEmpty else {
-          throw DescriptionError(.invalid, "\(place): \(list.rawValue)[\(i)] has no name")
+          throw wrong("\(prefix)\(list.rawValue)[\(i)] has no name", at: place)
         }
-        try check(object, list.members, "\(place): \(name)")
-        if list == .types {
-          for field in item["fields"]?.array ?? [] {
-            try check(
-              field.object ?? JSONObject(), ["name", "required", "array", "record", "inline", "type"],
-              "\(place): a field of \(name)")
-          }
+        try check(object, list.members, "\(prefix)\(name): ", at: place)
+        for (i, field) in (item["fields"]?.array ?? []).enumerated() {
+          try check(
+            field.object ?? JSONObject(), ["name", "required", "array", "record", "inline", "type"],
+            "\(prefix)a field of \(name): ", at: place + ["fields", "\(i)"])
         }
+        let namespace = item["namespace"]?.string ?? json["namespace"]?.string
         stage.lists[list, default: []].append(
-          Item(name: name, namespace: item["namespace"]?.string ?? namespace, json: item))
+          Item(list: list, name: name, namespace: namespace, json: item, place: place))
       }
     }
     return stage
   }
 
-  private static func check(_ object: JSONObject, _ known: Set<String>, _ place: String) throws(DescriptionError) {
+  private func check(
+    _ object: JSONObject, _ known: Set<String>, _ prefix: String, at place: SourceLines.Place
+  ) throws(DescriptionError) {
     guard let unknown = object.keys.first(where: { !known.contains($0) }) else { return }
-    throw DescriptionError(
-      .invalid, "\(place): no member is called \(unknown)", hint: "there are: \(known.sorted().joined(separator: ", "))"
-    )
+    throw wrong(
+      "\(prefix)no member is called \(unknown)", at: place + [unknown],
+      hint: "there are: \(known.sorted().joined(separator: ", "))")
   }
 
-  private static func number(_ json: JSON, _ member: String, _ name: String) throws(DescriptionError) -> Int? {
+  private func number(_ member: String) throws(DescriptionError) -> Int? {
     guard let value = json[member], !value.isNull else { return nil }
     guard let number = value.integer, (0...Int64(Int32.max)).contains(number) else {
-      throw DescriptionError(.invalid, "\(name): \(member) is not a number from 0 to \(Int32.max)")
+      throw wrong("\(member) is not a number from 0 to \(Int32.max)", at: [member])
     }
     return Int(number)
+  }
+
+  // MARK: Messages
+
+  /// The name of the file, with the line of a place if it is known.
+  func name(of place: SourceLines.Place) -> String { name + (lines.line(of: place).map { ":\($0)" } ?? "") }
+
+  func wrong(_ text: String, at place: SourceLines.Place, hint: String? = nil) -> DescriptionError {
+    DescriptionError(.invalid, "\(name(of: place)): \(text)", hints: hint.map { [$0] } ?? [])
+  }
+
+  /// - Parameter place: within the item.
+  func wrong(_ text: String, _ item: Item, at place: SourceLines.Place = [], hint: String? = nil) -> DescriptionError {
+    wrong("\(item.subject): \(text)", at: item.place + place, hint: hint)
   }
 }

@@ -3,7 +3,7 @@ import HyperDB
 import Hyperschema
 import JSON
 
-/// Refuses what a description may say, but no node can run without code, or reach by a name.
+/// Refuses what is wrong in the description of a database, and what no node can run without code, or reach by a name.
 struct DescriptionCheck {
   let description: Description
 
@@ -20,76 +20,139 @@ struct DescriptionCheck {
   ///
   /// - Returns: the namespace.
   func items() throws(DescriptionError) -> String {
-    let (json, whole) = (description.json, description.whole)
-    guard let namespace = json["namespace"]?.string, Self.isName(namespace), namespace != Definition.keyNamespace else {
-      throw wrong("namespace must name the database with \(Self.nameRule), and not be \(Definition.keyNamespace)")
-    }
-    for member in ["databaseVersion", "databaseOffset", "dispatchOffset"] where json[member] != nil {
-      throw wrong("\(member) cannot be used: the nodes count versions and ids themselves")
-    }
-    guard !whole[.collections].isEmpty else { throw wrong("there are no collections") }
-    guard whole[.collections].count + whole[.indexes].count <= Self.maximumEntryCount else {
-      throw wrong("there are more than \(Self.maximumEntryCount) collections and indexes")
-    }
-    for list in Description.List.allCases {
+    let (namespace, whole) = (try namespace(), description.whole)
+    for lists in [[Description.List.types], [.collections, .indexes], [.operations]] {
       var names: Set<ExactText> = []
-      for item in whole[list] {
-        guard names.insert(ExactText(item.fullName)).inserted else { throw wrong("it is described twice", list, item) }
-        guard item.namespace != Definition.keyNamespace, list == .types || item.namespace == namespace else {
-          throw wrong("it must be in the namespace \(namespace)", list, item)
+      for item in lists.flatMap({ whole[$0] }) {
+        guard names.insert(ExactText(item.fullName)).inserted else {
+          throw description.wrong("the name is used twice", item)
         }
-        guard list == .types || Self.isName(item.name) else { throw wrong("a name has \(Self.nameRule)", list, item) }
-        try check(item, list)
+        try checkCommon(item, in: namespace)
       }
+    }
+    let types = TypeCheck(description)
+    let schema = try types.schema()
+    var builder = DatabaseBuilder(schema: schema)
+    for item in whole[.collections] {
+      try types.checkReference(item.json["schema"], "schema", item, at: ["schema"])
+      try checkKey(item, of: item, schema, &builder)
+    }
+    for item in whole[.indexes] { try checkKey(item, of: collection(of: item), schema, &builder) }
+    for item in whole[.operations] where item.has("program") {
+      try types.checkReference(item.json["requestType"], "requestType", item, at: ["requestType"])
+      try checkProgram(item)
     }
     return namespace
   }
 
-  private func check(_ item: Description.Item, _ list: Description.List) throws(DescriptionError) {
-    for member in ["external", "versions", "trigger", "unsafe", "versionField", "deprecated"] {
-      guard let value = item.json[member], !value.isNull, value != false else { continue }
-      throw wrong("\(member) is not supported in a database that runs without code", list, item)
+  /// Checks what concerns the description as a whole.
+  private func namespace() throws(DescriptionError) -> String {
+    let (json, whole) = (description.json, description.whole)
+    guard let namespace = json["namespace"]?.string, Self.isName(namespace), namespace != Definition.keyNamespace else {
+      throw description.wrong(
+        json["namespace"].map { "the namespace cannot be \($0)" } ?? "namespace is missing", at: ["namespace"],
+        hint: "it names the database with \(Self.nameRule); only \(Definition.keyNamespace) is taken")
     }
-    switch list {
-    case .types:
-      var names: Set<ExactText> = []
-      for name in (item.json["fields"]?.array ?? []).compactMap({ $0["name"]?.string }) {
-        guard names.insert(ExactText(name)).inserted else { throw wrong("two fields are called \(name)", list, item) }
-        guard !name.isEmpty, !name.contains(".") else {
-          throw wrong("the name of the field \"\(name)\" is empty or has a dot", list, item)
-        }
-      }
-    case .collections, .indexes:
-      guard item.json["key"]?["map"] == nil else { throw wrong("a key with a map needs code", list, item) }
-      let key = item.json["key"]?.array ?? []
-      guard !key.isEmpty, Set(exactly: key.compactMap(\.string)).count == key.count else {
-        throw wrong("key must list one or more different fields", list, item)
-      }
-    case .operations:
-      guard let program = item.json["program"] else { return }
-      guard program["name"]?.string.map(Self.isName) == true, program["version"]?.unsigned != nil,
-        program.object?.count == 2
-      else { throw wrong("program must be like {\"name\": \"counter\", \"version\": 1}", list, item) }
-      guard !Self.ownNames.union(Self.membership).contains(item.name),
-        !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
-      else { throw wrong("the name belongs to the methods that every node has", list, item) }
+    for member in ["databaseVersion", "databaseOffset", "dispatchOffset"] where json[member] != nil {
+      throw description.wrong("\(member) cannot be used: the nodes count versions and ids themselves", at: [member])
+    }
+    guard !whole[.collections].isEmpty else {
+      let type = whole[.types].first
+      throw description.wrong(
+        "there are no collections", at: ["collections"],
+        hint: "one is like {\"name\": \"\(type?.name ?? "order")\", "
+          + "\"schema\": \"\(type?.fullName ?? "@\(namespace)/order")\", \"key\": [\"id\"]}")
+    }
+    guard whole[.collections].count + whole[.indexes].count <= Self.maximumEntryCount else {
+      throw description.wrong("there are more than \(Self.maximumEntryCount) collections and indexes", at: [])
+    }
+    return namespace
+  }
+
+  private func checkCommon(_ item: Description.Item, in namespace: String) throws(DescriptionError) {
+    let isNamed = !item.has("namespace") || item.json["namespace"]?.string.map(Self.isName) == true
+    guard isNamed, item.namespace != Definition.keyNamespace, item.list == .types || item.namespace == namespace else {
+      throw description.wrong("it must be in the namespace \(namespace)", item, at: ["namespace"])
+    }
+    guard Self.isName(item.name) else { throw description.wrong("a name has \(Self.nameRule)", item, at: ["name"]) }
+    for member in ["external", "versions", "trigger", "unsafe", "versionField", "deprecated"] where item.has(member) {
+      throw description.wrong("\(member) is not supported in a database that runs without code", item, at: [member])
     }
   }
 
-  /// Checks that every record has every key, now that the types are known.
-  func keys(_ database: DatabaseDefinition, _ types: TypeTable) throws(DescriptionError) {
-    for entry in database.entries {
-      let owner = entry.index.flatMap { index in database.entries.first { $0.fullName == index.collection } } ?? entry
-      let mustBeGiven = entry.index?.unique ?? true
-      let place = "\(entry.index == nil ? "collections" : "indexes"): \(entry.name)"
-      for path in entry.keyPaths {
-        let fields = types.fields(along: path, in: owner.collection?.schema ?? "")
-        guard fields.count == 1 || entry.index != nil else {
-          throw wrong("\(place): the key \(path) is inside another field; only an index can have such a key")
-        }
-        for field in fields.dropLast(mustBeGiven ? 0 : 1) where field.required != true && field.type != "bool" {
-          throw wrong("\(place): the field \(field.name) is part of the key, so it needs \"required\": true")
-        }
+  private func checkProgram(_ item: Description.Item) throws(DescriptionError) {
+    let program = item.json["program"]
+    guard program?["name"]?.string.map(Self.isName) == true, program?["version"]?.unsigned != nil,
+      program?.object?.count == 2
+    else {
+      throw description.wrong("program must be like {\"name\": \"counter\", \"version\": 1}", item, at: ["program"])
+    }
+    guard !Self.ownNames.union(Self.membership).contains(item.name),
+      !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
+    else { throw description.wrong("the name belongs to the methods that every node has", item, at: ["name"]) }
+  }
+
+  // MARK: Keys
+
+  private func collection(of index: Description.Item) throws(DescriptionError) -> Description.Item {
+    if let unique = index.json["unique"], !unique.isNull, unique.bool == nil {
+      throw description.wrong("unique must be true or false, not \(unique)", index, at: ["unique"])
+    }
+    let (all, name) = (description.whole[.collections], index.json["collection"]?.string)
+    if let found = all.first(where: { $0.fullName.isExactly(name ?? "") }) { return found }
+    throw description.wrong(
+      index.json["collection"].map { "collection \(name ?? "\($0)") does not exist" } ?? "collection is missing", index,
+      at: ["collection"],
+      hint: all.first { $0.isMeant(by: name ?? "") }.map { "did you mean \($0.fullName)?" }
+        ?? "there are: \(all.map(\.fullName).joined(separator: ", "))")
+  }
+
+  /// Checks that the records of a collection can be sorted by the key of an item, and that each one has it.
+  private func checkKey(
+    _ item: Description.Item, of collection: Description.Item, _ schema: Schema, _ builder: inout DatabaseBuilder
+  ) throws(DescriptionError) {
+    func wrong(_ text: String, hint: String? = nil) -> DescriptionError {
+      description.wrong(text, item, at: ["key"], hint: hint)
+    }
+    let (type, isIndex) = (collection.json["schema"]?.string ?? "", item.list == .indexes)
+    guard case .structure(let record)? = schema.types[type]?.kind else {
+      throw description.wrong("schema \(type) is not a type with fields", item, at: ["schema"])
+    }
+    guard item.json["key"]?["map"] == nil else { throw wrong("a key with a map needs code") }
+    let paths = item.json["key"]?.array?.compactMap(\.string) ?? []
+    guard !paths.isEmpty, Set(exactly: paths).count == item.json["key"]?.array?.count else {
+      let example = item.json["key"]?.string ?? record.fields.first?.name ?? "id"
+      throw wrong("key must list one or more different fields, like [\(JSON.string(example))]")
+    }
+    do throws(DatabaseError) {
+      if isIndex {
+        try builder.registerIndex(item.json, in: item.namespace)
+      } else {
+        try builder.registerCollection(item.json, in: item.namespace)
+      }
+    } catch {
+      switch error {
+      case .fieldNotFound(let path), .unresolvedPath(let path):
+        throw wrong(
+          "\(type) has no field \(path)", hint: "there are: \(record.fields.map(\.name).joined(separator: ", "))")
+      case .invalidKeyType(let path):
+        throw wrong(
+          "the type of the field \(path) cannot be part of a key",
+          hint: "a key has single values of string, uint, buffer, fixed32, or an enum without strings")
+      default: throw wrong("\(error)")
+      }
+    }
+    for path in paths {
+      let fields = schema.types.fields(along: path, in: type)
+      guard fields.count == 1 || isIndex else {
+        throw wrong("the key \(path) is inside another field; only an index can have such a key")
+      }
+      guard isIndex || fields.last?.type != "bool" else {
+        throw wrong("the field \(path) is a bool, which only the key of an index can have")
+      }
+      for field in fields.dropLast(isIndex && !item.has("unique") ? 1 : 0)
+      where field.required != true && field.type != "bool" {
+        throw wrong("the field \(field.name) is part of the key, so it needs \"required\": true")
       }
     }
   }
@@ -100,12 +163,6 @@ struct DescriptionCheck {
     (1...64).contains(text.utf8.count) && text.first != "-"
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == "_") }
   }
-
-  func wrong(_ text: String, _ list: Description.List, _ item: Description.Item) -> DescriptionError {
-    wrong("\(list.rawValue): \(item.name): \(text)")
-  }
-
-  private func wrong(_ text: String) -> DescriptionError { DescriptionError(.invalid, "\(description.name): \(text)") }
 }
 
 extension DatabaseEntry {

@@ -1,0 +1,101 @@
+import ByteCoding
+import HyperDB
+import Hyperdispatch
+import Hyperschema
+import JSON
+
+/// Refuses, at their places in the description, the changes of a running database that would misread stored data. The
+/// builders keep what a description leaves out, and ``Evolution`` finds the rare rest.
+struct ChangeCheck {
+  let description: Description
+  let previous: Definition
+  /// What the description gives by itself.
+  let next: Specification
+
+  func require() throws(DescriptionError) {
+    let old = previous.specification
+    guard description.json["namespace"]?.string == previous.name else {
+      throw wrong("the database is called \(previous.name), and keeps its namespace", at: ["namespace"])
+    }
+    try compareEntries(old.database?.entries ?? [], next.database?.entries ?? [])
+    let types = TypeTable(next.schema.types)
+    let items = Dictionary(description.whole[.types].map { (ExactText($0.fullName), $0) }) { first, _ in first }
+    for type in old.schema.types where type.namespace != Definition.keyNamespace {
+      guard let new = types[type.fullName], let item = items[type.fullName] else { throw missing("type", type.name) }
+      switch (type.kind, new.kind) {
+      case (.structure(let before), .structure(let after)): try compare(before.fields, after.fields, item)
+      case (.enumeration(let before), .enumeration(let after)):
+        try compareOrder(before.keys.map(\.key), after.keys.map(\.key), "value", "enum", item)
+      default: break
+      }
+    }
+    for program in previous.programs
+    where !description.whole[.operations].contains(where: { $0.name == program.operation }) {
+      throw missing("operation", program.operation)
+    }
+  }
+
+  private func compareEntries(_ old: [DatabaseEntry], _ new: [DatabaseEntry]) throws(DescriptionError) {
+    for entry in old where !new.contains(where: { $0.fullName == entry.fullName }) {
+      throw missing(entry.index == nil ? "collection" : "index", entry.name)
+    }
+    for (entry, item) in zip(new, description.whole[.collections] + description.whole[.indexes]) {
+      guard let before = old.first(where: { $0.fullName == entry.fullName }) else {
+        guard let index = entry.index, index.unique, previous.collection(index.collection) != nil else { continue }
+        throw wrong(
+          "\(item.subject): a new index of an existing collection cannot be unique, since stored records may not be",
+          at: item.place + ["unique"])
+      }
+      let sameness = [
+        ("schema", before.collection?.schema == entry.collection?.schema),
+        ("collection", before.index?.collection == entry.index?.collection), ("key", before.keyPaths == entry.keyPaths),
+        ("unique", before.index?.unique == entry.index?.unique),
+      ]
+      for (member, isSame) in sameness where !isSame {
+        throw wrong("\(item.subject): \(member) cannot change", at: item.place + [member])
+      }
+    }
+  }
+
+  private func compare(
+    _ old: [FieldDefinition], _ new: [FieldDefinition], _ item: Description.Item
+  )
+    throws(DescriptionError)
+  {
+    try compareOrder(old.map(\.name), new.map(\.name), "field", "fields", item)
+    func form(_ field: FieldDefinition) -> String {
+      (field.required == true ? "required " : "optional ") + (field.array == true ? "list of " : "") + field.type
+    }
+    for (index, field) in new.enumerated() {
+      let (subject, place) = ("\(item.subject): field \(field.name)", item.place + ["fields", "\(index)"])
+      if index < old.count, form(old[index]) != form(field) {
+        throw wrong("\(subject): it cannot change from \(form(old[index])) to \(form(field))", at: place)
+      }
+      if index >= old.count, field.required == true {
+        throw wrong("\(subject): a new field cannot be required, since stored records lack it", at: place)
+      }
+    }
+  }
+
+  /// Fields and the values of enums are stored by their positions.
+  private func compareOrder(
+    _ old: [String], _ new: [String], _ noun: String, _ member: String, _ item: Description.Item
+  )
+    throws(DescriptionError)
+  {
+    for (index, name) in old.enumerated() where index >= new.count || !new[index].isExactly(name) {
+      let flaw =
+        new.containsExactly(name)
+        ? "must keep position \(index + 1); new ones come last" : "is missing, and nothing can be removed or renamed"
+      throw wrong("\(item.subject): the \(noun) \(name) \(flaw)", at: item.place + [member, "\(index)"])
+    }
+  }
+
+  private func missing(_ noun: String, _ name: String) -> DescriptionError {
+    wrong("the \(noun) \(name) is missing, and nothing can be removed or renamed", at: [])
+  }
+
+  private func wrong(_ text: String, at place: SourceLines.Place) -> DescriptionError {
+    DescriptionError(.incompatible, "\(description.name(of: place)): \(text)", hint: Evolution.advice)
+  }
+}
