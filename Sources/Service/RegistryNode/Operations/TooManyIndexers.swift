@@ -15,7 +15,8 @@ package struct TooManyIndexers: Error, CustomStringConvertible {
   package var description: String { "the registry has \(count) indexers, and the limit is \(Self.limit)" }
 
   package var remedy: String {
-    "remove one first, or replace it with `registry-admin rotate`; a node that only reads need not be added"
+    "remove one first, or replace it with `registry-admin rotate`; `registry-admin add-writer --no-vote KEY` adds a "
+      + "writer that is no indexer, and a node that only reads need not be added"
   }
 
   /// Nil unless the operations, in this order, raise the number of indexers above the limit.
