@@ -1,6 +1,7 @@
 import ByteCoding
 import Corestore
 import HypercoreCrypto
+import ProtomuxRPC
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -17,6 +18,10 @@ struct EntryLookup {
 
   func driveKey() throws -> Fixed32 {
     let view = try storedView()
+    if let other = try view?.records.definition(), !other.isRegistry {
+      if let peers, !peers.peers.isEmpty { return try ask(peers) }
+      throw Self.noRegistry("the store holds the database \(other.name)", name)
+    }
     if let entry = try view?.get(name) { return entry.driveKey }
     if let peers, !peers.peers.isEmpty { return try ask(peers) }
     guard view == nil else {
@@ -27,7 +32,13 @@ struct EntryLookup {
       hints: ["--store names another store", "--peer KEY@ADDRESS asks a node of the registry"])
   }
 
-  /// The registry that the store holds, if it does.
+  private static func noRegistry(_ finding: String, _ name: String) -> ToolError {
+    ToolError(
+      .negative, "\(finding), which is no registry, so it has no entry \(name)",
+      hint: "name the drive by its key, or a node of a registry with --peer KEY@ADDRESS")
+  }
+
+  /// The registry or other database that the store holds, if it does.
   private func storedView() throws -> RegistryView? {
     let store: Corestore
     do { store = try location.open(isReadOnly: true) } catch StoreError.missing { return nil }
@@ -75,6 +86,8 @@ struct EntryLookup {
     do {
       let reply = try await client.call("get-entry", EntryName(name).encoded(), timeoutMilliseconds: timeout)
       return .success(try EntryResult(decoding: reply))
+    } catch let error as RPCError where error.cause?.code == FailureCode.otherSchema {
+      return .failure(noRegistry("\(peer.place) serves another database", name))
     } catch {
       return .failure(
         ToolError(
