@@ -3,7 +3,7 @@ import ToolKit
 
 struct AddWriterCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "add-writer", abstract: "Make a node a writer and an indexer.")
+    commandName: "add-writer", abstract: "Make a node a writer, normally with a vote.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -11,10 +11,20 @@ struct AddWriterCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
   var isDryRun = false
 
+  @Flag(name: .customLong("no-vote"), help: "Make it a plain writer, which is no indexer; an indexer loses its vote.")
+  var isPlain = false
+
+  @Flag(
+    name: .customLong("force"), help: "Give or take a writer's vote even if too few indexers would be up to decide.")
+  var isForced = false
+
   @Argument(help: "The new node's local key, or its name while it is connected.")
   var writer: NodeArgument
 
   func run() throws {
-    try Membership(change: .add, writer: writer, isDryRun: isDryRun, location: location, options: options).perform()
+    try Membership(
+      change: isPlain ? .addPlain : .add, writer: writer, isDryRun: isDryRun, isForced: isForced, location: location,
+      options: options
+    ).perform()
   }
 }

@@ -6,6 +6,7 @@ import HypercoreCrypto
 import JSON
 import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -26,13 +27,14 @@ struct ConfirmCommand: ParsableCommand {
     let isReading = isDryRun || writers.isEmpty
     let store = try location.openNode(isReadOnly: isReading)
     let members =
-      try isReading ? store.read { try confirm(RegistryNode(store)) } : store.write { try confirm(RegistryNode(store)) }
+      try isReading ? store.read { try confirm(RegistryNode(store)) } : store.write { try confirm(.forTool(store)) }
     try report(members)
   }
 
   /// - Returns: the named members, or all members in doubt when the user named none.
   private func confirm(_ node: RegistryNode) throws -> [Fixed32] {
     guard !writers.isEmpty else {
+      // A program that knows the newest operation knows all others.
       return try node.membersInDoubt(about: .reindex)?.members.map(\.key) ?? []
     }
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key))
@@ -42,6 +44,9 @@ struct ConfirmCommand: ParsableCommand {
     for key in keys where !members.contains(key) {
       throw ToolError(
         .refused, "\(options.text(key)) is not a writer", hint: "`registry-admin status` lists the writers")
+    }
+    if try node.isPlainWriter(local) {
+      Messages.warning("this node has no vote, so the confirmation holds only here; the others take that of an indexer")
     }
     if !isDryRun { try node.confirm(Confirmations(keys)) }
     return keys

@@ -6,7 +6,7 @@ import ToolKit
 struct RegistryAdmin: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "registry-admin",
-    abstract: "Set up, run and examine a node of the registry.",
+    abstract: "Set up, run and examine a node of the registry, or of your own database.",
     version: Version.current,
     subcommands: [
       InitCommand.self, RunCommand.self, StatusCommand.self, AddWriterCommand.self, RemoveWriterCommand.self,

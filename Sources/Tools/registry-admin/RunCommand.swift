@@ -4,15 +4,11 @@ import ToolKit
 
 struct RunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Create the store and registry if missing, print the keys, and run rpc-serve.")
+    commandName: "run", abstract: "Do what init does, and then run rpc-serve.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
-
-  @Option(
-    name: .shortAndLong,
-    help: ArgumentHelp("The registry's key: join it instead of creating one.", valueName: "key"))
-  var bootstrap: KeyArgument?
+  @OptionGroup var founding: FoundingOptions
 
   @Argument(
     parsing: .allUnrecognized,
@@ -36,7 +32,7 @@ struct RunCommand: ParsableCommand {
       + Messages.arguments + serverOptions
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
     try Self.check(program ?? "rpc-serve", arguments)
-    try Setup(location: location, options: options, bootstrap: bootstrap?.key).perform()
+    try Setup(location: location, options: options, founding: founding).perform()
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }
     execvp(program ?? "rpc-serve", &words)

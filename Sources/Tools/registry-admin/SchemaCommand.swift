@@ -1,16 +1,68 @@
 import ArgumentParser
 import ByteCoding
+import Corestore
 import JSON
-import RegistryCalls
+import Registry
+import RegistryNode
+import StoreToolKit
 import ToolKit
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schema", abstract: "Build and check schema.json, db.json and dispatch.json.",
-    subcommands: [Build.self, Check.self, Print.self])
+    commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
+    subcommands: [Show.self, Change.self, Build.self, Check.self, Print.self])
 }
 
 extension SchemaCommand {
+  struct Show: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "show", abstract: "Print the description of the store's database, ready to edit.")
+
+    @OptionGroup var location: StoreLocation
+
+    func run() throws {
+      let store = try location.openNode(isReadOnly: true)
+      let (newest, signed) = try store.read {
+        let node = try RegistryNode(store)
+        return (try node.ownDefinition(refusal: "a registry keeps no description"), try node.definition())
+      }
+      let output = Output.standard()
+      try output.line(DescriptionFile.text(newest.description))
+      try output.flush()
+      if signed.version < newest.version {
+        Messages.warning("version \(newest.version) is not signed yet, so another change may still come first")
+      }
+    }
+  }
+
+  struct Change: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "set", abstract: "Change the schema of the store's database, on all its nodes.")
+
+    @OptionGroup var location: StoreLocation
+
+    @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
+    var isDryRun = false
+
+    @Flag(help: "Print stable JSON, one object per line.")
+    var json = false
+
+    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is no terminal.")
+    var showsProgress = false
+
+    @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))
+    var timeout: DurationArgument?
+
+    @Argument(help: "The whole description, with what is new; - is standard input.")
+    var file: String
+
+    func run() throws {
+      let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
+      try SchemaChange(command: self, directory: location.resolve().path, milliseconds: time)
+        .perform(DescriptionFile.read(file))
+    }
+  }
+
   struct Build: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "build", abstract: "Make or update the three files from a description.")

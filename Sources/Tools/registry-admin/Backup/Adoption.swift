@@ -2,6 +2,7 @@ import Autobase
 import Corestore
 import JSON
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -26,7 +27,7 @@ extension AdoptCommand {
       try Corestore.adopt(directory: path) { store in
         guard try RegistryNode.baseKey(in: store) != nil else { return }
         // The old store may have written more after it was copied. If there are other writers, ask them first.
-        let node = try RegistryNode(store)
+        let node = try RegistryNode.forTool(store)
         if try node.hasOtherWriters() { try node.base.beginRecovery() }
       }
     }

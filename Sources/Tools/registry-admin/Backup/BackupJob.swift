@@ -4,6 +4,7 @@ import Glibc
 import Hypercore
 import HypercoreArchive
 import JSON
+import Registry
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -59,7 +60,14 @@ extension BackupCommand {
       if let path = target.temporaryPath { try Self.verify(path, manifest) }
       try target.commit()
     }
-    try report(manifest, size, inspector.damage)
+    // A damaged store may not tell its schema, and its backup is needed all the more.
+    let programs = (try? store.read { try KnownSchema(RegistryNode(store)) })?.own?.programFiles ?? []
+    try report(manifest, size, inspector.damage, programs)
+    if !programs.isEmpty {
+      Messages.warning(
+        "the programs that the database needs are not in the backup: \(programs.joined(separator: ", "))")
+      Messages.hint("save \(directory)/programs, too, or copy it from another member after a restore")
+    }
     try Self.warnOfOutsideFiles(store)
   }
 
@@ -100,7 +108,7 @@ extension BackupCommand {
     try reader.read()
   }
 
-  private func report(_ manifest: BackupManifest, _ size: UInt64, _ damage: [String]) throws {
+  private func report(_ manifest: BackupManifest, _ size: UInt64, _ damage: [String], _ programs: [String]) throws {
     if options.json, !isStandardOutput {
       let output = Output.standard()
       try output.line([
@@ -110,7 +118,7 @@ extension BackupCommand {
         "localKey": manifest.local.map { .string(options.text($0)) } ?? .null,
         "localLength": manifest.localLog.map { .integer(Int64($0.length)) } ?? .null,
         "secrets": .bool(manifest.hasSecrets), "verified": .bool(damage.isEmpty),
-        "damage": .array(damage.map { .string($0) }),
+        "damage": .array(damage.map { .string($0) }), "programs": .array(programs.map { .string($0) }),
       ])
       return try output.flush()
     }

@@ -4,7 +4,9 @@ import Corestore
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
+import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -56,14 +58,14 @@ extension RestoreCommand {
       try restoration.asNewNode(isRehearsal: isDryRun) { store in
         guard try RegistryNode.baseKey(in: store) != nil else { return nil }
         let writers = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
-        let node = try RegistryNode(store)
+        let node = try RegistryNode.forTool(store)
         if case .writer = mode { try node.follow(writers.old) }
         return try Restored(node, follows: writers.old, options)
       }
     case .resurrect:
       try restoration.asItWas(isRehearsal: isDryRun) { store in
         guard try RegistryNode.baseKey(in: store) != nil else { return nil }
-        let node = try RegistryNode(store)
+        let node = try RegistryNode.forTool(store)
         // Even with --force: if there are other writers, ask them before the node writes.
         if try node.hasOtherWriters() { try node.base.beginRecovery() }
         return try Restored(node, follows: nil, options)
@@ -131,6 +133,7 @@ extension RestoreCommand {
       object["restored"] = .bool(!isDryRun)
       object["oldLocalKey"] = manifest.local.map { .string(options.text($0)) } ?? .null
       object["oldRpcKey"] = manifest.server.map { .string(options.text($0)) } ?? .null
+      object["programs"] = .array((restored?.definition?.programFiles ?? []).map { .string($0) })
       object["logs"] = .integer(Int64(manifest.logs.count))
       object["created"] = .integer(Int64(manifest.created))
       try output.line(.object(object))
@@ -143,6 +146,7 @@ extension RestoreCommand {
       if !isDryRun { try restored?.keys.write(to: output, options) }
     }
     try output.flush()
+    restored?.definition?.warnOfMissingPrograms(in: path)
     if !isDryRun, let restored { advise(manifest, restored) }
   }
 
@@ -173,10 +177,12 @@ private struct Restored {
   let admission: String?
   /// Whether the replaced node was the only indexer.
   let isAlone: Bool
+  let definition: Definition?
 
   init(_ node: RegistryNode, follows old: Fixed32?, _ options: OutputOptions) throws {
     keys = try Keys(node)
     standing = Setup.Standing(node)
+    definition = try KnownSchema(node).own
     admission = try node.admission(options.text)
     isAlone = old != nil && node.base.info.indexers.allSatisfy { $0.key == old }
   }

@@ -1,19 +1,30 @@
 import Autobase
+import Registry
 import RegistryNode
 import ToolKit
 
-/// The state of a node as `doctor` shows it. It warns of exactly those things for which `status --check` fails.
+/// The state of a node as `doctor` shows it. Its verdict warns exactly when `status --check` fails.
 struct RegistryFindings {
   let report: NodeReport
   let options: OutputOptions
 
-  var all: [Finding] { waits + members + [verdict] }
+  var all: [Finding] { database + waits + members + [verdict] }
+
+  private var database: [Finding] {
+    guard let definition = report.schema.own else { return [] }
+    return [.ok("database", definition.title)]
+      + report.schema.gaps.map { .warn("database", $0, hint: KnownSchema.completion) }
+      + definition.missingPrograms(in: report.storage).map {
+        .warn("database", "the executable \($0) is missing", hint: Definition.programAdvice)
+      }
+  }
 
   private var waits: [Finding] {
-    guard !report.status.waits.isEmpty else { return [.ok("registry", "everything is indexed and signed")] }
+    guard !report.status.waits.isEmpty else { return [.ok(report.schema.noun, "everything is indexed and signed")] }
     return report.status.waits.map { wait in
       Finding(
-        check: "registry", result: wait.isLasting ? .warn : .ok, text: "waits for \(report.nodes.beside(wait.text))")
+        check: report.schema.noun, result: wait.isLasting ? .warn : .ok,
+        text: "waits for \(report.nodes.beside(wait.text))")
     }
   }
 

@@ -1,16 +1,64 @@
+import Autobase
 import CompactEncoding
+import Corestore
 import Registry
 import RegistryNode
+import RegistryToolKit
+import ToolKit
 
+/// What commands must know of a node before they append to its log.
 extension RegistryNode {
+  /// Opens the node of a store, and never creates a registry in one that holds none.
+  static func existing(in store: Corestore) throws -> RegistryNode {
+    guard try baseKey(in: store) != nil else { throw RegistryNodeError.notInitialized }
+    return try forTool(store)
+  }
+
+  func isWriter() throws -> Bool { try members().contains { $0.key == localKey && !$0.member.isRemoved } }
+
+  /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.
+  func isPlainWriter(_ key: Fixed32) throws -> Bool {
+    guard !base.info.pendingIndexers.contains(key), !base.info.indexers.contains(where: { $0.key == key }) else {
+      return false
+    }
+    return try members().contains { $0.key == key && !$0.member.isRemoved }
+  }
+
+  /// The newest definition of a database of one's own.
+  ///
+  /// - Parameter refusal: the message for a registry.
+  func ownDefinition(refusal: String) throws -> Definition {
+    guard base.info.members > 0 else {
+      throw ToolError(
+        .temporary, "the node has not got the schema from its peers yet",
+        hint: "start it; `registry-admin status` shows what it waits for")
+    }
+    let definition = try records.definition()
+    guard definition.isRegistry else { return definition }
+    throw ToolError(
+      .refused, refusal,
+      hints: [
+        "`registry-admin schema print schema.json` prints its types",
+        "`registry-admin init --schema FILE` creates a database of your own, in another store",
+      ])
+  }
+
   /// Refuses an operation that could crash the programs of other members.
   ///
   /// - Parameters:
   ///   - lost: a member that does not run any more.
   ///   - directory: the store's folder. If no node has ever run on it, no other member has the registry's logs, and
   ///     nothing is refused.
-  func requireKnown(_ operation: RegistryOperation, except lost: Fixed32? = nil, directory: String) throws {
-    guard NodeLock.wasTaken(directory: directory), var doubt = try membersInDoubt(about: operation) else { return }
+  func requireKnown(_ change: Membership.Change, of key: Fixed32, except lost: Fixed32? = nil, directory: String) throws
+  {
+    guard NodeLock.wasTaken(directory: directory) else { return }
+    let found: MembersInDoubt? =
+      switch change {
+      case .add: nil
+      case .addPlain: try membersInDoubt(about: DatabaseOperation.Common.addPlainWriter)
+      case .remove: try membersInDoubt(about: RegistryOperation.removeWriter(WriterKey(key)))
+      }
+    guard var doubt = found else { return }
     doubt.members.removeAll { $0.key == lost }
     if !doubt.members.isEmpty { throw doubt }
   }

@@ -29,21 +29,21 @@ extension Quorum {
   /// between.
   ///
   /// - Parameters:
+  ///   - new: nil for a node that gets no vote.
   ///   - active: the indexers whose votes count now.
   ///   - next: the indexers whose votes count once all known entries are indexed.
   ///   - isKnown: whether `new` has written before. Its votes then count at once, otherwise from its first log entry.
   ///   - isUp: whether an indexer is up; also called for `new`.
   static func stages(
-    replacing lost: Fixed32, by new: Fixed32, active: [Fixed32], next: [Fixed32], isKnown: Bool,
+    replacing lost: Fixed32, by new: Fixed32?, active: [Fixed32], next: [Fixed32], isKnown: Bool,
     isUp: (Fixed32) -> Bool
   ) -> [Quorum] {
     func quorum(_ phase: Phase, _ indexers: [Fixed32]) -> Quorum {
       Quorum(phase: phase, indexers: indexers, up: indexers.filter(isUp))
     }
     let without = next.filter { $0 != lost && $0 != new }
-    return [
-      quorum(.before, active), quorum(.during, isKnown ? without + [new] : without), quorum(.after, without + [new]),
-    ]
+    let after = without + [new].compactMap(\.self)
+    return [quorum(.before, active), quorum(.during, isKnown ? after : without), quorum(.after, after)]
   }
 }
 

@@ -23,12 +23,12 @@ extension RecoverQuorumCommand {
     }
     let lost = plan.lost.map { text($0, plan) }.joined(separator: ", ")
     guard let replacement = plan.replacement else {
-      try output.line("The registry already decides without \(lost).")
+      try output.line("The \(plan.noun) already decides without \(lost).")
       return try output.flush()
     }
     try Quorum.write(plan.stages, plan.evidence, options, to: output)
     if let result {
-      try output.line("The registry continues without \(lost).")
+      try output.line("The \(plan.noun) continues without \(lost).")
       if !result.verdict.isFinal { try output.line(plan.evidence.nodes.beside("It \(result.verdict.wait).")) }
       try output.line("The database view key is now \(options.text(result.viewKey)): give it to readers.")
     } else if !lost.isEmpty {
@@ -37,16 +37,18 @@ extension RecoverQuorumCommand {
     }
     try output.flush()
     guard result != nil else { return }
-    Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the registry can lose one again")
+    Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the \(plan.noun) can lose one again")
+    let decider =
+      replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
     let (returning, them) = plan.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
     Messages.hint(
-      "if \(returning) back, you need do nothing: the registry takes in what was written there, and `add-writer` makes "
-        + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then this node decides alone"))
+      "if \(returning) back, you need do nothing: the \(plan.noun) takes in what was written there, and `add-writer` makes "
+        + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then \(decider) decides alone"))
   }
 
   private func tell(_ plan: Plan, to output: Output) throws {
     var table = Table()
-    let entries = plan.entryCount.map { $0 == 1 ? "the only entry" : "all \($0) entries" } ?? "all entries"
+    let entries = plan.entryCount.map { $0 == 1 ? "the only entry" : "all \($0) entries" } ?? "all records"
     let open = plan.status.tipLength
     table.add(
       "kept",

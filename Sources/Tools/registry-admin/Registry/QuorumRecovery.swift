@@ -4,6 +4,7 @@ import Corestore
 import Hypercore
 import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -19,6 +20,9 @@ extension RecoverQuorumCommand {
     var replacement: IndexerReplacement?
     var status: AutobaseStatus
     var viewKey: Fixed32
+    /// What messages call the database.
+    var noun: String
+    /// Nil unless it is a registry whose entries are all here.
     var entryCount: Int?
     var refusal: ToolError?
   }
@@ -28,7 +32,7 @@ extension RecoverQuorumCommand {
     let directory = try location.resolve().path
     let live = LiveStatus.listen(directory: directory)
     func proceed() throws -> (node: RegistryNode, plan: Plan) {
-      let node = try RegistryNode(store)
+      let node = try RegistryNode.forTool(store)
       let plan = try decide(node, live)
       if let replacement = plan.replacement, isCarriedOut(plan) {
         try node.base.append(replacement.encoded())
@@ -58,7 +62,7 @@ extension RecoverQuorumCommand {
   }
 
   private static let unready = ToolError(
-    .temporary, "this node lacks blocks of the views from which the registry would continue",
+    .temporary, "this node lacks blocks of the views from which the others would continue",
     hint: "start the node and let its peers connect, or run this on another remaining node")
 
   // MARK: Deciding
@@ -79,16 +83,19 @@ extension RecoverQuorumCommand {
     guard !lost.contains(local) else {
       throw ToolError(.usage, "\(nodes.beside(options.text(local))) is this node, which is not lost")
     }
+    let schema = try KnownSchema(node)
     var plan = Plan(
       evidence: evidence, lost: lost.sorted(by: <), stages: [], status: status, viewKey: try node.status().viewKey,
-      entryCount: try? node.entryCount())
+      noun: schema.noun, entryCount: schema.own == nil ? try? node.entryCount() : nil)
     let strangers = lost.filter { !status.indexers.contains($0) }
     // These members are not indexers any more: the change was made before.
     if !lost.isEmpty, strangers == lost, lost.isSubset(of: members.map(\.key)) { return plan }
     if let stranger = strangers.min() {
       throw ToolError(
         .refused, "\(nodes.beside(options.text(stranger))) is not an indexer, so nothing waits for it",
-        hint: "`registry-admin status` lists the indexers")
+        hint: try node.isPlainWriter(stranger)
+          ? "leave it out: it has no vote, and `registry-admin remove-writer` removes it afterwards"
+          : "`registry-admin status` lists the indexers")
     }
     guard let replacement = try node.replacement(without: lost) else { throw Self.unready }
     if let doubt = try node.membersInDoubt(aboutReplacementOf: lost) { throw doubt }
@@ -107,7 +114,7 @@ extension RecoverQuorumCommand {
     return ToolError(
       .usage, "name all permanently lost indexers",
       hint: silent.isEmpty
-        ? "all are up; `registry-admin status` shows what the registry waits for"
+        ? "all are up; `registry-admin status` shows what the node waits for"
         : "if these are the lost ones, first run `registry-admin recover-quorum --dry-run \(names)`")
   }
 }

@@ -66,8 +66,8 @@ extension RotateCommand {
       }
       if !unknown.isEmpty {
         hints.append(
-          "the program of \(unknown.map { text($0, plan) }.joined(separator: ", ")) does not report that it is up: put an "
-            + "entry on this node and try again; a vote for it shows which nodes are up")
+          "the program of \(unknown.map { text($0, plan) }.joined(separator: ", ")) does not report that it is up: write "
+            + "something at this node and try again; a vote for it shows which nodes are up")
       }
     } else {
       hints.append("only a running node knows which others are up: start this one, or run the command where one runs")

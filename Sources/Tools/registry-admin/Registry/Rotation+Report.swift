@@ -21,7 +21,7 @@ extension RotateCommand {
     if plan.isDone {
       try output.line(
         plan.isFinal
-          ? "\(new) has already taken the place of \(lost)"
+          ? "\(new) has already taken the place of \(lost)" + (plan.isPlain ? ", without a vote" : "")
           : "The replacement of \(lost) by \(new) is already recorded, but not final yet.")
       return try output.flush()
     }
@@ -29,7 +29,12 @@ extension RotateCommand {
     if let verdict {
       if verdict.isFinal {
         try output.line("Successfully replaced the writer \(lost) by \(new).")
-        try output.line("The new node becomes an indexer when it first writes; the database view key then changes.")
+        try output.line(
+          plan.isPlain
+            ? "Like the old one, the new node has no vote."
+            : plan.isKnown
+              ? "The new node is an indexer; the database view key changes."
+              : "The new node becomes an indexer when it first writes; the database view key then changes.")
       } else {
         try output.line("The replacement of \(lost) by \(new) is recorded, but not in effect yet:")
         try output.line(plan.evidence.nodes.beside(verdict.wait))

@@ -5,6 +5,7 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -18,6 +19,10 @@ extension RotateCommand {
     var lost: Fixed32
     var new: Fixed32
     var evidence: Evidence
+    /// Whether the place that the new node takes is that of a writer without a vote.
+    var isPlain = false
+    /// Whether the new node has written before, so that a vote which it gets counts at once.
+    var isKnown = false
     /// Whether the replacement was appended before.
     var isDone = false
     /// Whether a replacement that was appended before is in effect.
@@ -37,13 +42,11 @@ extension RotateCommand {
     } else {
       let node: RegistryNode
       (node, plan) = try store.write {
-        let node = try RegistryNode(store)
+        let node = try RegistryNode.forTool(store)
         let plan = try decide(node, live)
         if !plan.isDone, plan.refusal == nil || isForced {
-          try node.base.append([
-            RegistryOperation.removeWriter(WriterKey(plan.lost)).encoded(),
-            RegistryOperation.addWriter(WriterKey(plan.new)).encoded(),
-          ])
+          let addition: Membership.Change = plan.isPlain ? .addPlain : .add
+          try node.base.append([Membership.Change.remove.message(plan.lost), addition.message(plan.new)])
         }
         return (node, plan)
       }
@@ -79,13 +82,17 @@ extension RotateCommand {
         localKey: local))
     if !isMember(lost), !indexers.contains(lost) {
       plan.isDone = isMember(new)
+      plan.isPlain = try node.isPlainWriter(new)
       plan.isFinal = !status.indexers.contains(lost)
       if plan.isDone { return plan }
       throw ToolError(
         .refused, "\(text(lost)) is no longer a writer",
         hint: "`registry-admin add-writer \(options.text(new))` adds the new one")
     }
-    if isMember(new) {
+    plan.isPlain = try node.isPlainWriter(lost)
+    plan.isKnown = members.contains { $0.key == new && $0.member.length > 0 }
+    // A plain writer can take the place of an indexer.
+    if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {
       throw ToolError(
         .refused, "\(text(new)) is already a writer",
         hint: "`registry-admin remove-writer \(options.text(lost))` removes the other one")
@@ -103,17 +110,21 @@ extension RotateCommand {
           "run `registry-admin add-writer \(options.text(new))`, and remove the old one once the new one is an indexer")
     }
     let change: [RegistryOperation] = [.removeWriter(WriterKey(lost)), .addWriter(WriterKey(new))]
-    if let excess = try TooManyIndexers(after: change, in: node) { throw excess }
+    if !plan.isPlain, let excess = try TooManyIndexers(after: change, in: node) { throw excess }
+    if plan.isPlain, node.base.info.pendingIndexers.contains(new) || indexers.contains(new) {
+      throw ToolError(
+        .refused, "\(text(new)) was once added with a vote, so it cannot take the place of a plain writer",
+        hint: "`registry-admin remove-writer \(options.text(lost))` removes the lost one")
+    }
     plan.stages = Quorum.stages(
-      replacing: lost, by: new, active: status.indexers, next: indexers,
-      isKnown: members.contains { $0.key == new && $0.member.length > 0 },
+      replacing: lost, by: plan.isPlain ? nil : new, active: status.indexers, next: indexers, isKnown: plan.isKnown,
       // If no running node measures which nodes are up, the operator must make sure that the new one runs.
       isUp: { $0 == new && !nodes.isMeasured || plan.evidence.isUp($0) })
     plan.refusal = refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
     try node.requireKnown(
-      .removeWriter(WriterKey(lost)), except: plan.evidence.isUp(lost) ? nil : lost,
+      plan.isPlain ? .addPlain : .remove, of: lost, except: plan.evidence.isUp(lost) ? nil : lost,
       directory: location.resolve().path)
     return plan
   }

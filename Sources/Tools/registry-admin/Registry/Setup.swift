@@ -2,52 +2,95 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Glibc
+import Hypercore
 import JSON
-import RegistryCalls
+import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
-/// Creates the store and the registry if they are missing, and prints the node's keys.
+/// Creates the store and the registry or database if they are missing, and prints the node's keys.
 struct Setup {
   var location: StoreLocation
   var options: OutputOptions
-  var bootstrap: Fixed32?
-  /// The file that describes a new database; nil for a registry.
-  var schema: String?
+  var founding: FoundingOptions
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
-    let definition = try schema.map { path in
-      try Definition.first(Description(SpecificationFolder.parse(SpecificationFolder.bytes(path), path), name: path))
+    let bootstrap = founding.bootstrap?.key
+    guard bootstrap == nil || founding.schema == nil else {
+      throw ToolError(
+        .usage, "--schema creates a database, and --bootstrap joins one",
+        hint: "to join, leave out --schema: the node gets the schema from its peers")
     }
+    let description = try founding.schema.map(DescriptionFile.read)
+    let definition = try description.map(Definition.first)
     let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
+    let schema = try KnownSchema(node)
+    if let description, let definition { try compare(definition, of: description, with: schema.definition) }
     let keys = try Keys(node)
     let path = try Self.absolute(location.resolve().path)
+    let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
     let output = Output.standard()
     if options.json {
-      try output.line(.object(Self.members(keys, Standing(node), storage: path, options)))
-      return try output.flush()
+      var object = Self.members(keys, Standing(node), storage: path, options)
+      object["schema"] = schema.json
+      try output.line(.object(object))
+    } else {
+      if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
+      try output.line("Using storage: \(path)")
+      if let own = schema.own { try output.line("Schema: \(own.title)") }
+      try output.line(Self.role(of: node, isPlain: isPlain))
+      try keys.write(to: output, options)
     }
-    if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
-    try output.line("Using storage: \(path)")
-    try output.line(
-      node.base.isRecovering
-        ? "My database is lost, and I may have written before. I wait for my peers to send back my log."
-        : node.base.isIndexer
-          ? "I am an indexer in the autobase."
-          : "I am not yet an indexer in the autobase. Add my local key as a writer.")
-    try keys.write(to: output, options)
     try output.flush()
+    schema.own?.warnOfMissingPrograms(in: path)
+    guard !options.json else { return }
     if node.base.isRecovering {
       Messages.hint("start the node, and let its peers connect; `registry-admin status` shows what it waits for")
       Messages.hint(NodeWait.recoveryAdvice)
     }
     // The founder of the registry is a writer already.
-    if !node.base.isIndexer, keys.local != keys.base, let command = try node.admission(options.text) {
+    if !node.base.isIndexer, !isPlain, keys.local != keys.base, let command = try node.admission(options.text) {
       Messages.hint("run this on an indexer: `\(command)`")
     }
+  }
+
+  private static func role(of node: RegistryNode, isPlain: Bool) -> String {
+    if node.base.isRecovering {
+      return "My database is lost, and I may have written before. I wait for my peers to send back my log."
+    }
+    if node.base.isIndexer { return "I am an indexer in the autobase." }
+    return isPlain
+      ? "I am a writer without a vote." : "I am not yet an indexer in the autobase. Add my local key as a writer."
+  }
+
+  /// Refuses a store that holds something else than the description says. A service names the same file at each start,
+  /// also after another node has changed the schema, so an earlier version is accepted.
+  private func compare(_ wanted: Definition, of description: Description, with found: Definition?) throws {
+    let file = founding.schema ?? ""
+    guard let found else {
+      return Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
+    }
+    guard wanted.hash != found.hash else { return }
+    let elsewhere = "for a new database, name another folder with --store"
+    guard !found.isRegistry, !wanted.isRegistry, found.name == wanted.name else {
+      let held = found.isRegistry ? "a registry" : "the database \(found.name)"
+      throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
+    }
+    let next = try? Definition(description, after: found)
+    guard next?.meansTheSame(as: found) != true else { return }
+    if found.version > 1, let present = try? Description(found.description, name: ""),
+      (try? Definition(present, after: wanted)) != nil
+    {
+      return Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
+    }
+    throw ToolError(
+      .refused, "the store holds the database \(found.name) with another schema than that of \(file)",
+      hints: [
+        "to change it, run `registry-admin schema set \(Remedy.word(file))`; to keep it, leave out --schema", elsewhere,
+      ])
   }
 
   /// The role of a node in its registry.

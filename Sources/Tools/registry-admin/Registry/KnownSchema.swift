@@ -1,0 +1,67 @@
+import Autobase
+import Glibc
+import Hypercore
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+/// Which database a store holds, as far as the store can tell.
+struct KnownSchema {
+  /// The newest definition, signed or not; nil before peers have sent it, and when this version cannot read it.
+  private(set) var definition: Definition?
+  /// The names of the collections whose newest indexes lack records.
+  private(set) var incomplete: [String] = []
+
+  static let completion = "`registry-admin schema set` with the present description completes it"
+
+  init(_ node: RegistryNode) throws {
+    guard node.base.info.members > 0 else { return }
+    do {
+      definition = try node.records.definition()
+      incomplete = try node.records.incompleteCollections().map(\.name)
+    } catch  where error is LogError || error is CannotApply {
+      // The node's waits say what is missing.
+    }
+  }
+
+  /// The definition, unless the database is the registry.
+  var own: Definition? { definition?.isRegistry == false ? definition : nil }
+
+  /// What messages call the database.
+  var noun: String { own == nil ? "registry" : "database" }
+
+  var json: JSON {
+    guard let definition else { return .null }
+    return [
+      "name": .string(definition.name), "version": .integer(Int64(definition.version)),
+      "incomplete": .array(incomplete.map { .string($0) }),
+      "programs": .array(definition.programFiles.map { .string($0) }),
+    ]
+  }
+
+  /// A line for each collection with an incomplete index.
+  var gaps: [String] { incomplete.map { "a new index of \($0) does not have all records yet" } }
+}
+
+extension Definition {
+  var title: String { "\(name), version \(version)" }
+
+  /// The files that each member needs in the folder `programs` of its store.
+  var programFiles: [String] { Set(programs.map(\.fileName)).sorted() }
+
+  /// The paths of the programs that a store lacks.
+  func missingPrograms(in directory: String) -> [String] {
+    programFiles.map { "\(directory)/programs/\($0)" }.filter { access($0, X_OK) != 0 }
+  }
+
+  func warnOfMissingPrograms(in directory: String) {
+    let missing = missingPrograms(in: directory)
+    for path in missing { Messages.warning("the database needs the executable \(path)") }
+    if !missing.isEmpty { Messages.hint(Self.programAdvice) }
+  }
+
+  static let programAdvice =
+    "copy it there, at every member: a node waits at the first operation whose program it lacks"
+}

@@ -1,0 +1,43 @@
+import Hyperschema
+import JSON
+import Registry
+
+/// A part of a schema that the one before did not have.
+struct Addition: Hashable {
+  let kind: String
+  let name: String
+
+  var json: JSON { ["kind": .string(kind), "name": .string(name)] }
+
+  static func all(in new: Definition, after old: Definition) -> [Addition] {
+    let known = Set(parts(of: old).map(\.part))
+    // What belongs to a new part is not worth a line of its own.
+    return parts(of: new).filter { !known.contains($0.part) && $0.owner.map(known.contains) != false }.map(\.part)
+  }
+
+  private static func parts(of definition: Definition) -> [(part: Addition, owner: Addition?)] {
+    var parts: [(part: Addition, owner: Addition?)] = []
+    func add(_ kind: String, _ name: String, of owner: Addition? = nil) {
+      parts.append((Addition(kind: kind, name: name), owner))
+    }
+    let keyTypes = Set(definition.collections.map(\.keyType))
+    for type in definition.specification.schema.types where !keyTypes.contains(type.fullName) {
+      let name = type.namespace == definition.name ? type.name : type.fullName
+      let owner = Addition(kind: "type", name: name)
+      parts.append((owner, nil))
+      if case .structure(let structure) = type.kind {
+        for field in structure.fields { add("field", "\(name).\(field.name)", of: owner) }
+      }
+      if case .enumeration(let values) = type.kind {
+        for value in values.keys { add("value", "\(name).\(value.key)", of: owner) }
+      }
+    }
+    for collection in definition.collections { add("collection", collection.name) }
+    for index in definition.collections.flatMap(\.indexes) { add("index", index.name) }
+    for program in definition.programs {
+      add("operation", program.operation)
+      add("program", "\(program.fileName) for \(program.operation)")
+    }
+    return parts
+  }
+}
