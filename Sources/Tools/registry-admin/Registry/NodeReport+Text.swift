@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import Registry
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -15,7 +16,12 @@ extension NodeReport {
     table.add("autobase key", options.text(keys.base))
     table.add("database view key", options.text(keys.view))
     table.add("RPC server public key", keys.serverText(options))
-    table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
+    if let own = schema.own {
+      table.add("schema", own.title)
+    } else {
+      table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
+    }
+    for gap in schema.gaps { table.add("incomplete", "\(gap); \(KnownSchema.completion)") }
     table.add("view", "\(counted(view.length, "block")), \(view.indexedLength) indexed, \(view.signedLength) signed")
     if let system {
       table.add(
@@ -84,6 +90,6 @@ extension NodeReport {
   private func role(_ key: Fixed32, _ member: Member) -> String {
     if base.indexers.contains(key) { return member.isRemoved ? "indexer, removed" : "indexer" }
     if member.isRemoved { return base.info.pendingIndexers.contains(key) ? "withdrawn" : "removed" }
-    return member.isIndexer ? "indexer, pending" : "writer"
+    return member.isIndexer ? "indexer, pending" : "writer, no vote"
   }
 }

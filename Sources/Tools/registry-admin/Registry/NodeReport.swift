@@ -17,6 +17,7 @@ struct NodeReport {
   let view: AutobaseStatus.View
   /// Nil while blocks of the view are missing, for example after a fast-forward, and until ``countEntries(_:)``.
   private(set) var entries: Int?
+  let schema: KnownSchema
   let storeSize: UInt64
   let activity: WriterActivity
   /// The names of the nodes, and which of them are up.
@@ -35,6 +36,7 @@ struct NodeReport {
     isRunning = holder != nil
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
+    schema = try KnownSchema(node)
     let shortage = DiskSpace.shortage(directory).map { NodeWait(.diskFull, $0) }
     let others = [shortage, answer.silence(processID: holder)].compactMap(\.self)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
@@ -46,6 +48,7 @@ struct NodeReport {
 
   /// A step of its own, since it reads the whole view while the node has stored no count.
   mutating func countEntries(_ node: RegistryNode) throws {
+    guard schema.own == nil else { return }
     do { entries = try node.entryCount() } catch is LogError { entries = nil }
   }
 
@@ -75,6 +78,7 @@ struct NodeReport {
     object["writable"] = .bool(isWriter)
     object["isIndexer"] = .bool(base.isIndexer)
     object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
+    object["schema"] = schema.json
     object["viewLength"] = .integer(Int64(view.length))
     object["indexedLength"] = .integer(Int64(view.indexedLength))
     object["signedLength"] = .integer(Int64(view.signedLength))
@@ -120,6 +124,7 @@ struct NodeReport {
     var object = JSONObject([("key", .string(options.text(key)))])
     object["isLocal"] = .bool(key == keys.local)
     object["isIndexer"] = .bool(base.indexers.contains(key))
+    object["isPlain"] = .bool(!member.isRemoved && !member.isIndexer && !base.indexers.contains(key))
     object["isRemoved"] = .bool(member.isRemoved)
     object["length"] = .integer(Int64(member.length))
     object["storedLength"] = .integer(Int64(log?.length ?? 0))
