@@ -9,12 +9,15 @@ struct BatchTally {
   private var lastGood: UInt64 = 0
   /// The line of the first request. A table's header, or the bracket of an array, stands before it.
   private var start: UInt64?
+  /// Whether a write may count that must not be made twice.
+  private(set) var forbidsRepeat = false
 
   /// Notes a result. A missing entry is an answer, not a failure.
   mutating func add(_ outcome: Result<some Any, CallFailure>, line: UInt64) {
     start = start ?? line
     guard case .failure(let failure) = outcome, failure.status != .negative else { return lastGood = line }
     failedCount += 1
+    forbidsRepeat = forbidsRepeat || [PendingWrite.unknown, PendingWrite.undecided].contains(failure.code)
     if first == nil { first = (line, failure.message) }
   }
 
@@ -24,6 +27,9 @@ struct BatchTally {
 
   /// How to continue without repeating any call; nil when no call succeeded or none failed.
   var next: String? {
+    if forbidsRepeat {
+      return "do not send again what has the code \(PendingWrite.unknown) or \(PendingWrite.undecided): it may count"
+    }
     guard let first, lastGood > 0 else { return nil }
     if lastGood > first.line { return "output lines with \"ok\":false name the input lines that failed" }
     guard let start, start < first.line else { return "the output lines tell which requests are done" }

@@ -1,13 +1,24 @@
+import JSON
+
 struct CallRequest: Sendable {
-  /// The name that the request contains, if any. The result line repeats it.
-  var name: String?
+  /// The largest body, in bytes: it fits into a frame together with the rest of the message.
+  static let maximumSize = 15 << 20
+
+  /// The members by which the user knows the request, such as the key of its record. The result line repeats them.
+  var label = JSONObject()
   var body: [UInt8]
+  /// The puts and deletes that it asks for, if it is for a described database.
+  var changes: [NamedChange] = []
+  /// False when carrying the call out twice would change the result.
+  var isRepeatable = true
   /// The line of standard input on which the request begins, counted from 1; 0 for any other request.
   var line: UInt64 = 0
   /// Why there is nothing to send: this item of a batch is not a valid request.
   var problem: InputProblem?
   /// Whether the call was sent before without an answer, and so may be carried out twice.
   var isRepeated = false
+  /// By which any node can tell later whether the write holds; nil unless it is stored and not decided.
+  var ticket: [UInt8]?
 }
 
 /// An item of a batch that is not a valid request.
@@ -16,5 +27,5 @@ struct InputProblem: Error, Sendable, Equatable, CustomStringConvertible {
   var line: Int
   var cause: String
 
-  var description: String { "line \(line) of standard input: \(cause)" }
+  var description: String { "line \(line) of \(StandardInput.name): \(cause)" }
 }

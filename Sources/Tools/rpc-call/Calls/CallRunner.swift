@@ -1,10 +1,8 @@
-import CompactEncoding
+import ByteCoding
 import DequeModule
 import Glibc
-import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
-import Synchronization
 import ToolKit
 import Transport
 import TransportToolKit
@@ -12,108 +10,78 @@ import TransportToolKit
 /// Makes calls in order over one connection at a time, and switches to another server when one fails.
 ///
 /// Use it only on the main thread. Connections, replies and input arrive as events from other threads; the runner
-/// acts only on an event or when a deadline has passed. A call has one deadline for all attempts. The runner counts
-/// the failures since the last answer, not those of each call, since concurrent calls fail together.
+/// acts only on an event or when a deadline has passed. A call has one deadline for all attempts. After a run that has
+/// not thrown, another one may use the same connection.
 final class CallRunner {
-  enum Event: Sendable {
-    case requests([CallRequest], weight: Int)
-    /// No more requests follow. The error is the reason why the input ended early.
-    case inputEnded(ToolError?)
-    case connected(Int, RPCClient, sent: CallWindow.Batch)
-    case finished(Int, connection: Int, Result<[UInt8], RPCError>)
-    case status(connection: Int, Result<[UInt8], RPCError>)
-    case signed(Set<Int>, connection: Int, Result<[UInt8], RPCError>)
-    case disconnected(Int, TransportError)
-  }
-
-  struct Settings: Sendable {
-    var servers: [ServerArgument]
-    var identity: KeyPair
-    var method: String
-    var timeoutMilliseconds: UInt64
-    var retryCount: Int
-    /// Whether a call is done only when its write is final and signed.
-    var waitsUntilSigned = false
-    /// Whether other callers may have the same identity.
-    var hasKeptIdentity = false
-
-    /// Whether a call may change something, as any method of another service may.
-    var mayWrite: Bool { RegistryMethod.named(method)?.need != .read }
-
-    /// The longest time for one attempt. With several servers, each attempt gets an equal share of the time limit.
-    var attemptMilliseconds: UInt64 {
-      servers.count > 1 && retryCount > 0 ? max(1, timeoutMilliseconds / UInt64(retryCount + 1)) : timeoutMilliseconds
-    }
-  }
-
-  private enum Link {
-    case none
-    case waiting(until: UInt64)
-    case connecting(until: UInt64)
-    case open(RPCClient)
-  }
-
-  /// Why an attempt has failed.
-  private enum Cause {
-    /// The server said nothing in time. It may only stand still.
-    case timeout
-    case integrity
-    /// The server has proved its key, and then ended the connection.
-    case hangUp
-    case other
-  }
+  typealias Answered = (request: CallRequest, result: Result<[UInt8], RPCError>)
 
   static let maximumCallCount = 256
   /// When requests and replies in memory reach this many bytes, the runner starts no more calls.
   static let maximumByteCount = 8 << 20
-  /// How much longer to wait for the network to report a timeout. It reports nothing while it looks up a host name.
-  private static let graceMilliseconds: UInt64 = 250
-  /// The most input that may wait, in units of ``Event/requests(_:weight:)``.
+  /// The most input that may wait, in units of ``CallEvent/requests(_:weight:)``.
   static let maximumInputWeight = 4 << 20
 
-  let mailbox = Mailbox<Event>(limit: maximumInputWeight)
-  private let settings: Settings
+  let mailbox = Mailbox<CallEvent>(limit: maximumInputWeight)
+  private let settings: CallSettings
   private let loop: TransportLoop
-  private var rotation: ServerRotation
+  private var link: ServerLink
   private var window = CallWindow()
-  private var input: Deque<(request: CallRequest, weight: Int)> = []
-  private var inputIsOver = false
-  private var inputError: ToolError?
-  private var link = Link.none
-  /// The number of the latest connection. Events of earlier connections are ignored.
-  private var connection = 0
-  private var isIntegrityFailure = false
-  private var lastCause: Cause?
-  private let interruption = Interruption()
   private var stored = StoredWrites()
-  /// What the server was asked about them, and has not answered.
-  private var isAsking = (status: false, signatures: false)
-  /// Why the last server could not be reached by its key.
-  private var dhtFailure: DHTFailure?
-  private var generator = SystemRandomNumberGenerator()
+  private var input: Deque<(request: CallRequest, weight: Int)> = []
+  /// How the input has ended; nil while more may come.
+  private var inputEnd: Result<Void, ToolError>?
+  private var kind = CallKind("")
+  private var waitsUntilSigned = false
 
-  init(_ settings: Settings, loop: TransportLoop) {
+  init(_ settings: CallSettings) throws {
     self.settings = settings
-    self.loop = loop
-    var generator = SystemRandomNumberGenerator()
-    rotation = ServerRotation(
-      count: settings.servers.count, startingAt: Int.random(in: settings.servers.indices, using: &generator))
+    loop = try TransportLoop.main
+    link = ServerLink(settings)
   }
 
-  /// Makes all calls. Passes them with their results to `take`, in order, as many at a time as are ready.
+  /// Makes a request all the input of the next run.
+  func post(_ request: CallRequest) {
+    mailbox.post(.requests([request], weight: 0))
+    mailbox.post(.inputEnded(.success(())))
+  }
+
+  /// Makes one call.
   ///
+  /// - Parameter isQuestion: whether the call only prepares those of the user.
+  func call(_ kind: CallKind, _ request: CallRequest, isQuestion: Bool = false) throws -> Answered {
+    post(request)
+    var answered: Answered = (request, .failure(.closed))
+    do {
+      try run(kind, isQuestion: isQuestion, take: { answered = $0.last ?? answered })
+    } catch var error as ToolError {
+      if let ticket = answered.request.ticket { error.hints.append(PendingWrite.hint(ticket)) }
+      throw error
+    }
+    return answered
+  }
+
+  /// Makes the calls that are posted to the mailbox. Passes them with their results to `take`, in order, as many at a
+  /// time as are ready.
+  ///
+  /// - Parameter onReply: sees each reply of a server at once, before any wait for signatures.
   /// - Throws: the reason why the input ended early, or why no server can be called any more. By then, `take` has
   ///   received all calls that were sent; those without an answer have the failure as their result.
-  func run(_ take: ([(CallRequest, Result<[UInt8], RPCError>)]) throws -> Void) throws {
-    var events: [Event] = []
-    if settings.mayWrite { try interruption.start(loop) }
+  func run(
+    _ kind: CallKind, isQuestion: Bool = false, onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
+    take: ([Answered]) throws -> Void
+  ) throws {
+    (self.kind, inputEnd) = (kind, nil)
+    waitsUntilSigned = settings.waitsUntilSigned && !isQuestion
+    if kind.effect != .reads { try Interruption.shared.start(loop) }
+    var events: [CallEvent] = []
     while true {
-      do throws(ToolError) {
-        for event in events { try handle(event) }
+      do {
+        for event in events { try handle(event, onReply) }
         try advance()
       } catch {
+        closeLink()
         loop.flush()
-        try take(window.takeAnswered())
+        if error is ToolError { try take(window.takeAnswered()) }
         throw error
       }
       let answered = window.takeAnswered()
@@ -122,26 +90,30 @@ final class CallRunner {
         events = []
         continue
       }
-      if window.count == 0, inputIsOver, input.isEmpty { break }
+      if window.count == 0, input.isEmpty, let inputEnd { return try inputEnd.get() }
       events = mailbox.take(until: nextTime)
     }
-    if let inputError { throw inputError }
+  }
+
+  func closeLink() {
+    link.close()
+    stored.connectionEnded()
   }
 
   private var nextTime: UInt64 {
     var time = endTime ?? .max
-    switch link {
-    case .waiting(let until), .connecting(let until): time = min(time, until)
-    case .none, .open: break
+    switch link.state {
+    case .waiting(let until) where window.hasUnanswered, .connecting(let until): time = min(time, until)
+    default: break
     }
     return min(time, monotonicMilliseconds() + 3_600_000)
   }
 
   /// When to give up. The network knows the deadline too, and reports which step timed out, so give it time to do so.
   private var endTime: UInt64? {
-    switch link {
+    switch link.state {
     case .none, .waiting: window.deadline
-    case .connecting, .open: window.deadline.map { $0 + Self.graceMilliseconds }
+    case .connecting, .open: window.deadline.map { $0 + ServerLink.graceMilliseconds }
     }
   }
 
@@ -151,41 +123,26 @@ final class CallRunner {
     let now = monotonicMilliseconds()
     admit(now)
     if let endTime, now >= endTime { throw timeOut() }
-    switch link {
-    case .connecting(let until) where now >= until:
+    if case .connecting(let until) = link.state, now >= until {
       try linkFailed("no connection within \(settings.attemptMilliseconds) ms", .timeout)
-    case .waiting(let until) where now >= until: link = .none
-    default: break
     }
-    switch link {
+    switch link.state {
     case .none where window.hasUnanswered: connect(now)
+    case .waiting(let until) where window.hasUnanswered && now >= until: connect(now)
     case .open(let client):
       let batch = window.unsent
       window.sent(batch)
-      Self.send(batch, on: client, connection, settings, mailbox)
-      askAboutStored(client)
+      sender.send(batch, on: client, link.number)
+      for question in stored.takeQuestions() { sender.ask(question, on: client, link.number) }
     default: break
     }
   }
 
-  /// These questions have no limit of their own: another server would wait for the same signatures.
-  private func askAboutStored(_ client: RPCClient) {
-    if stored.needsStatus, !isAsking.status {
-      isAsking.status = true
-      Self.askForStatus(client, connection, mailbox)
-    }
-    guard !isAsking.signatures, let (status, numbers) = stored.question else { return }
-    isAsking.signatures = true
-    client.call(RegistryMethod.waitSigned, status, timeoutMilliseconds: nil) { [mailbox, connection] result in
-      mailbox.post(.signed(numbers, connection: connection, result))
-    }
+  private var sender: CallSender {
+    CallSender(
+      method: kind.method, attemptMilliseconds: settings.attemptMilliseconds, asksForStatus: waitsUntilSigned,
+      mailbox: mailbox)
   }
-
-  private static func askForStatus(_ client: RPCClient, _ connection: Int, _ mailbox: Mailbox<Event>) {
-    client.call("status", [], timeoutMilliseconds: nil) { mailbox.post(.status(connection: connection, $0)) }
-  }
-
-  private var time: String { DurationArgument(milliseconds: Int64(settings.timeoutMilliseconds)).description }
 
   private func admit(_ now: UInt64) {
     var released = 0
@@ -197,224 +154,150 @@ final class CallRunner {
   }
 
   private func connect(_ now: UInt64) {
-    connection += 1
     let deadline = window.deadline ?? .max
     let limit = min(settings.attemptMilliseconds, deadline > now ? deadline - now : 1)
-    link = .connecting(until: now + limit + Self.graceMilliseconds)
-    var transport = TransportSettings()
-    transport.connectTimeoutMilliseconds = limit
-    transport.handshakeTimeoutMilliseconds = limit
-    transport.maximumFrameByteCount = 16 << 20
-    let (mailbox, settings, number, batch) = (mailbox, settings, connection, window.unsent)
-    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { [interruption] client in
-      interruption.client.withLock { $0 = client }
-      // After the limit, the runner may already have sent the calls elsewhere.
-      let batch = monotonicMilliseconds() <= now + limit ? batch : CallWindow.Batch(end: 0)
-      mailbox.post(.connected(number, client, sent: batch))
-      CallRunner.send(batch, on: client, number, settings, mailbox)
-    } onEnd: {
-      mailbox.post(.disconnected(number, $0))
+    let (sender, unsent) = (sender, window.unsent)
+    link.dial(on: loop, within: limit, mailbox) { connection, client in
+      // After the limit, the runner may already have sent the calls elsewhere. What must never go twice it sends itself.
+      let batch = unsent.isRepeatable && monotonicMilliseconds() <= now + limit ? unsent : CallWindow.Batch(end: 0)
+      sender.mailbox.post(.connected(connection, client, sent: batch))
+      sender.send(batch, on: client, connection)
     }
-  }
-
-  private static func send(
-    _ batch: CallWindow.Batch, on client: RPCClient, _ connection: Int, _ settings: Settings, _ mailbox: Mailbox<Event>
-  ) {
-    let (numbers, now) = (batch.numbers, monotonicMilliseconds())
-    guard !numbers.isEmpty else { return }
-    let limit = min(settings.attemptMilliseconds, batch.deadline > now ? batch.deadline - now : 1)
-    client.call(settings.method, batch: batch.bodies, timeoutMilliseconds: limit) { index, result in
-      mailbox.post(.finished(numbers[index], connection: connection, result))
-    }
-    // Right behind the writes, so that a node that is stopping answers both.
-    if settings.waitsUntilSigned { askForStatus(client, connection, mailbox) }
   }
 
   // MARK: What happens
 
-  private func handle(_ event: Event) throws(ToolError) {
+  private func handle(_ event: CallEvent, _ onReply: (Result<[UInt8], RPCError>) throws -> Void) throws {
     switch event {
     case .requests(let requests, let weight):
       // The last request carries the weight of all, so that it is released only after all of them are gone.
       for request in requests { input.append((request, 0)) }
       if input.isEmpty { mailbox.release(weight) } else { input[input.count - 1].weight += weight }
-    case .inputEnded(let error):
-      inputIsOver = true
-      inputError = error
+    case .inputEnded(let end): inputEnd = end
     case .connected(let number, let client, let batch):
-      guard number == connection, case .connecting = link else { return client.abort() }
-      link = .open(client)
-      window.sent(batch)
-    case .finished(let number, let connection, let result): try finished(number, connection, result)
-    case .status(let connection, let result):
-      guard connection == self.connection else { return }
-      isAsking.status = false
-      switch result {
-      case .success(let status): stored.cover(with: status, of: server)
-      case .failure(let error): cannotWait(error) { $0.status == nil }
-      }
-    case .signed(let numbers, let connection, let result):
-      guard connection == self.connection else { return }
-      isAsking.signatures = false
-      switch result {
-      case .success:
-        for write in stored.take(where: { numbers.contains($0.number) }) {
-          _ = window.answer(write.number, .success(write.reply))
-        }
-      case .failure(let error): cannotWait(error) { numbers.contains($0.number) }
+      if link.opened(number, client) { window.sent(batch) } else { client.abort() }
+    case .finished(let number, let connection, let result):
+      guard try isReply(number, connection, result) else { return }
+      try onReply(result)
+      replied(number, result)
+    case .told(let question, let connection, let answer):
+      guard connection == link.number else { return }
+      for (number, result, isDecided) in stored.told(question, answer, by: link.server) {
+        if isDecided { window[number].ticket = nil }
+        _ = window.answer(number, result)
       }
     case .disconnected(let number, let reason):
-      guard number == connection else { return }
+      guard number == link.number else { return }
       // The signal is about to end the process.
       while Signals.termination != nil { pause() }
-      dhtFailure = reason.dhtFailure
-      try linkFailed(text(of: reason), cause(reason))
+      let (text, cause) = link.ended(reason)
+      try linkFailed(text, cause)
     }
   }
 
-  private var server: ServerArgument { settings.servers[rotation.current] }
-
-  /// Handles the failure of a question about stored writes.
-  private func cannotWait(_ error: RPCError, _ isMeant: (StoredWrites.Write) -> Bool) {
-    // The question is asked again, after the end of a connection at the next server.
-    if error.code == .channelClosed || error.code == .channelDestroyed || error.cause?.code == FailureCode.notSigned {
-      return
-    }
-    let reason = error.cause.map { ": " + $0.message } ?? ""
-    let text = "the server has stored the write, but cannot tell when it is signed" + reason
-    for write in stored.take(where: isMeant) {
-      _ = window.answer(write.number, .failure(.requestFailed(.init(text, code: "CANNOT_WAIT"))))
-    }
-  }
-
-  /// Gives up the wait for stored writes.
-  ///
-  /// - Returns: what the caller is told about the first of them.
-  @discardableResult
-  private func leaveUnsigned(_ when: String, where isMeant: (StoredWrites.Write) -> Bool = { _ in true }) -> String? {
-    stored.take(where: isMeant).map { write in
-      let text = "stored at \(write.server.place), but not signed \(when)"
-      _ = window.answer(write.number, .failure(.requestFailed(.init(text, code: FailureCode.notSigned))))
-      return text
-    }.first
-  }
-
-  private func finished(_ number: Int, _ connection: Int, _ result: Result<[UInt8], RPCError>) throws(ToolError) {
+  /// Whether the end of a call is a reply that counts. Handles it if not.
+  private func isReply(_ number: Int, _ connection: Int, _ result: Result<[UInt8], RPCError>) throws -> Bool {
     if case .failure(let error) = result {
-      switch error.code {
       // The end of the connection is a separate event.
-      case .channelClosed, .channelDestroyed: return
-      case .timeoutExceeded:
-        guard connection == self.connection else { return }
-        return try linkFailed("no answer within \(settings.attemptMilliseconds) ms", .timeout)
-      default: break
+      if error.isLostConnection { return false }
+      if error.code == .timeoutExceeded {
+        guard connection == link.number else { return false }
+        if !window.isRepeatable(number) { throw timeOut() }
+        try linkFailed("no answer within \(settings.attemptMilliseconds) ms", .timeout)
+        return false
       }
     }
-    if settings.waitsUntilSigned, case .success(let reply) = result {
-      // A late reply: the call is on its way again.
-      guard connection == self.connection else { return }
-      window.store(number)
-      stored.add(number, reply, at: server)
-    } else if !window.answer(number, result) {
-      return
+    // A late reply: the call has its answer, or is on its way again.
+    if waitsUntilSigned, connection != link.number, case .success = result { return false }
+    return window.isOpen(number)
+  }
+
+  private func replied(_ number: Int, _ result: Result<[UInt8], RPCError>) {
+    link.answered()
+    guard case .success(var reply) = result else { return _ = window.answer(number, result) }
+    var question = StoredWrites.Question.status
+    if kind.effect == .mayBeRefusedLater, !reply.isEmpty {
+      window[number].ticket = reply
+      (question, reply) = (.outcome(ticket: reply), [])
     }
-    rotation.answered()
-    isIntegrityFailure = false
-    lastCause = nil
+    guard waitsUntilSigned else { return _ = window.answer(number, .success(reply)) }
+    window.store(number)
+    stored.add(StoredWrites.Write(number: number, reply: reply, server: link.server, question: question))
   }
 
-  private func cause(_ reason: TransportError) -> Cause {
-    if reason.isIntegrityFailure { return .integrity }
-    if reason.isTimeout { return .timeout }
-    return if case .open = link { .hangUp } else { .other }
-  }
+  // MARK: Failures
 
-  private func text(of reason: TransportError) -> String {
-    switch reason {
-    // This side closes a connection only after the server has closed the channel on it.
-    case .closed: "the server closed the RPC channel"
-    default: "\(reason)"
-    }
-  }
-
-  private func closeLink() {
-    connection += 1
-    if case .open(let client) = link { client.abort() }
-    link = .none
-    isAsking = (false, false)
-  }
-
-  private func linkFailed(_ reason: String, _ cause: Cause) throws(ToolError) {
+  private func linkFailed(_ reason: String, _ cause: ServerLink.Cause) throws(ToolError) {
     closeLink()
-    let doubtCount = window.inDoubt.count
     // A server may close an idle connection.
     guard window.hasUnanswered else { return window.rewind() }
-    let server = server
-    Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)")
-    isIntegrityFailure = isIntegrityFailure || cause == .integrity
-    lastCause = cause
-    // The time limit ends a row of timeouts. Without retries, no call is made twice.
-    rotation.failed(
-      isFinal: cause == .integrity, isTimeout: cause == .timeout && (settings.retryCount > 0 || doubtCount == 0))
-    guard rotation.hardFailureCount <= settings.retryCount, !rotation.isExhausted else {
-      throw giveUp(.closed, rotation.failureCount == 1 ? "no answer" : "no answer in \(rotation.failureCount) attempts")
-    }
+    let server = link.server
+    if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) { throw giveUp(.closed, text) }
     if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
     // Without a status, only their own server knows where they are in its log.
-    if self.server.key != server.key { leaveUnsigned("before the connection ended") { $0.status == nil } }
-    let mayUndo = settings.mayWrite && doubtCount > 0
+    if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
+    leaveUnknown()
+    let doubtCount = window.inDoubt.count
+    let mayUndo = kind.effect != .reads && doubtCount > 0
     if mayUndo {
       Messages.warning(
         "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
           + "it may take effect again later, and undo newer writes")
     }
     window.rewind(marksRepeats: mayUndo)
-    let delay = rotation.delayMilliseconds(using: &generator)
-    if delay > 0 { link = .waiting(until: monotonicMilliseconds() + delay) }
+  }
+
+  /// Ends the calls in doubt that must not be made twice, and returns their number.
+  @discardableResult
+  private func leaveUnknown() -> Int {
+    window.inDoubt.count { !window.isRepeatable($0) && window.answer($0, .failure(PendingWrite.unknownFate)) }
+  }
+
+  /// Gives up the wait for stored writes.
+  ///
+  /// - Returns: their failures.
+  @discardableResult
+  private func leaveUnsigned(
+    _ when: String, where isMeant: (StoredWrites.Write) -> Bool = { _ in true }
+  ) -> [CallFailure] {
+    stored.take(where: isMeant).map { write in
+      let code = window.isRepeatable(write.number) ? FailureCode.notSigned : PendingWrite.undecided
+      let error = RPCError.requestFailed(.init("stored at \(write.server.place), but not signed \(when)", code: code))
+      _ = window.answer(write.number, .failure(error))
+      return CallFailure(error)
+    }
   }
 
   private func timeOut() -> ToolError {
-    giveUp(.timeout(milliseconds: settings.timeoutMilliseconds), "no answer within \(time)", when: "within \(time)")
+    let when = "within \(settings.time)"
+    return giveUp(.timeout(milliseconds: settings.timeoutMilliseconds), "no answer \(when)", when: when)
   }
 
   private func giveUp(_ error: RPCError, _ text: String, when: String = "before the connection ended") -> ToolError {
-    closeLink()
     let waitsForSignatures = window.waitsForSignatures
     let unsigned = leaveUnsigned(when)
-    let doubtCount = window.abandon(error)
-    if waitsForSignatures, let unsigned {
-      return ToolError(
-        .temporary, "\(settings.method): \(unsigned)",
+    let unknownCount = leaveUnknown()
+    let doubtCount = window.abandon(error) + unknownCount
+    var problem = link.noAnswer(text)
+    if waitsForSignatures, let first = unsigned.first {
+      problem = ToolError(
+        .temporary, "\(settings.method): \(first.message)",
         hint: "it counts once a majority of the indexers votes; "
           + "at that server, `rpc-call node-status` tells what the node waits for")
+    } else if kind.effect != .reads, doubtCount > 0, problem.status == .temporary {
+      problem.hints.append(
+        "what was sent without an answer (\(counted(doubtCount, "call"))) may have taken effect, or may yet")
     }
-    if isIntegrityFailure, rotation.isExhausted {
-      return ToolError(.integrity, text, hint: "check the key and the address of the server")
-    }
-    var hints = [dhtFailure?.nextStep ?? nextStep].compactMap(\.self)
-    if settings.mayWrite, doubtCount > 0 {
-      hints.append("what was sent without an answer (\(counted(doubtCount, "call"))) may have taken effect, or may yet")
-    }
-    return ToolError(.temporary, "\(settings.method): \(text)", hints: hints)
-  }
-
-  private var nextStep: String? {
-    guard lastCause == .hangUp else {
-      return settings.servers.count == 1
-        ? "is the server running? `rpc-call --ping` with the same server tells more" : nil
-    }
-    guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
-    return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "
-      + "so callers that run at the same time need an --identity each"
+    // Scripts try again after a temporary failure, which these writes must not be.
+    if unknownCount > 0 || unsigned.contains(where: { $0.status != .temporary }) { problem.status = .integrity }
+    if unknownCount > 0 { problem.hints.append(PendingWrite.lookFirst) }
+    return problem
   }
 }
 
-extension TransportError {
-  /// Whether the server has the wrong key or breaks the protocol. Calling it again does not help.
-  var isIntegrityFailure: Bool {
-    switch self {
-    case .secureStream, .muxer: true
-    default: false
-    }
-  }
+extension TransportLoop {
+  /// The event loop of all connections. It runs until the process ends.
+  static var main: TransportLoop { get throws { try started.get() } }
+
+  private static let started = Result<TransportLoop, ToolError> { () throws(ToolError) in try forTool() }
 }

@@ -34,6 +34,17 @@ struct CallWindow {
   var hasUnanswered: Bool { unansweredCount > 0 }
   var deadline: UInt64? { hasUnanswered ? slots.first { $0.result == nil }?.deadline : nil }
 
+  /// The request of a call that is in the window.
+  subscript(number: Int) -> CallRequest {
+    get { slots[number - first].request }
+    set { slots[number - first].request = newValue }
+  }
+
+  /// Whether a call waits for its reply.
+  func isOpen(_ number: Int) -> Bool { slots.indices.contains(number - first) && slots[number - first].isOpen }
+
+  func isRepeatable(_ number: Int) -> Bool { !slots.indices.contains(number - first) || self[number].isRepeatable }
+
   /// Adds a call. An invalid request keeps its place in the order but is never sent.
   mutating func admit(_ request: CallRequest, deadline: UInt64) {
     guard request.problem == nil else {
@@ -49,6 +60,7 @@ struct CallWindow {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
     var deadline = UInt64.max
+    var isRepeatable = true
     /// The number after the last call that was looked at.
     let end: Int
   }
@@ -60,6 +72,7 @@ struct CallWindow {
       batch.numbers.append(number)
       batch.bodies.append(slot.request.body)
       batch.deadline = min(batch.deadline, slot.deadline)
+      batch.isRepeatable = batch.isRepeatable && slot.request.isRepeatable
     }
     return batch
   }
@@ -79,7 +92,7 @@ struct CallWindow {
   ///
   /// - Parameter marksRepeats: whether it matters that those in doubt may be carried out twice.
   mutating func rewind(marksRepeats: Bool = false) {
-    if marksRepeats { for number in inDoubt { slots[number - first].request.isRepeated = true } }
+    if marksRepeats { for number in inDoubt { self[number].isRepeated = true } }
     nextToSend = first
   }
 
@@ -108,8 +121,8 @@ struct CallWindow {
   }
 
   /// Removes the answered calls at the front, up to the first unanswered one.
-  mutating func takeAnswered() -> [(CallRequest, Result<[UInt8], RPCError>)] {
-    var taken: [(CallRequest, Result<[UInt8], RPCError>)] = []
+  mutating func takeAnswered() -> [CallRunner.Answered] {
+    var taken: [CallRunner.Answered] = []
     for slot in slots {
       guard let result = slot.result else { break }
       taken.append((slot.request, result))

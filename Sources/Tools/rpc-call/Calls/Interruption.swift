@@ -9,10 +9,14 @@ import Transport
 ///
 /// The system does not do that for a stream of datagrams, and over TCP only behind all calls that the server has not read.
 final class Interruption: Sendable {
+  static let shared = Interruption()
+
   /// The newest connection.
   let client = Mutex<RPCClient?>(nil)
+  private let isStarted = Atomic(false)
 
   func start(_ loop: TransportLoop) throws(ToolError) {
+    if isStarted.exchange(true, ordering: .relaxed) { return }
     // A shell lets its jobs in the background ignore SIGINT.
     let ignored = [SIGINT, SIGTERM].filter { unsafeBitCast(signal($0, SIG_DFL), to: Int.self) == 1 }
     let onClosedPipe = signal(SIGPIPE, SIG_DFL)

@@ -1,40 +1,96 @@
 import ByteCoding
+import ProtomuxRPC
+import RegistryCalls
 import TransportToolKit
 
 /// The writes of `--wait-signed` that a server has stored, until one says that they are signed.
 ///
-/// They are never sent again. A status that their server gave afterwards names a place in each log, and any node of the
-/// registry can tell when all up to there is signed.
+/// They are never sent again. Any node can tell the outcome of a ticket. For the other writes, a status that their server
+/// gave afterwards names a place in each log, and any node can tell when all up to there is signed.
 struct StoredWrites {
+  enum Question: Hashable, Sendable {
+    case status
+    case signed(status: [UInt8])
+    case outcome(ticket: [UInt8])
+
+    var call: (method: String, request: [UInt8]) {
+      switch self {
+      case .status: ("status", [])
+      case .signed(let status): (RegistryMethod.waitSigned, status)
+      case .outcome(let ticket): ("outcome", ticket)
+      }
+    }
+  }
+
   struct Write {
     let number: Int
+    /// The reply of the call, once it is signed.
     let reply: [UInt8]
     let server: ServerArgument
-    /// The reply to `status`; nil until there is one.
-    var status: [UInt8]?
+    /// What to ask next.
+    var question: Question
   }
 
-  private(set) var all: [Write] = []
+  private var all: [Write] = []
+  /// What the server was asked on this connection, and has not answered.
+  private var asked: Set<Question> = []
 
-  mutating func add(_ number: Int, _ reply: [UInt8], at server: ServerArgument) {
-    all.append(Write(number: number, reply: reply, server: server))
+  mutating func add(_ write: Write) { all.append(write) }
+
+  /// The questions that are due, which then count as asked. Of those about signatures only one is open at a time.
+  mutating func takeQuestions() -> [Question] {
+    var hasSigned = asked.contains { if case .signed = $0 { true } else { false } }
+    var due: [Question] = []
+    for write in all {
+      if case .signed = write.question {
+        if hasSigned { continue }
+        hasSigned = true
+      }
+      if asked.insert(write.question).inserted { due.append(write.question) }
+    }
+    return due
   }
 
-  var needsStatus: Bool { all.contains { $0.status == nil } }
+  mutating func connectionEnded() { asked = [] }
 
-  /// Takes a status that has arrived after the replies to the server's writes.
-  mutating func cover(with status: [UInt8], of server: ServerArgument) {
-    for index in all.indices where all[index].server.key == server.key { all[index].status = status }
-  }
-
-  /// The request of `wait-signed` for the oldest writes, and their numbers.
-  var question: (status: [UInt8], numbers: Set<Int>)? {
-    guard let status = all.lazy.compactMap(\.status).first else { return nil }
-    return (status, Set(all.filter { $0.status == status }.map(\.number)))
+  /// Takes an answer of the server.
+  ///
+  /// - Returns: the calls that end with it, and their results.
+  mutating func told(
+    _ question: Question, _ answer: Result<[UInt8], RPCError>, by server: ServerArgument
+  ) -> [(number: Int, result: Result<[UInt8], RPCError>, isDecided: Bool)] {
+    asked.remove(question)
+    switch answer {
+    case .success(let status) where question == .status:
+      for index in all.indices where all[index].server.key == server.key {
+        if case .outcome = all[index].question { continue }
+        // A question that is open keeps its writes, or a steady stream of new ones would never let it end.
+        if all[index].question == .status || !asked.contains(all[index].question) {
+          all[index].question = .signed(status: status)
+        }
+      }
+      return []
+    case .success: return take { $0.question == question }.map { ($0.number, .success($0.reply), true) }
+    case .failure(let error):
+      let code = error.cause?.code ?? ""
+      // The question is asked again, after the end of a connection at the next server.
+      if error.isLostConnection || code == FailureCode.notSigned { return [] }
+      let writes = take { $0.question == question }
+      if case .outcome = question, CallFailure(error).status == .refused {
+        return writes.map { ($0.number, .failure(error), true) }
+      }
+      let reason = error.cause.map { ": " + $0.message } ?? ""
+      let text = "the server has stored the write, but cannot tell when it is signed" + reason
+      return writes.map { ($0.number, .failure(.requestFailed(.init(text, code: "CANNOT_WAIT"))), false) }
+    }
   }
 
   mutating func take(where isMeant: (Write) -> Bool) -> [Write] {
     defer { all.removeAll(where: isMeant) }
     return all.filter(isMeant)
   }
+}
+
+extension RPCError {
+  var isLostConnection: Bool { code == .channelClosed || code == .channelDestroyed }
 }

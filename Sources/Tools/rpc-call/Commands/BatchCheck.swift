@@ -3,16 +3,27 @@ import ToolKit
 
 /// Checks all requests of a batch without sending any, and reports each invalid one with its line.
 struct BatchCheck {
-  let coding: MethodCoding
+  /// How many invalid requests a batch names when it refuses to begin.
+  private static let shownCount = 10
+
+  let lookup: MethodLookup
   let options: OutputOptions
+  let isAtomic: Bool
 
   func run() throws -> ExitStatus {
-    var reader = try InputThread.requests(coding)
+    let input = RequestInput(lookup.coding)
+    if lookup.presumesRegistry {
+      _ = try lookup.reconsider(fitsNothing: false)
+    }
+    input.restart(lookup.coding)
+    if InputPart(input, count: 1, keepsGoing: false).hasProblem { _ = try lookup.reconsider(fitsNothing: true) }
+    input.restart(lookup.coding)
+    input.settle()
     let output = Output.standard()
     var (good, bad) = (0, 0)
-    var encoder = BatchEncoder(coding, isCheck: true)
-    while let item = try reader.next() {
-      guard let problem = encoder.request(item).problem else {
+    var write = AtomicWrite()
+    while let request = try input.next(isCheck: true) {
+      guard let problem = try request.problem ?? (isAtomic ? write.add(request) : nil) else {
         good += 1
         continue
       }
@@ -30,7 +41,25 @@ struct BatchCheck {
         "\(counted(good, "request is", "requests are")) valid, \(counted(bad, "is", "are")) not; nothing was sent")
     }
     try output.flush()
-    if good + bad == 0 { Messages.warning("standard input has no request") }
+    if good + bad == 0 { Messages.warning("\(StandardInput.name) has no request") }
+    if good == 0, bad > 0 { lookup.hints.forEach(Messages.hint) }
     return bad == 0 ? .success : .usage
+  }
+
+  /// Reads all of the input, and throws unless all requests are valid.
+  ///
+  /// - Parameter take: gets each valid request, and may find a problem in it.
+  static func require(
+    _ input: RequestInput, hint: String = "--check lists them all, --keep-going sends the others",
+    take: (CallRequest) throws -> InputProblem? = { _ in nil }
+  ) throws {
+    var count = 0
+    while let request = try input.next() {
+      guard let problem = try request.problem ?? take(request) else { continue }
+      count += 1
+      if count <= shownCount { Messages.error("\(problem)") }
+    }
+    guard count > 0 else { return }
+    throw ToolError(.usage, "\(counted(count, "request is", "requests are")) invalid; nothing was sent", hint: hint)
   }
 }

@@ -11,7 +11,7 @@ import TransportToolKit
 /// that the connection works in both directions, that both sides have proved their keys, and that the server accepts
 /// the RPC channel.
 struct PingCommand {
-  let settings: CallRunner.Settings
+  let settings: CallSettings
   let options: OutputOptions
 
   private struct Report: Sendable {
@@ -52,7 +52,7 @@ struct PingCommand {
   }
 
   private static func ping(
-    _ server: ServerArgument, _ index: Int, _ settings: CallRunner.Settings, on loop: TransportLoop
+    _ server: ServerArgument, _ index: Int, _ settings: CallSettings, on loop: TransportLoop
   ) async -> Report {
     var report = Report(index: index)
     var transport = TransportSettings()

@@ -65,6 +65,8 @@ struct RPCCallTool: ToolCommand {
   @Flag(name: .customLong("check"), help: "With --batch: check all requests, and send none.")
   var check = false
 
+  @OptionGroup var write: WriteOptions
+
   @Flag(name: .customLong("raw"), help: "The request is standard input, the reply standard output, byte for byte.")
   var raw = false
 
@@ -116,6 +118,13 @@ struct RPCCallTool: ToolCommand {
       throw ValidationError("--raw takes no types")
     }
     if keepGoing || check, !isBatch { throw ValidationError("--keep-going and --check need --batch") }
+    if write.isAtomic, !isBatch || keepGoing { throw ValidationError("--atomic needs --batch, without --keep-going") }
+    if write.ifUnchanged != nil, isBatch || write.ifAbsent {
+      throw ValidationError("--if-unchanged is for a single call, without --if-absent")
+    }
+    if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
+      throw ValidationError("conditions and --atomic take neither --raw nor types")
+    }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
     if schema != nil, requestType == nil, replyType == nil {
       throw ValidationError("--schema needs --request, --response or both")
@@ -128,33 +137,36 @@ struct RPCCallTool: ToolCommand {
       try output.line(self.output.text(KeyFile.create(newIdentity).publicKey))
       return try output.flush()
     }
-    if check {
-      let coding = try MethodCoding(method ?? "", schema: loadSchema(), request: requestType, reply: replyType)
-      Glibc.exit(try BatchCheck(coding: coding, options: output).run().rawValue)
-    }
-    Glibc.exit(try call(try callSettings()).rawValue)
+    Glibc.exit(try call().rawValue)
   }
 
-  private func call(_ settings: CallRunner.Settings) throws -> ExitStatus {
-    if settings.servers.contains(where: { $0.address == .dht }) {
-      try TransportLoop.main.find(settings.servers, in: dht)
-    }
-    if ping { return try PingCommand(settings: settings, options: output).run() }
-    if raw { return try RawCall(settings: settings, force: binary).run() }
-    let coding = try MethodCoding(settings.method, schema: try loadSchema(), request: requestType, reply: replyType)
-    if isBatch {
-      return try BatchCalls(
-        settings: settings, coding: coding, options: output, showsProgress: progress, keepsGoing: keepGoing
-      ).run()
-    }
-    return try SingleCall(settings: settings, coding: coding, options: output, json: json).run()
+  private func call() throws -> ExitStatus {
+    if ping { return try PingCommand(settings: callSettings(), options: output).run() }
+    if raw { return try RawCall(settings: callSettings(), force: binary).run() }
+    let method = method ?? ""
+    let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
+    let single = try SingleRequest(method, argument: isBatch ? nil : json)
+    let lookup = try MethodLookup(
+      check ? checkSettings(coding) : callSettings(), coding, form: write.form(), rewritesKeys: output.hex)
+    if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run() }
+    if write.isAtomic { return try AtomicWrite.run(lookup, options: output) }
+    guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
+    return try BatchCalls(lookup: lookup, options: output, showsProgress: progress, keepsGoing: keepGoing).run()
   }
 
-  private func callSettings() throws(ToolError) -> CallRunner.Settings {
+  /// A check needs a server only to learn the schema of another database.
+  private func checkSettings(_ coding: BinaryCoding) throws -> CallSettings {
+    do { return try callSettings(needsServer: false) } catch  where coding.isOfRegistry || coding.hasNamedTypes {
+      return CallSettings(
+        servers: [], identity: .random(), method: method ?? "", timeoutMilliseconds: 0, retryCount: 0)
+    }
+  }
+
+  private func callSettings(needsServer: Bool = true) throws -> CallSettings {
     let settings = try Settings()
     var servers = servers
     if servers.isEmpty { servers = try ServerArgument.list(in: settings) }
-    guard !servers.isEmpty else {
+    guard !servers.isEmpty || !needsServer else {
       throw ToolError(
         .usage, "no server is named", hint: "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable)")
     }
@@ -163,9 +175,10 @@ struct RPCCallTool: ToolCommand {
       timeout = DurationArgument(argument: text)
       guard let timeout, timeout.milliseconds > 0 else { throw settings.noTime(text) }
     }
-    var generator = SystemRandomNumberGenerator()
-    return CallRunner.Settings(
-      servers: servers, identity: try identity.map(KeyFile.read) ?? KeyPair(using: &generator), method: method ?? "",
+    let keyPair = try identity.map(KeyFile.read) ?? .random()
+    if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
+    return CallSettings(
+      servers: servers, identity: keyPair, method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
       waitsUntilSigned: waitsUntilSigned, hasKeptIdentity: identity != nil)
   }

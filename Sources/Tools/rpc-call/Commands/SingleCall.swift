@@ -1,51 +1,60 @@
-import HypercoreCrypto
 import JSON
 import ProtomuxRPC
 import ToolKit
-import Transport
-import TransportToolKit
 
 struct SingleCall {
-  let settings: CallRunner.Settings
-  let coding: MethodCoding
+  let lookup: MethodLookup
   let options: OutputOptions
-  let json: String?
 
-  func run() throws -> ExitStatus {
-    let body = try SingleRequest(coding: coding).body(argument: json)
-    let output = Output.standard()
-    switch try settings.call(body) {
-    case .failure(let error): throw CallFailure(error).toolError(settings)
-    case .success(let reply):
-      let answer: MethodCoding.Answer
-      do { answer = try coding.answer(reply, keyText: options.text) } catch {
-        throw CallFailure.unreadable(error).toolError(settings)
-      }
-      switch answer {
-      case .done: break
-      case .notFound: return .negative
-      case .value(let value):
-        if output.isTerminal, !options.json {
-          try output.line(value.text(indentation: 2))
-        } else {
-          try output.line(value)
-        }
-      }
+  func run(_ source: SingleRequest) throws -> ExitStatus {
+    var source = source
+    let call = try call(&source)
+    var answer: JSON?
+    switch lookup.coding.outcome(of: call, keyText: options.text) {
+    case .success(let value): answer = value
+    case .failure(let failure):
+      if failure.status == .negative { return .negative }
+      var error = failure.toolError(lookup.settings)
+      if failure.code == RPCError.Code.unknownMethod.rawValue { error.hints += lookup.hints }
+      if let ticket = call.request.ticket { error.hints.append(PendingWrite.hint(ticket)) }
+      throw error
     }
+    if let ticket = call.request.ticket {
+      answer = .some(.object(JSONObject(PendingWrite.members(ticket, keyText: options.text))))
+      Messages.note("the write is stored, but " + PendingWrite.note)
+    }
+    guard let answer else { return .success }
+    let output = Output.standard()
+    try output.line(answer.text(indentation: output.isTerminal && !options.json ? 2 : 0))
     try output.flush()
     return .success
+  }
+
+  private func call(_ source: inout SingleRequest) throws -> CallRunner.Answered {
+    defer { source.settle() }
+    while true {
+      let request: CallRequest
+      do throws(ToolError) { request = try source.request(by: lookup.coding) } catch {
+        if try lookup.reconsider(fitsNothing: true) { continue }
+        throw ToolError(error.status, error.message, hints: error.hints + lookup.hints)
+      }
+      let runner = try lookup.runner()
+      let call = try runner.call(lookup.coding.kind, request)
+      if case .failure = call.result { runner.closeLink() }
+      if try !lookup.reconsider(after: call.result) { return call }
+    }
   }
 }
 
 /// Makes one call whose request and reply are raw bytes.
 struct RawCall {
-  let settings: CallRunner.Settings
+  let settings: CallSettings
   let force: Bool
 
   func run() throws -> ExitStatus {
-    var reader = try RecordReader(path: "-", framing: .whole, limit: MethodCoding.maximumBodySize)
+    var reader = try RecordReader(path: "-", framing: .whole, limit: CallRequest.maximumSize)
     let body = try reader.next() ?? []
-    switch try settings.call(body) {
+    switch try CallRunner(settings).call(CallKind(settings.method), CallRequest(body: body)).result {
     case .failure(let error): throw CallFailure(error).toolError(settings)
     case .success(let reply):
       let output = Output.standard()
@@ -53,43 +62,5 @@ struct RawCall {
       try output.flush()
     }
     return .success
-  }
-}
-
-extension CallRunner.Settings {
-  fileprivate func call(_ body: [UInt8]) throws -> Result<[UInt8], RPCError> {
-    let runner = CallRunner(self, loop: try TransportLoop.main)
-    runner.mailbox.post(.requests([CallRequest(body: body)], weight: 0))
-    runner.mailbox.post(.inputEnded(nil))
-    var result = Result<[UInt8], RPCError>.failure(.closed)
-    try runner.run { for (_, outcome) in $0 { result = outcome } }
-    return result
-  }
-}
-
-extension TransportLoop {
-  /// The event loop of all connections. It runs until the process ends.
-  static var main: TransportLoop { get throws { try started.get() } }
-
-  private static let started = Result<TransportLoop, ToolError> { () throws(ToolError) in try forTool() }
-}
-
-extension CallFailure {
-  /// The error with which the tool ends when its only call has failed.
-  func toolError(_ settings: CallRunner.Settings) -> ToolError {
-    var text = "\(settings.method): \(message)"
-    if code != "ERROR" { text += " (\(code))" }
-    if let context { text += ", \(context)" }
-    var hints: [String] = []
-    if status == .refused, code == "NOT_AUTHORIZED" || message == "Not authorized" {
-      hints = [
-        "this caller's key is \(KeyIdentifier.encode(settings.identity.publicKey)); "
-          + "the server must allow it, and --identity keeps it the same"
-      ]
-    }
-    if code == RPCError.unknownMethod("").code?.rawValue, let text = MethodCoding.unknownMethodText(settings.method) {
-      hints.append(text)
-    }
-    return ToolError(status, text, hints: hints)
   }
 }

@@ -25,6 +25,9 @@ struct LineSource: ~Copyable {
   private var number = 0
   /// Lines that were put back. The next one is last.
   private var waiting: [Line] = []
+  /// All lines so far, as long as they may be needed again.
+  private var kept: [Line]? = []
+  private var failure: ToolError?
 
   /// - Parameter reader: reads lines of text.
   init(_ reader: consuming RecordReader) { self.reader = reader }
@@ -34,10 +37,23 @@ struct LineSource: ~Copyable {
 
   mutating func next() throws(ToolError) -> Line? {
     if let line = waiting.popLast() { return line }
-    guard let bytes = try reader.next() else { return nil }
-    number += 1
-    return Line(number: number, bytes: bytes, lacksEnd: reader.lacksTerminator)
+    if let failure { throw failure }
+    do throws(ToolError) {
+      guard let bytes = try reader.next() else { return nil }
+      number += 1
+      let line = Line(number: number, bytes: bytes, lacksEnd: reader.lacksTerminator)
+      kept?.append(line)
+      return line
+    } catch {
+      failure = error
+      throw error
+    }
   }
+
+  /// Goes back to the first line. Not possible after ``settle()``.
+  mutating func restart() { if let kept { waiting = kept.reversed() } }
+
+  mutating func settle() { kept = nil }
 
   /// Puts lines back. They are read again in the same order.
   mutating func putBack(_ lines: some BidirectionalCollection<Line>) { waiting += lines.reversed() }

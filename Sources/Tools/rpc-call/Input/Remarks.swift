@@ -4,10 +4,18 @@ import ToolKit
 struct Remarks {
   private static let limit = 100
   private var said: Set<String> = []
+  /// The warnings that wait until it is certain how the input is to be read.
+  private var held: [String]? = []
 
   mutating func say(_ remarks: [String], line: Int) {
     for remark in remarks where said.count <= Self.limit && said.insert(remark).inserted {
-      Messages.warning("line \(line): " + (said.count > Self.limit ? "further warnings are left out" : remark))
+      write("line \(line): " + (said.count > Self.limit ? "further warnings are left out" : remark))
     }
   }
+
+  mutating func warn(_ text: String) { if said.insert(text).inserted { write(text) } }
+
+  mutating func release() { for text in held.take() ?? [] { Messages.warning(text) } }
+
+  private mutating func write(_ text: String) { if held?.append(text) == nil { Messages.warning(text) } }
 }

@@ -32,7 +32,7 @@ struct RequestMembers {
   /// Programs pass on whole entries and result lines. So a foreign member is worth a word only if the request has an
   /// optional one for which its value may have been meant.
   private static func matters(_ name: MemberName, _ value: JSON, _ fields: [RequestField]) -> Bool {
-    if value.isNull || name.text == "ok" { return false }
+    if value.isNull || ["ok", "decided", "ticket"].contains(name.text) { return false }
     guard case .unknown(near: nil) = name.meaning else { return true }
     let hasNoText = value.bool != nil || value.double != nil
     return fields.contains { !$0.isRequired && !($0.isText && hasNoText) }

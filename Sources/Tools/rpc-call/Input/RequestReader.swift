@@ -30,13 +30,26 @@ struct RequestReader: ~Copyable {
   private var source: LineSource
   private var form = Form.unknown
   /// The members of a request; nil when requests are not objects.
-  private let fields: [RequestField]?
-  private let takesArrays: Bool
+  private var fields: [RequestField]?
+  private var warnings: [String] = []
 
-  init(_ source: consuming LineSource, fields: [RequestField]?, takesArrays: Bool) {
+  init(_ source: consuming LineSource, fields: [RequestField]?) {
     self.source = source
     self.fields = fields
-    self.takesArrays = takesArrays
+  }
+
+  /// Goes back to the start, to read requests with other members. Not possible after ``settle()``.
+  mutating func restart(fields: [RequestField]?) {
+    source.restart()
+    (form, self.fields, warnings) = (.unknown, fields, [])
+  }
+
+  mutating func settle() { source.settle() }
+
+  /// What the user should know about lines that belong to no item.
+  mutating func takeWarnings() -> [String] {
+    defer { warnings = [] }
+    return warnings
   }
 
   /// Whether ``next()`` will probably return without waiting.
@@ -65,13 +78,13 @@ struct RequestReader: ~Copyable {
       if line.isBlank { continue }
       seen.append(line)
       guard let fields, !line.beginsJSON else {
-        form = .values(ValueSplitter(takesArrays: takesArrays))
+        form = .values(ValueSplitter(takesArrays: self.fields == nil))
         return
       }
       if let table = try TableReader(header: line, fields: fields) {
         // A program that sorts a table may move its header.
         for above in seen.dropLast() where table.resemblesRow(above) {
-          Messages.warning("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
+          warnings.append("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
         }
         form = .table(table)
         return
@@ -79,11 +92,11 @@ struct RequestReader: ~Copyable {
     }
     guard let first = seen.first, let fields else { return }
     if seen.count == 1, TableReader.missing(in: first, fields: fields) == nil {
-      form = .values(ValueSplitter(takesArrays: takesArrays))
+      form = .values(ValueSplitter(takesArrays: false))
       return
     }
     if let found = TextDecoder.invalidByte(in: first.bytes) {
-      throw .notUnicode(found.byte, "line \(first.number) of standard input", file: "standard input")
+      throw .notUnicode(found.byte, "line \(first.number) of \(StandardInput.name)", file: StandardInput.name)
     }
     let required = fields.filter(\.isRequired).map(\.name).joined(separator: ", ")
     let lack = seen.lazy.compactMap { line in
@@ -92,16 +105,7 @@ struct RequestReader: ~Copyable {
       }
     }
     throw ToolError(
-      .usage, "standard input is neither JSON nor a table whose header names \(required)",
+      .usage, "\(StandardInput.name) is neither JSON nor a table whose header names \(required)",
       hint: lack.first ?? "line \(first.number) is: \(String(decoding: first.bytes.prefix(100), as: UTF8.self))")
   }
-}
-
-/// What readers must know about a member of a request.
-struct RequestField: Sendable {
-  var name: String
-  var isRequired: Bool
-  /// Whether JSON represents the member as text. Other values are written in a cell as in JSON.
-  var isText: Bool
-  var otherName: String?
 }

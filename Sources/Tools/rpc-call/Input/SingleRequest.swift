@@ -8,50 +8,65 @@ import ToolKit
 /// A call that can do without a request must not wait for input, nor use up that of a loop around it. So it looks only
 /// at a file that nobody has begun to read, and leaves it unread.
 struct SingleRequest {
-  let coding: MethodCoding
+  private let method: String
+  private var argument: JSON?
+  private var input: RequestInput?
+  private var warning: String?
 
-  func body(argument: String?) throws(ToolError) -> [UInt8] {
-    if let argument {
-      let json: JSON
-      do { json = try JSON(parsingExactly: Array(argument.utf8)) } catch { throw refusal("\(error)") }
-      return try encode(json)
+  init(_ method: String, argument: String?) throws(ToolError) {
+    self.method = method
+    guard let argument else { return }
+    do { self.argument = .some(try JSON(parsingExactly: Array(argument.utf8))) } catch { throw refusal("\(error)") }
+  }
+
+  /// May be asked again with another coding.
+  mutating func request(by coding: any MethodCoding) throws(ToolError) -> CallRequest {
+    warning = nil
+    if let argument { return try encode(argument, coding) }
+    // A pipe that an earlier coding has read is not lost.
+    if coding.needsRequest || input != nil {
+      return try encode([S_IFREG, S_IFIFO, S_IFSOCK].contains(StandardInput.kind) ? read(coding) : .none, coding)
     }
-    var status = stat()
-    let kind = fstat(0, &status) == 0 ? status.st_mode & S_IFMT : 0
-    if coding.needsRequest { return try encode([S_IFREG, S_IFIFO, S_IFSOCK].contains(kind) ? read() : nil) }
-    guard kind == S_IFREG, lseek(0, 0, SEEK_CUR) == 0 else { return try encode(nil) }
+    guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
-    var reader = RecordReader(descriptor: 0, name: "standard input", framing: .text, limit: 1 << 16)
+    var reader = RecordReader(descriptor: 0, name: StandardInput.name, framing: .text, limit: 1 << 16)
     guard let text = try? reader.next(), text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else {
-      return try encode(nil)
+      return try encode(.none, coding)
     }
-    do { return try encode(JSON(parsingExactly: text)) } catch {
+    do { return try encode(JSON(parsingExactly: text), coding) } catch {
       // The file may be meant for a later command of a script.
-      Messages.warning("standard input is ignored: \(error)")
-      return try encode(nil)
+      warning = "standard input is ignored: \(error)"
+      return try encode(.none, coding)
     }
   }
 
+  /// Gives the warnings of the last reading.
+  func settle() {
+    input?.settle()
+    if let warning { Messages.warning(warning) }
+  }
+
   /// The only request on standard input; nil when there is none.
-  private func read() throws(ToolError) -> JSON? {
-    var reader = try InputThread.requests(coding)
-    var request: JSON?
-    var remarks = Remarks()
-    while let item = try reader.next() {
-      switch item.content {
-      case .failure(let error): throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))")
-      case .success where request != nil:
-        throw refusal("standard input has more than one request; nothing was sent", hints: ["--batch sends them all"])
-      case .success(let json): request = .some(json)
+  private mutating func read(_ coding: any MethodCoding) throws(ToolError) -> JSON? {
+    let input = input ?? RequestInput(coding)
+    self.input = input
+    input.restart(coding)
+    var request = JSON?.none
+    while let item = try input.nextItem() {
+      switch (item.content, request) {
+      case (.failure(let error), _): throw refusal("\(InputProblem(line: item.line, cause: "\(error)"))")
+      case (.success, .some):
+        throw refusal(
+          "\(StandardInput.name) has more than one request; nothing was sent", hints: ["--batch sends them all"])
+      case (.success(let json), .none): request = .some(json)
       }
-      remarks.say(item.remarks, line: item.line)
     }
     return request
   }
 
   /// Unlike a batch, a single call refuses every member that it does not know for certain.
-  private func encode(_ json: JSON?) throws(ToolError) -> [UInt8] {
-    let members = json.map { RequestMembers($0, fields: coding.requestFields) }
+  private func encode(_ json: JSON?, _ coding: any MethodCoding) throws(ToolError) -> CallRequest {
+    let members = json.map { RequestMembers(coding.request(within: $0), fields: coding.requestFields) }
     if let name = members?.doubtful.first, let fields = coding.requestFields {
       var near = name.field?.name
       if case .unknown(let other) = name.meaning { near = other }
@@ -59,10 +74,10 @@ struct SingleRequest {
         "there is no member \(name.text); there are: \(fields.map(\.name).joined(separator: ", "))",
         hints: near.flatMap { fields.count > 1 ? ["did you mean \($0)?"] : nil } ?? [])
     }
-    do { return try coding.body(members?.json, isStrict: true) } catch { throw refusal("\(error)") }
+    do { return try coding.request(members?.json, isStrict: true) } catch { throw refusal("\(error)") }
   }
 
   private func refusal(_ text: String, hints: [String] = []) -> ToolError {
-    ToolError(.usage, "\(coding.method): \(text)", hints: hints)
+    ToolError(.usage, "\(method): \(text)", hints: hints)
   }
 }

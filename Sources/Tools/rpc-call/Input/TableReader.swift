@@ -25,7 +25,7 @@ struct TableReader {
       guard !names.isEmpty, fields.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { continue }
       for column in columns {
         guard case .repeats(let name) = column.meaning else { continue }
-        throw ToolError(.usage, "line \(header.number) of standard input: two columns are called \(name)")
+        throw ToolError(.usage, "line \(header.number) of \(StandardInput.name): two columns are called \(name)")
       }
       self.separator = separator
       self.columns = columns
@@ -122,19 +122,14 @@ struct TableReader {
       throw FormError("there are more cells than columns: \(extra)")
     }
     var object = JSONObject()
-    for (cell, column) in zip(cells, columns) where !cell.isEmpty {
+    for (cell, column) in zip(cells, columns) {
       guard let field = column.field else { continue }
-      // The type of the member refuses text that is not a valid value, and names what it expects.
-      object[field.name] = field.isText ? .string(cell) : Self.value(cell)
+      if cell.isEmpty {
+        if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
+        continue
+      }
+      do throws(FormError) { object[field.name] = try field.cell.value(cell) } catch { throw error.inside(field.name) }
     }
     return .object(object)
-  }
-
-  /// Parses a cell as JSON. Also accepts capitals, since spreadsheets write TRUE.
-  private static func value(_ cell: String) -> JSON {
-    for text in [cell, cell.lowercased()] {
-      if let value = try? JSON(parsingExactly: Array(text.utf8)) { return value }
-    }
-    return .string(cell)
   }
 }

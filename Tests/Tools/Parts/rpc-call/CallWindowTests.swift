@@ -18,7 +18,7 @@ import Testing
       for _ in 0..<200 {
         switch Int.random(in: 0..<6, using: &generator) {
         case 0, 1:
-          window.admit(CallRequest(name: nil, body: body(admitted)), deadline: UInt64(1000 + admitted))
+          window.admit(CallRequest(body: body(admitted)), deadline: UInt64(1000 + admitted))
           admitted += 1
         case 2:
           let batch = window.unsent

@@ -7,9 +7,9 @@ import ToolKit
 
 @Suite struct RequestReaderTests {
   private static let fields = [
-    RequestField(name: "name", isRequired: true, isText: true),
-    RequestField(name: "driveKey", isRequired: true, isText: true),
-    RequestField(name: "size", isRequired: false, isText: false),
+    RequestField(name: "name", isRequired: true, cell: .text),
+    RequestField(name: "driveKey", isRequired: true, cell: .text),
+    RequestField(name: "size", isRequired: false, cell: .json),
   ]
 
   /// What a text holds: `line name driveKey size`, or `line!` where something is no request.
@@ -21,7 +21,7 @@ import ToolKit
     let folder = TemporaryDirectory()
     let path = try folder.write("input", bytes)
     let source = LineSource(try RecordReader(path: path, framing: .textLines))
-    var reader = RequestReader(source, fields: fields, takesArrays: fields == nil)
+    var reader = RequestReader(source, fields: fields)
     var found: [String] = []
     while let item = try reader.next() {
       guard case .success(let json) = item.content else {
@@ -67,7 +67,7 @@ import ToolKit
 
   /// A member may be known by another name, which counts where its own is not there.
   @Test func columnsMayHaveOtherNames() throws {
-    let fields = [RequestField(name: "driveKey", isRequired: true, isText: true, otherName: "key")]
+    let fields = [RequestField(name: "driveKey", isRequired: true, cell: .text, otherName: "key")]
     #expect(try read("Key,notes\na,x\n", fields: fields) == ["2 a"])
     #expect(try read("key,drive key\na,x\n", fields: fields) == ["2 x"])
   }

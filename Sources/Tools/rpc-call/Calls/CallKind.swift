@@ -1,0 +1,24 @@
+import RegistryCalls
+
+/// What the calls of one run have in common.
+struct CallKind: Sendable {
+  enum Effect {
+    case reads
+    /// The call may change something, as any method of another service may.
+    case mayWrite
+    /// A write of a database, whose reply is empty or a ticket.
+    case mayBeRefusedLater
+  }
+
+  /// The method that is sent.
+  let method: String
+  let effect: Effect
+}
+
+extension CallKind {
+  /// The calls of a method of which only the name is known.
+  init(_ method: String) {
+    let reads = method == "describe" || RegistryMethod.named(method)?.need == .read
+    self.init(method: method, effect: reads ? .reads : .mayWrite)
+  }
+}

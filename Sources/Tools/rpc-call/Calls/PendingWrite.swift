@@ -1,0 +1,33 @@
+import ByteCoding
+import JSON
+import ProtomuxRPC
+import RegistryCalls
+
+/// What users are told of a write of which nobody knows yet whether it holds.
+enum PendingWrite {
+  /// The code of a stored write that is not signed in time, and that must not be made again.
+  static let undecided = "UNDECIDED"
+  /// The code of a write without an answer that must not be made again.
+  static let unknown = "FATE_UNKNOWN"
+
+  static let unknownFate = RPCError.requestFailed(
+    RPCError.Cause("sent without an answer, and not sent again: it may have taken effect, or may yet", code: unknown))
+
+  static let lookFirst = "a second time could change the result: look at the records before you call again"
+
+  static let note = "not decided: --wait-signed waits for that, and `rpc-call outcome` tells it by the ticket"
+
+  /// What the output says of a write with a ticket.
+  static func members(_ ticket: [UInt8], keyText: (Fixed32) -> String) -> [(String, JSON)] {
+    var json = (try? JSON(parsingExactly: ticket)) ?? .null
+    if let writer = try? Ticket(json).writer, var object = json.object {
+      object["writer"] = .string(keyText(writer))
+      json = .object(object)
+    }
+    return [("decided", false), ("ticket", json)]
+  }
+
+  static func hint(_ ticket: [UInt8]) -> String {
+    "`rpc-call outcome` with the ticket '\(String(decoding: ticket, as: UTF8.self))' tells at any node whether it holds"
+  }
+}

@@ -1,0 +1,148 @@
+import HypercoreCrypto
+import ProtomuxRPC
+import Synchronization
+import ToolKit
+import Transport
+import TransportToolKit
+
+/// The connection to one server at a time, and the failures since the last answer. Use it only on the main thread.
+///
+/// It counts the failures of attempts, not those of each call, since concurrent calls fail together.
+struct ServerLink {
+  enum State {
+    case none
+    case waiting(until: UInt64)
+    case connecting(until: UInt64)
+    case open(RPCClient)
+  }
+
+  /// Why an attempt has failed.
+  enum Cause {
+    /// The server said nothing in time. It may only stand still.
+    case timeout
+    case integrity
+    /// The server has proved its key, and then ended the connection.
+    case hangUp
+    case other
+  }
+
+  /// How much longer to wait for the network to report a timeout. It reports nothing while it looks up a host name.
+  static let graceMilliseconds: UInt64 = 250
+
+  private(set) var state = State.none
+  /// The number of the latest connection.
+  private(set) var number = 0
+  private let settings: CallSettings
+  private var rotation: ServerRotation
+  private var isIntegrityFailure = false
+  private var lastCause: Cause?
+  /// Why the last server could not be reached by its key.
+  private var dhtFailure: DHTFailure?
+
+  init(_ settings: CallSettings) {
+    self.settings = settings
+    rotation = ServerRotation(count: settings.servers.count, startingAt: Int.random(in: settings.servers.indices))
+  }
+
+  var server: ServerArgument { settings.servers[rotation.current] }
+
+  /// Begins to connect.
+  ///
+  /// - Parameter onOpen: gets the number of the connection, on the event loop.
+  mutating func dial(
+    on loop: TransportLoop, within limit: UInt64, _ mailbox: Mailbox<CallEvent>,
+    onOpen: @escaping @Sendable (Int, RPCClient) -> Void
+  ) {
+    number += 1
+    state = .connecting(until: monotonicMilliseconds() + limit + Self.graceMilliseconds)
+    var transport = TransportSettings()
+    transport.connectTimeoutMilliseconds = limit
+    transport.handshakeTimeoutMilliseconds = limit
+    transport.maximumFrameByteCount = 16 << 20
+    let number = number
+    RPCClient.dial(server.peer, on: loop, keyPair: settings.identity, settings: transport) { client in
+      Interruption.shared.client.withLock { $0 = client }
+      onOpen(number, client)
+    } onEnd: {
+      mailbox.post(.disconnected(number, $0))
+    }
+  }
+
+  /// Takes a new connection. Returns false when it comes too late.
+  mutating func opened(_ connection: Int, _ client: RPCClient) -> Bool {
+    guard connection == number, case .connecting = state else { return false }
+    state = .open(client)
+    return true
+  }
+
+  mutating func close() {
+    number += 1
+    if case .open(let client) = state { client.abort() }
+    state = .none
+  }
+
+  mutating func answered() {
+    rotation.answered()
+    isIntegrityFailure = false
+    lastCause = nil
+  }
+
+  /// Notes why the connection has ended, and says it in words.
+  mutating func ended(_ reason: TransportError) -> (text: String, cause: Cause) {
+    dhtFailure = reason.dhtFailure
+    // This side closes a connection only after the server has closed the channel on it.
+    let text = if case .closed = reason { "the server closed the RPC channel" } else { "\(reason)" }
+    if reason.isIntegrityFailure { return (text, .integrity) }
+    if reason.isTimeout { return (text, .timeout) }
+    return if case .open = state { (text, .hangUp) } else { (text, .other) }
+  }
+
+  /// Reports a failed attempt, and turns to the next server.
+  ///
+  /// - Parameter hasCallsInDoubt: whether calls were sent that have no answer.
+  /// - Returns: what to tell the user when no attempt is left; nil otherwise.
+  mutating func failed(_ reason: String, _ cause: Cause, hasCallsInDoubt: Bool) -> String? {
+    if !settings.isQuiet { Messages.warning(reason.contains(server.place) ? reason : "\(server.place): \(reason)") }
+    isIntegrityFailure = isIntegrityFailure || cause == .integrity
+    lastCause = cause
+    // The time limit ends a row of timeouts. Without retries, no call is made twice.
+    rotation.failed(
+      isFinal: cause == .integrity, isTimeout: cause == .timeout && (settings.retryCount > 0 || !hasCallsInDoubt))
+    guard rotation.hardFailureCount <= settings.retryCount, !rotation.isExhausted else {
+      return rotation.failureCount == 1 ? "no answer" : "no answer in \(rotation.failureCount) attempts"
+    }
+    var generator = SystemRandomNumberGenerator()
+    let delay = rotation.delayMilliseconds(using: &generator)
+    if delay > 0 { state = .waiting(until: monotonicMilliseconds() + delay) }
+    return nil
+  }
+
+  /// The error with which the tool ends when no server has answered.
+  func noAnswer(_ text: String) -> ToolError {
+    if isIntegrityFailure, rotation.isExhausted {
+      return ToolError(.integrity, text, hint: "check the key and the address of the server")
+    }
+    return ToolError(
+      .temporary, "\(settings.method): \(text)", hints: [dhtFailure?.nextStep ?? nextStep].compactMap(\.self))
+  }
+
+  private var nextStep: String? {
+    guard lastCause == .hangUp else {
+      return settings.servers.count == 1
+        ? "is the server running? `rpc-call --ping` with the same server tells more" : nil
+    }
+    guard settings.hasKeptIdentity else { return "the server runs, but ends the connection; its log may say why" }
+    return "the server runs, but ends the connection; a JavaScript node keeps one for each key, "
+      + "so callers that run at the same time need an --identity each"
+  }
+}
+
+extension TransportError {
+  /// Whether the server has the wrong key or breaks the protocol. Calling it again does not help.
+  var isIntegrityFailure: Bool {
+    switch self {
+    case .secureStream, .muxer: true
+    default: false
+    }
+  }
+}

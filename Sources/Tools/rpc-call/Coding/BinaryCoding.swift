@@ -1,0 +1,147 @@
+import CompactEncoding
+import Hyperschema
+import JSON
+import RegistryCalls
+import SchemaJSON
+import ToolKit
+
+/// The coding of a method whose requests are bytes: in the types of the registry, in types that the user names, or in hex.
+struct BinaryCoding: MethodCoding {
+  enum Form: Sendable {
+    case nothing
+    /// Bytes without a known type: `{"value": hex}`.
+    case bytes
+    case json
+    /// The type `none`, whose value takes no bytes.
+    case none
+    case type(String, Encoding)
+  }
+
+  let kind: CallKind
+  let hasNamedTypes: Bool
+  private let known: RegistryMethod?
+  private let types: SchemaTypes
+  private let requestForm: Form
+  private let reply: Form
+  let requestFields: [RequestField]?
+
+  /// The coding of a registry method, unless the user names types or the registry has no such method.
+  ///
+  /// - Parameters:
+  ///   - schema: the schema with the types; nil for that of the registry.
+  ///   - request: the type of requests; nil for the method's own.
+  ///   - reply: the type of replies; nil for the method's own.
+  init(_ method: String, schema: Schema?, request: String?, reply: String?) throws(ToolError) {
+    kind = CallKind(method)
+    hasNamedTypes = schema != nil || request != nil || reply != nil
+    // Those with JSON in both directions are a matter of ``DatabaseCoding``.
+    known = hasNamedTypes ? nil : RegistryMethod.named(method).flatMap { $0.request == .json ? nil : $0 }
+    types = SchemaTypes(schema ?? RegistrySpecification.callSchema)
+    requestForm = try Self.form(known?.request, named: request, types)
+    self.reply = try Self.form(known?.reply, named: reply, types)
+    var fields: [RequestField]?
+    if case .type(let name, _) = requestForm { fields = RequestField.all(of: name, types) }
+    // Entries have another name for this member.
+    if known?.request == .type("@registry/drive-key") { fields?[0].otherName = "driveKey" }
+    requestFields = fields
+  }
+
+  var isOfRegistry: Bool { known != nil }
+
+  private static func form(
+    _ content: RegistryMethod.Content?, named name: String?, _ types: SchemaTypes
+  ) throws(ToolError) -> Form {
+    let type: String
+    switch content {
+    case .nothing: return .nothing
+    case .json: return .json
+    case .type(let name): type = name
+    case nil:
+      guard let name else { return .bytes }
+      type = name
+    }
+    if type == Primitive.none.rawValue, types.isPrimitive(type) { return .none }
+    do {
+      return .type(type, try types.encoding(type))
+    } catch {
+      let known = types.schema.definition.types.map(\.fullName).joined(separator: ", ")
+      throw ToolError(
+        .usage, "the schema has no type \(type)", hint: known.isEmpty ? "it has no types at all" : "it has: \(known)")
+    }
+  }
+
+  // MARK: Requests
+
+  func label(of json: JSON, within item: JSON) -> JSONObject {
+    JSONObject(json["name"]?.string.map { [("name", JSON.string($0))] } ?? [])
+  }
+
+  func request(_ json: JSON?, isStrict: Bool) throws(FormError) -> CallRequest {
+    try CallRequest(
+      body: encode(json, isStrict), limit: isOfRegistry ? RegistryMethod.maximumWriteSize : CallRequest.maximumSize)
+  }
+
+  func certainRefusal(of json: JSON) -> String? {
+    switch known?.request {
+    case .type("@registry/entry"): flaw(of: json)
+    case .type("@registry/renaming"):
+      flaw(of: ["name": json["newName"] ?? .null, "type": "", "driveKey": .string(String(repeating: "0", count: 64))])
+    case .type("@registry/writer"):
+      json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
+        $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
+      }
+    default: nil
+    }
+  }
+
+  private func flaw(of entry: JSON) -> String? {
+    let entries = Definition.registry.collections[0]
+    return (try? entries.record(entry)).flatMap(entries.flaw).map { "the " + $0.text }
+  }
+
+  private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {
+    switch requestForm {
+    case .nothing, .none, .json:
+      guard isStrict, let json, json != .null, json != .object(JSONObject()) else { return [] }
+      throw FormError("\(kind.method) takes no request, found \(json)")
+    case .bytes:
+      guard let json else { return [] }
+      guard let text = json["value"]?.string, let bytes = Hex.decode(text) else {
+        throw FormError("expected {\"value\": bytes in hex}, since no request type is given")
+      }
+      return bytes
+    case .type(let name, let encoding):
+      // A struct has its own rules for missing members. Every other type needs a value.
+      guard json != nil || types.structure(name) != nil else {
+        throw FormError("\(kind.method) takes a request of type \(name)")
+      }
+      let value = try types.value(json ?? .object(JSONObject()), name, isStrict: isStrict)
+      do { return try encoding.encode(value) } catch { throw FormError("\(error)") }
+    }
+  }
+
+  // MARK: Replies
+
+  func answer(_ bytes: [UInt8], keyText: (Fixed32) -> String) throws(CallFailure) -> JSON? {
+    switch reply {
+    case .nothing: return .none
+    case .none: return .some(.null)
+    case .json:
+      guard let value = try? JSON(parsingExactly: bytes) else { throw .unreadable(.invalid("The reply is not JSON")) }
+      return value
+    case .bytes:
+      if kind.method == "describe", let value = try? JSON(parsingExactly: bytes), value["format"] != .none {
+        return value
+      }
+      return bytes.isEmpty ? .none : .some(["value": .string(Hex.encode(bytes))])
+    case .type(let name, let encoding):
+      let json: JSON
+      do throws(DecodingError) { json = try types.json(encoding.decode(bytes), name, keyText: keyText) } catch {
+        throw .unreadable(error)
+      }
+      guard known?.reply == .type("@registry/entry-result") else { return json }
+      guard let entry = json["entry"] else { throw .notFound }
+      return entry
+    }
+  }
+}

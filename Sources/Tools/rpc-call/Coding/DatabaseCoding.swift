@@ -1,0 +1,145 @@
+import ByteCoding
+import CompactEncoding
+import Hyperschema
+import JSON
+import RegistryCalls
+import SchemaJSON
+import ToolKit
+
+/// The coding of a method that a node has described. Requests and replies are JSON text; this side only checks them.
+struct DatabaseCoding: MethodCoding {
+  let kind: CallKind
+  let requestFields: [RequestField]?
+  private let definition: Definition
+  private let method: DatabaseMethod
+  private let form: WriteForm
+  private let rewritesKeys: Bool
+
+  init(_ method: DatabaseMethod, of definition: Definition, form: WriteForm, rewritesKeys: Bool) throws(ToolError) {
+    self.rewritesKeys = rewritesKeys
+    (self.definition, self.method, self.form) = (definition, method, form)
+    kind = CallKind(method: form.isPlain ? method.name : "write", effect: method.writes ? .mayBeRefusedLater : .reads)
+    requestFields = Self.fields(of: method, definition.types)
+    switch method {
+    case .put(let collection), .delete(let collection):
+      guard case .unchanged(let record) = form.condition else { return }
+      do { _ = try collection.record(record) } catch { throw ToolError(.usage, "--if-unchanged: \(error)") }
+    case .write where form.condition == nil: break
+    default: if !form.isPlain { throw form.misuse(method.name) }
+    }
+  }
+
+  private static func fields(of method: DatabaseMethod, _ types: SchemaTypes) -> [RequestField]? {
+    switch method {
+    case .put(let collection): RequestField.all(of: collection.type, types)
+    case .get(let collection), .delete(let collection): RequestField.all(of: collection.keyType, types)
+    case .program(let program): RequestField.all(of: program.requestType, types)
+    case .list:
+      [RequestField(name: "index", cell: .text)]
+        + ["eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after"].map { RequestField(name: $0) }
+    case .write: [RequestField(name: "changes", isRequired: true)]
+    case .outcome:
+      [RequestField(name: "writer", isRequired: true, cell: .text), RequestField(name: "length", isRequired: true)]
+    case .describe: []
+    }
+  }
+
+  // MARK: Requests
+
+  /// The result line of a write can stand for its ticket.
+  func request(within item: JSON) -> JSON {
+    if case .outcome = method, let ticket = item["ticket"] { ticket } else { item }
+  }
+
+  func label(of json: JSON, within item: JSON) -> JSONObject {
+    switch method {
+    case .put(let collection), .get(let collection), .delete(let collection): return collection.keyMembers(of: json)
+    case .outcome:
+      guard var line = item.object, line["ticket"] != nil else { return JSONObject([("ticket", json)]) }
+      for name in ["decided", "repeated"] + (line["ok"] == false ? ["ok", "error", "code"] : ["ok"]) {
+        line[name] = .none
+      }
+      return line
+    default: return JSONObject()
+    }
+  }
+
+  func request(_ given: JSON?, isStrict: Bool) throws(FormError) -> CallRequest {
+    var json = given ?? .object(JSONObject())
+    var changes: [NamedChange] = []
+    var isRepeatable = true
+    switch method {
+    case .put(let collection): changes = [try change(.put, collection, collection.record(json), json)]
+    case .delete(let collection): changes = [try change(.delete, collection, collection.key(json), json)]
+    case .write:
+      for (change, item) in zip(try definition.changes(json), json["changes"]?.array ?? []) {
+        do throws(FormError) { changes.append(try NamedChange(change, json: item)) } catch {
+          throw error.inside("changes[\(changes.count)]")
+        }
+      }
+    case .program(let program):
+      _ = try definition.types.stored(json, program.requestType)
+      isRepeatable = false
+    case .get(let collection): _ = try collection.key(json)
+    case .list(let collection): _ = try RecordQuery(json, of: collection)
+    case .outcome: _ = try Ticket(json)
+    case .describe: return CallRequest(body: [])
+    }
+    if !form.isPlain { json = ["changes": .array(changes.map(\.json))] }
+    var request = try CallRequest(body: json.utf8(), limit: RegistryMethod.maximumWriteSize)
+    request.changes = changes
+    request.isRepeatable = isRepeatable && !changes.contains(where: \.hasCondition)
+    return request
+  }
+
+  private func change(
+    _ kind: Change.Kind, _ collection: RecordCollection, _ value: Value, _ json: JSON
+  ) throws(FormError) -> NamedChange {
+    var item = JSONObject([(kind.rawValue, .string(collection.name)), (kind == .put ? "record" : "key", json)])
+    var change = Change(kind, collection, value)
+    switch form.condition {
+    case .absent: (item["ifAbsent"], change.condition) = (.bool(true), .absent)
+    case .unchanged(let record):
+      let read = try collection.record(record)
+      guard (try? collection.keyBytes(read) == collection.keyBytes(value)) == true else {
+        throw FormError("the record of --if-unchanged has another key")
+      }
+      (item["ifUnchanged"], change.condition) = (record, .unchanged(read))
+    case nil: break
+    }
+    return try NamedChange(change, json: .object(item))
+  }
+
+  // MARK: Replies
+
+  func answer(_ bytes: [UInt8], keyText: (Fixed32) -> String) throws(CallFailure) -> JSON? {
+    guard kind.effect == .reads else { return .none }
+    guard let json = try? JSON(parsingExactly: bytes) else { throw .unreadable(.invalid("The reply is not JSON")) }
+    switch method {
+    case .get(let collection):
+      if json.isNull { throw .notFound }
+      return record(json, collection, keyText)
+    case .list(let collection):
+      guard var page = json.object, let records = page["records"]?.array else { return json }
+      page["records"] = .array(records.map { record($0, collection, keyText) })
+      return .object(page)
+    case .outcome: return .none
+    default: return json
+    }
+  }
+
+  /// A record with its keys in the form that the user wants. One of a newer schema stays as it is.
+  private func record(_ json: JSON, _ collection: RecordCollection, _ keyText: (Fixed32) -> String) -> JSON {
+    guard rewritesKeys, let value = try? definition.types.value(json, collection.type, isStrict: true),
+      let shown = try? definition.types.json(value, collection.type, keyText: keyText)
+    else { return json }
+    return shown
+  }
+}
+
+extension RecordCollection {
+  /// The members of a record in JSON that are its key.
+  func keyMembers(of json: JSON) -> JSONObject {
+    JSONObject(key.compactMap { field in json[field.path].map { (field.path, $0) } })
+  }
+}

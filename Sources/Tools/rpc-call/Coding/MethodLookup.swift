@@ -1,0 +1,156 @@
+import ProtomuxRPC
+import RegistryCalls
+import ToolKit
+
+/// Finds the coding of a method, and asks a server to `describe` its database only when it must.
+///
+/// At first it presumes: a method of the registry has the registry's types, and any other one is a command that takes
+/// bytes. Neither costs a round trip, and both work with servers that describe nothing. It asks when a request does not
+/// fit what it has presumed, or a node says so; such a node has done nothing.
+final class MethodLookup {
+  private(set) var coding: any MethodCoding
+  private(set) var isPresumed: Bool
+  let settings: CallSettings
+  private let form: WriteForm
+  private let rewritesKeys: Bool
+  private let isOfRegistry: Bool
+  /// What a server has described; nil when none has.
+  private var definition: Definition?
+  private var connected: CallRunner?
+
+  init(_ settings: CallSettings, _ presumed: BinaryCoding, form: WriteForm, rewritesKeys: Bool) throws {
+    (self.settings, self.form, self.rewritesKeys) = (settings, form, rewritesKeys)
+    (coding, isPresumed, isOfRegistry) = (presumed, !presumed.hasNamedTypes, presumed.isOfRegistry)
+    if !form.isPlain {
+      if settings.servers.isEmpty { definition = .registry } else { try describe(isQuiet: false) }
+      guard try adopt() else { throw cannotWrite }
+    } else if isPresumed, !isOfRegistry, settings.method.hasPrefix("list-") {
+      // Without a request, nothing would show that it is no command.
+      try describe(isQuiet: false)
+      _ = try adopt()
+    }
+  }
+
+  /// Whether only a node can tell that the coding is wrong.
+  var presumesRegistry: Bool { isPresumed && isOfRegistry }
+
+  /// The runner for the calls. It may have a connection already.
+  func runner() throws -> CallRunner { try connected.take() ?? CallRunner(settings) }
+
+  /// To be called when a request is invalid, and nothing has been sent.
+  ///
+  /// - Parameter fitsNothing: whether no valid request has come before or after it.
+  /// - Returns: whether the coding has changed.
+  func reconsider(fitsNothing: Bool) throws -> Bool {
+    if isPresumed {
+      // A mistake in a call of the registry is named even when no server runs.
+      try describe(isQuiet: isOfRegistry || !fitsNothing)
+      if try adopt() { return true }
+    }
+    if fitsNothing, isMissing, suggestion != nil || isOfRegistry || definition != nil && hasVerb {
+      throw missing(.usage)
+    }
+    return false
+  }
+
+  /// To be called with the first reply.
+  ///
+  /// - Returns: whether the coding has changed. The call has then done nothing.
+  func reconsider(after reply: Result<[UInt8], RPCError>) throws -> Bool {
+    guard isPresumed, case .failure(let error) = reply else { return false }
+    let code = CallFailure(error).code
+    let isOther = code == FailureCode.otherSchema
+    guard isOfRegistry ? isOther : ["BAD_REQUEST", "DECODING_ERROR", "UNKNOWN_METHOD"].contains(code) else {
+      return false
+    }
+    try describe(isQuiet: !isOther)
+    if try adopt() { return true }
+    if isOther, isMissing { throw missing(.integrity) }
+    return false
+  }
+
+  private func describe(isQuiet: Bool) throws {
+    isPresumed = false
+    guard !settings.servers.isEmpty else { return }
+    var asking = settings
+    if isQuiet { (asking.isQuiet, asking.retryCount) = (true, settings.servers.count - 1) }
+    let runner = try CallRunner(asking)
+    let result: Result<[UInt8], RPCError>
+    do {
+      result = try runner.call(CallKind("describe"), CallRequest(body: []), isQuestion: true).result
+    } catch var error as ToolError {
+      if isQuiet { return }
+      if !isOfRegistry, suggestion != nil { error.hints.append(missing(.usage).message) }
+      throw error
+    }
+    if isQuiet { runner.closeLink() } else { connected = runner }
+    switch result {
+    case .success(let text):
+      // A command may have this name, too.
+      do { definition = try Definition(text: text) } catch  where text.starts(with: "{\"format\":".utf8) {
+        throw ToolError(
+          .incompatible, "the server's schema cannot be read: \(error)", hint: "a newer version of this tool may")
+      } catch {}
+    case .failure(let error):
+      let failure = CallFailure(error)
+      if !isQuiet, failure.status == .temporary { throw failure.toolError(settings) }
+    }
+  }
+
+  private func adopt() throws(ToolError) -> Bool {
+    isPresumed = false
+    guard let definition, let method = definition.method(settings.method) else { return false }
+    // The registry takes its own methods in their binary form.
+    if definition.isRegistry, isOfRegistry, form.isPlain { return false }
+    coding = try DatabaseCoding(method, of: definition, form: form, rewritesKeys: rewritesKeys)
+    return true
+  }
+
+  // MARK: Methods that are not there
+
+  private var names: [String] {
+    var names = definition?.methodNames ?? []
+    for method in RegistryMethod.all where !names.contains(method.name) {
+      if definition?.isRegistry != false || !method.name.split(separator: "-").contains(where: { $0.hasPrefix("entr") })
+      {
+        names.append(method.name)
+      }
+    }
+    return names
+  }
+
+  private var isMissing: Bool { (coding as? BinaryCoding)?.hasNamedTypes == false && !names.contains(settings.method) }
+
+  private var hasVerb: Bool { ["put-", "get-", "delete-", "list-"].contains { settings.method.hasPrefix($0) } }
+
+  private var suggestion: String? { isMissing ? Spelling.nearest(to: settings.method, in: names) : nil }
+
+  private var database: String {
+    definition.flatMap { $0.isRegistry ? nil : "the database \($0.name)" } ?? "the registry"
+  }
+
+  /// What may help when the method may not exist.
+  var hints: [String] {
+    guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
+    let near = suggestion.map { ["did you mean \($0)?"] } ?? []
+    if definition != nil { return near + ["\(database) has: \(names.joined(separator: ", "))"] }
+    return near
+      + (settings.servers.isEmpty ? ["only a server can tell the methods of another database: use --server"] : [])
+  }
+
+  private func missing(_ status: ExitStatus) -> ToolError {
+    let near = suggestion.map { "; did you mean \($0)?" } ?? ""
+    return ToolError(
+      status, "\(settings.method): \(database) has no such method\(near)",
+      hints: Array(hints.dropFirst(near.isEmpty ? 0 : 1)))
+  }
+
+  private var cannotWrite: ToolError {
+    guard definition != nil else {
+      return ToolError(
+        .incompatible, "\(settings.method): the server knows neither conditions nor atomic writes; nothing was sent",
+        hint: "JavaScript nodes and nodes of earlier versions do not")
+    }
+    return isMissing ? missing(.usage) : form.misuse(settings.method)
+  }
+}

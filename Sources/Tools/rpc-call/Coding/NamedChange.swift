@@ -1,0 +1,29 @@
+import JSON
+import RegistryCalls
+import SchemaJSON
+
+/// A put or a delete within a request, with what is needed to tell the user of it.
+struct NamedChange: Sendable {
+  /// Its form within a `write`.
+  let json: JSON
+  private let change: Change
+  /// The line of the input that has it, when that is not the line of its call.
+  var line: Int?
+
+  /// - Throws: when every node would refuse it.
+  init(_ change: Change, json: JSON) throws(FormError) {
+    if change.kind == .put, let flaw = change.collection.flaw(of: change.value) { throw FormError("the \(flaw.text)") }
+    (self.change, self.json) = (change, json)
+  }
+
+  var hasCondition: Bool { change.condition != nil }
+
+  /// The same bytes for all changes of one record.
+  var target: [UInt8] { (try? change.target()) ?? [] }
+
+  /// Such as `put-order {"id":17}`.
+  var name: String {
+    let key = change.collection.keyMembers(of: json["record"] ?? json["key"] ?? .null)
+    return "\(change.kind.rawValue)-\(change.collection.name) \(JSON.object(key))"
+  }
+}

@@ -1,0 +1,51 @@
+import JSON
+import RegistryCalls
+import ToolKit
+
+/// The requests of a batch as one `write`.
+struct AtomicWrite {
+  private var changes: [NamedChange] = []
+  /// The line that changes each record.
+  private var lines: [[UInt8]: Int] = [:]
+  /// The size of the request: each change adds a comma, and the first one needs none.
+  private var byteCount = "{\"changes\":[]}".utf8.count - 1
+
+  /// Returns why a request cannot be a part of the write; nil when it has become one.
+  mutating func add(_ request: CallRequest) throws(ToolError) -> InputProblem? {
+    let line = Int(request.line)
+    for var change in request.changes {
+      if let earlier = lines.updateValue(line, forKey: change.target) {
+        return InputProblem(
+          line: line, cause: "line \(earlier) changes the same record, which one write cannot do twice")
+      }
+      byteCount += change.json.utf8().count + 1
+      guard byteCount <= RegistryMethod.maximumWriteSize else {
+        throw ToolError(
+          .usage, "\(InputProblem(line: line, cause: "here the write passes its limit of 1 MiB")); nothing was sent",
+          hint: "split the input, or leave out --atomic")
+      }
+      change.line = line
+      changes.append(change)
+    }
+    return nil
+  }
+
+  static func run(_ lookup: MethodLookup, options: OutputOptions) throws -> ExitStatus {
+    let input = RequestInput(lookup.coding)
+    input.settle()
+    var write = AtomicWrite()
+    try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
+    var report = BatchReport(coding: lookup.coding, options: options)
+    guard let first = write.changes.first else { return report.finish() }
+    let json: JSON = ["changes": .array(write.changes.map(\.json))]
+    var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))
+    request.label["changes"] = .integer(Int64(write.changes.count))
+    request.isRepeatable = !write.changes.contains(where: \.hasCondition)
+    let runner = try lookup.runner()
+    runner.post(request)
+    do { try runner.run(lookup.coding.kind, take: { try report.add($0) }) } catch let error as ToolError {
+      throw report.completing(error)
+    }
+    return report.finish()
+  }
+}

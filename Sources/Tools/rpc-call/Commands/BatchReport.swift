@@ -1,0 +1,76 @@
+import JSON
+import ToolKit
+
+/// Prints a line for each call of a batch, and sums up at the end.
+struct BatchReport {
+  private let coding: any MethodCoding
+  private let options: OutputOptions
+  private let output = Output.standard()
+  private var status = ExitStatus.success
+  private var count = 0
+  private var undecidedCount = 0
+  private var tally = BatchTally()
+
+  init(coding: any MethodCoding, options: OutputOptions) { (self.coding, self.options) = (coding, options) }
+
+  mutating func add(_ calls: [CallRunner.Answered]) throws(ToolError) {
+    for call in calls {
+      let outcome = coding.outcome(of: call, keyText: options.text)
+      var place = call.request.line
+      if case .failure(let failure) = outcome {
+        status = .worse(status, failure.status)
+        place = failure.line.map { UInt64($0) } ?? place
+      }
+      if call.request.ticket != nil { undecidedCount += 1 }
+      tally.add(outcome, line: place)
+      try output.line(line(call.request, outcome))
+    }
+    count += calls.count
+    try output.flush()
+  }
+
+  func finish() -> ExitStatus {
+    if count == 0 { Messages.warning("\(StandardInput.name) has no request") }
+    noteUndecided()
+    if let summary = tally.summary { Messages.error(summary) }
+    if let next = tally.next { Messages.hint(next) }
+    return ending(status)
+  }
+
+  /// The reason why the batch ended matters more than the failures of single calls.
+  func completing(_ error: ToolError) -> ToolError {
+    noteUndecided()
+    return ToolError(ending(error.status), error.message, hints: error.hints + [tally.next].compactMap(\.self))
+  }
+
+  /// Scripts try again after a temporary failure.
+  private func ending(_ status: ExitStatus) -> ExitStatus {
+    tally.forbidsRepeat && status == .temporary ? .integrity : status
+  }
+
+  private func noteUndecided() {
+    guard undecidedCount > 0 else { return }
+    Messages.note("\(counted(undecidedCount, "write is", "writes are")) stored, but " + PendingWrite.note)
+  }
+
+  private func line(_ request: CallRequest, _ outcome: Result<JSON?, CallFailure>) -> JSON {
+    var content = request.label
+    var own: [(String, JSON)] = []
+    var object = JSONObject([("ok", true)])
+    switch outcome {
+    case .success(.some(let value)):
+      for (name, member) in value.object ?? JSONObject([("value", value)]) { content[name] = member }
+    case .success(.none): break
+    case .failure(let failure): (object["ok"], own) = (.bool(false), failure.members)
+    }
+    if let ticket = request.ticket { own += PendingWrite.members(ticket, keyText: options.text) }
+    if request.isRepeated { own.append(("repeated", true)) }
+    // A field of a record may have any name.
+    if coding is DatabaseCoding, (["ok"] + own.map(\.0)).contains(where: { content[$0] != .none }) {
+      content = JSONObject([("record", .object(content))])
+    }
+    for (name, member) in content { object[name] = member }
+    for (name, member) in own { object[name] = member }
+    return .object(object)
+  }
+}

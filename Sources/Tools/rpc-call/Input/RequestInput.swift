@@ -1,0 +1,83 @@
+import ByteCoding
+import Glibc
+import JSON
+import SchemaJSON
+import ToolKit
+
+/// The requests on standard input. Until it is settled, it can be read again by another coding, and holds its warnings
+/// back. One thread at a time may use it.
+final class RequestInput: @unchecked Sendable {
+  private var reader: RequestReader
+  private var coding: any MethodCoding
+  private var remarks = Remarks()
+  /// The requests of a batch mostly have the same members.
+  private var lastNames: [MemberName] = []
+
+  init(_ coding: any MethodCoding) {
+    _ = StandardInput.fileStart
+    Messages.awaitTyping()
+    self.coding = coding
+    reader = Self.reader(for: coding)
+  }
+
+  private static func reader(for coding: any MethodCoding) -> RequestReader {
+    let lines = RecordReader(
+      descriptor: 0, name: StandardInput.name, framing: .textLines, limit: 2 * CallRequest.maximumSize)
+    return RequestReader(LineSource(lines), fields: coding.requestFields)
+  }
+
+  /// Begins again, and forgets the warnings so far.
+  func restart(_ coding: any MethodCoding) {
+    (self.coding, remarks, lastNames) = (coding, Remarks(), [])
+    reader.restart(fields: coding.requestFields)
+  }
+
+  /// Keeps the coding for good.
+  func settle() {
+    reader.settle()
+    remarks.release()
+  }
+
+  /// Reads a file once more, without the same warnings.
+  func reread(from start: off_t) {
+    lseek(0, start, SEEK_SET)
+    reader = Self.reader(for: coding)
+    settle()
+  }
+
+  /// Whether the next request will probably come without waiting.
+  var isReady: Bool { reader.isReady }
+
+  func nextItem() throws(ToolError) -> RequestReader.Item? {
+    let item = try reader.next()
+    for warning in reader.takeWarnings() { remarks.warn(warning) }
+    if let item { remarks.say(item.remarks, line: item.line) }
+    return item
+  }
+
+  /// The next call of a batch. An invalid item becomes a call with a problem.
+  ///
+  /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
+  func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
+    guard let item = try nextItem() else { return nil }
+    var request: CallRequest
+    var label = JSONObject()
+    do throws(FormError) {
+      let given = try item.content.get()
+      let members = RequestMembers(coding.request(within: given), fields: coding.requestFields) { keys, fields in
+        if !lastNames.elementsEqual(keys, by: { $0.text.isExactly($1) }) {
+          lastNames = MemberName.match(keys, to: fields)
+        }
+        return lastNames
+      }
+      remarks.say(members.remarks, line: item.line)
+      label = coding.label(of: members.json, within: given)
+      if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
+      request = try coding.request(members.json, isStrict: false)
+    } catch {
+      request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)"))
+    }
+    (request.label, request.line) = (label, UInt64(item.line))
+    return request
+  }
+}

@@ -1,0 +1,48 @@
+import Glibc
+
+/// What is known of standard input without reading it.
+enum StandardInput {
+  /// Where the unread part of a file began when this was first asked; nil for a pipe or a terminal.
+  static let fileStart: off_t? = {
+    let offset = lseek(0, 0, SEEK_CUR)
+    return kind == S_IFREG && offset >= 0 ? offset : nil
+  }()
+
+  static var kind: mode_t {
+    var status = stat()
+    return fstat(0, &status) == 0 ? status.st_mode & S_IFMT : 0
+  }
+
+  /// What messages call it: the name of its file, if it has one.
+  static let name: String = {
+    var status = stat()
+    guard kind == S_IFREG, fstat(0, &status) == 0, status.st_nlink > 0, let path = target(of: "/proc/self/fd/0") else {
+      return "standard input"
+    }
+    guard let folder = target(of: "/proc/self/cwd"), path.starts(with: folder + [0x2f]) else {
+      return String(decoding: path, as: UTF8.self)
+    }
+    return String(decoding: path.dropFirst(folder.count + 1), as: UTF8.self)
+  }()
+
+  private static func target(of link: String) -> [UInt8]? {
+    var path = [CChar](repeating: 0, count: 4096)
+    let count = readlink(link, &path, 4096)
+    return count > 0 ? path[..<count].map { UInt8(truncatingIfNeeded: $0) } : nil
+  }
+
+  /// The number of lines of a file; nil when it cannot be known.
+  static func lineCount() -> UInt64? {
+    guard var offset = fileStart else { return nil }
+    var buffer = [UInt8](repeating: 0, count: 1 << 18)
+    var lines: UInt64 = 0
+    var last: UInt8 = 0x0a
+    while true {
+      let count = pread(0, &buffer, buffer.count, offset)
+      guard count > 0 else { return count == 0 ? lines + (last == 0x0a ? 0 : 1) : nil }
+      for byte in buffer[..<count] where byte == 0x0a { lines += 1 }
+      last = buffer[count - 1]
+      offset += count
+    }
+  }
+}
