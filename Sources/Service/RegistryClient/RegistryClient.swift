@@ -1,10 +1,11 @@
 public import ByteCoding
 public import HypercoreCrypto
+public import JSON
 public import ProtomuxRPC
 public import RegistryCalls
 public import Transport
 
-/// A connection to a node of a registry.
+/// A connection to a node of a registry, or of another database.
 ///
 /// All methods throw an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
 /// `channelClosed`, after which it is unknown whether the call was carried out.
@@ -91,6 +92,26 @@ public struct RegistryClient: Sendable {
   /// Takes the right to write from the node with this local key. Needs the right `admin`.
   public func removeWriter(_ key: Fixed32) async throws(RPCError) {
     _ = try await connection.call("remove-writer", WriterKey(key).encoded())
+  }
+
+  /// Calls a method whose request and reply are JSON, such as `get-order` of a database of your own.
+  ///
+  /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
+  @discardableResult
+  public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
+    let reply = try await connection.call(method, request.utf8())
+    do { return reply.isEmpty ? .null : try JSON(parsingExactly: reply) } catch {
+      throw RPCError(.decodeError, "the server's reply cannot be read: \(error)")
+    }
+  }
+
+  /// Returns when a write is final and holds.
+  ///
+  /// - Parameter reply: what ``call(_:json:)`` has returned for it. Any node knows a ticket; for null, ask the same one.
+  /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
+  public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
+    if reply.isNull { return try await waitUntilSigned() }
+    _ = try await connection.call("outcome", reply.utf8(), timeoutMilliseconds: 60_000)
   }
 
   /// Closes the connection.

@@ -49,7 +49,7 @@ extension CallFailure {
   /// Codes of failures that may pass, with nothing wrong in the call: for example, the server's disk is full, or its
   /// commands are too busy.
   private static let passing: Set = [
-    FailureCode.storeError, FailureCode.notSigned, "BUSY", "STOPPING", "CATCHING_UP", "INDEX_INCOMPLETE",
+    FailureCode.storeError, FailureCode.notSigned, "BUSY", "STOPPING", "CATCHING_UP", FailureCode.cannotApply,
   ]
 
   /// The texts of refusals from nodes that send no code: the caller or the node lacks a right.

@@ -18,7 +18,7 @@ struct CallKind: Sendable {
 extension CallKind {
   /// The calls of a method of which only the name is known.
   init(_ method: String) {
-    let reads = method == "describe" || RegistryMethod.named(method)?.need == .read
+    let reads = method == DatabaseMethod.describe.name || RegistryMethod.named(method)?.need == .read
     self.init(method: method, effect: reads ? .reads : .mayWrite)
   }
 }

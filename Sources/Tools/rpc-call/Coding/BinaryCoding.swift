@@ -34,8 +34,7 @@ struct BinaryCoding: MethodCoding {
   init(_ method: String, schema: Schema?, request: String?, reply: String?) throws(ToolError) {
     kind = CallKind(method)
     hasNamedTypes = schema != nil || request != nil || reply != nil
-    // Those with JSON in both directions are a matter of ``DatabaseCoding``.
-    known = hasNamedTypes ? nil : RegistryMethod.named(method).flatMap { $0.request == .json ? nil : $0 }
+    known = hasNamedTypes ? nil : RegistryMethod.named(method)
     types = SchemaTypes(schema ?? RegistrySpecification.callSchema)
     requestForm = try Self.form(known?.request, named: request, types)
     self.reply = try Self.form(known?.reply, named: reply, types)
@@ -85,7 +84,8 @@ struct BinaryCoding: MethodCoding {
     switch known?.request {
     case .type("@registry/entry"): flaw(of: json)
     case .type("@registry/renaming"):
-      flaw(of: ["name": json["newName"] ?? .null, "type": "", "driveKey": .string(String(repeating: "0", count: 64))])
+      json["newName"] == .string("")
+        ? "the entry has no new name" : RegistryMethod.excess("newName", json["newName"]?.string)
     case .type("@registry/writer"):
       json["key"]?.string.flatMap { Hex.decode($0) }.flatMap {
         $0.count == 32 ? nil : "the writer's key has \(counted($0.count, "byte")), not 32"
@@ -95,7 +95,7 @@ struct BinaryCoding: MethodCoding {
   }
 
   private func flaw(of entry: JSON) -> String? {
-    let entries = Definition.registry.collections[0]
+    let entries = RecordCollection.entries
     return (try? entries.record(entry)).flatMap(entries.flaw).map { "the " + $0.text }
   }
 

@@ -18,14 +18,15 @@ final class MethodLookup {
   private var definition: Definition?
   private var connected: CallRunner?
 
-  init(_ settings: CallSettings, _ presumed: BinaryCoding, form: WriteForm, rewritesKeys: Bool) throws {
+  /// - Parameter hasRequest: whether there is a request for certain, which will show if the method is no command.
+  init(_ settings: CallSettings, _ presumed: BinaryCoding, form: WriteForm, hasRequest: Bool, rewritesKeys: Bool) throws
+  {
     (self.settings, self.form, self.rewritesKeys) = (settings, form, rewritesKeys)
     (coding, isPresumed, isOfRegistry) = (presumed, !presumed.hasNamedTypes, presumed.isOfRegistry)
     if !form.isPlain {
       if settings.servers.isEmpty { definition = .registry } else { try describe(isQuiet: false) }
       guard try adopt() else { throw cannotWrite }
-    } else if isPresumed, !isOfRegistry, settings.method.hasPrefix("list-") {
-      // Without a request, nothing would show that it is no command.
+    } else if isPresumed, !isOfRegistry, !hasRequest, hasVerb {
       try describe(isQuiet: false)
       _ = try adopt()
     }

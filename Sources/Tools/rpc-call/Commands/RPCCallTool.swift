@@ -147,7 +147,8 @@ struct RPCCallTool: ToolCommand {
     let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
     let single = try SingleRequest(method, argument: isBatch ? nil : json)
     let lookup = try MethodLookup(
-      check ? checkSettings(coding) : callSettings(), coding, form: write.form(), rewritesKeys: output.hex)
+      check ? checkSettings(coding) : callSettings(), coding, form: write.form(), hasRequest: isBatch || json != nil,
+      rewritesKeys: output.hex)
     if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run() }
     if write.isAtomic { return try AtomicWrite.run(lookup, options: output) }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
