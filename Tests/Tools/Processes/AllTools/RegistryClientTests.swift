@@ -1,5 +1,6 @@
 import CompactEncoding
 import HypercoreCrypto
+import JSON
 import ProtomuxRPC
 import Registry
 import RegistryClient
@@ -42,6 +43,21 @@ import Transport
       #expect(error.cause?.code == "NOT_AUTHORIZED")
     }
     stranger.close()
+    try server.stop()
+  }
+
+  @Test func methodsOfAnyDatabaseTakeJSON() async throws {
+    let server = try Server(.withRegistry())
+    let client = try await RegistryClient.connect(to: try #require(PeerAddress(server.name)))
+    let record: JSON = ["name": "a", "type": "text", "driveKey": .string(String(repeating: "0", count: 64))]
+    let write: JSON = ["changes": [["put": "entry", "record": record, "ifAbsent": true]]]
+    let ticket = try await client.call("write", json: write)
+    #expect(ticket["writer"]?.string != nil)
+    try await client.waitUntilSigned(ticket)
+    #expect(try await client.call("list-entry")["records"]?[0]?["name"]?.string == "a")
+    let error = await #expect(throws: RPCError.self) { try await client.call("write", json: write) }
+    #expect(error?.cause?.code == "CONDITION_FAILED")
+    client.close()
     try server.stop()
   }
 }
