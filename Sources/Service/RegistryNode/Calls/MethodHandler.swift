@@ -72,7 +72,12 @@ enum MethodHandler: Sendable {
     case .delete(let collection):
       self = Self.writingJSON { try $0.append([Change(.delete, collection, collection.key($1))]) }
     case .program(let program):
-      self = Self.writingJSON { try $0.run(program, definition.types.stored($1, program.requestType).bytes) }
+      self = .write(
+        { batch, bytes in
+          // A caller that sends nothing takes the method for a command, and might repeat it.
+          guard !bytes.isEmpty else { throw RegistryFailure.undecodable("An operation takes JSON, at least {}") }
+          try batch.run(program, definition.types.stored(Self.json(bytes), program.requestType).bytes)
+        }, looksAtRecords: true)
     case .get(let collection):
       self = .read { service, call in
         let record = try service.node.records.get(collection, collection.key(Self.json(call.value)))
