@@ -1,6 +1,7 @@
 import ByteCoding
 import ProtomuxRPC
 import RegistryCalls
+import ToolKit
 import TransportToolKit
 
 /// The writes of `--wait-signed` that a server has stored, until one says that they are signed.
