@@ -64,7 +64,7 @@ extension CallFailure {
       let index = Int(words[place].dropFirst("changes[".count).prefix { $0 != "]" }), changes.indices.contains(index)
     else { return self }
     var named = self
-    let word = changes[index].name + String(words[place].drop { $0 != "]" }.dropFirst())
+    let word = changes[index].name(within: message) + String(words[place].drop { $0 != "]" }.dropFirst())
     named.message = words.enumerated().map { $0 == place ? word : String($1) }.joined(separator: " ")
     named.line = changes[index].line
     return named
@@ -94,7 +94,7 @@ extension CallFailure {
         let index = Int(words[place].dropFirst("changes[".count).prefix { $0 != "]" }), changes.indices.contains(index)
       else { return self }
       var named = self
-      let word = changes[index].name + String(words[place].drop { $0 != "]" }.dropFirst())
+      let word = changes[index].name(within: message) + String(words[place].drop { $0 != "]" }.dropFirst())
       named.message = words.enumerated().map { $0 == place ? word : String($1) }.joined(separator: " ")
       named.line = changes[index].line
       return named

@@ -284,6 +284,12 @@ final class CallRunner {
         .temporary, "\(settings.method): \(first.message)",
         hint: "it counts once a majority of the indexers votes; "
           + "at that server, `rpc-call node-status` tells what the node waits for")
+    } else if doubtCount > 0, error.code == .timeoutExceeded,
+      ["outcome", RegistryMethod.waitSigned].contains(kind.method)
+    {
+      problem.hints = [
+        "a node answers once a majority of the indexers has signed; `rpc-call node-status` tells what it waits for"
+      ]
     } else if kind.effect != .reads, doubtCount > 0, problem.status == .temporary {
       problem.hints.append(
         "what was sent without an answer (\(counted(doubtCount, "call"))) may have taken effect, or may yet")

@@ -48,7 +48,7 @@ final class MethodLookup {
       try describe(isQuiet: isOfRegistry || !fitsNothing)
       if try adopt() { return true }
     }
-    if fitsNothing, isMissing, suggestion != nil || isOfRegistry || definition != nil && hasVerb {
+    if fitsNothing, isMissing, suggestion != nil || isOfRegistry || hasVerb && !settings.servers.isEmpty {
       throw missing(.usage)
     }
     return false

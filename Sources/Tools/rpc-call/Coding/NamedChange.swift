@@ -21,9 +21,9 @@ struct NamedChange: Sendable {
   /// The same bytes for all changes of one record.
   var target: [UInt8] { (try? change.target()) ?? [] }
 
-  /// Such as `put-order {"id":17}`.
-  var name: String {
-    let key = change.collection.keyMembers(of: json["record"] ?? json["key"] ?? .null)
-    return "\(change.kind.rawValue)-\(change.collection.name) \(JSON.object(key))"
+  /// Such as `put-order {"id":17}`; without the key if the text around it has that already.
+  func name(within text: String) -> String {
+    let key = JSON.object(change.collection.keyMembers(of: json["record"] ?? json["key"] ?? .null)).text()
+    return "\(change.kind.rawValue)-\(change.collection.name)" + (text.contains(key) ? "" : " " + key)
   }
 }
