@@ -1,5 +1,5 @@
 extension Page {
-  /// All texts from the registry go into the page as text nodes, never as markup.
+  /// All texts from the database and its schema go into the page as text nodes, never as markup.
   static let script = #"""
 
     "use strict";
@@ -37,7 +37,9 @@ extension Page {
 
     async function get(path, signal) {
       const reply = await ask(path, {}, signal);
-      const body = await reply.json();
+      // A field of the type json may hold numbers with more digits than JavaScript keeps.
+      const body = JSON.parse(await reply.text(), (name, value, context) =>
+        typeof value === "number" && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value);
       if (!reply.ok) throw Object.assign(new Error(body.error), { code: body.code });
       return body;
     }
@@ -66,65 +68,159 @@ extension Page {
       const next = place();
       for (const [name, value] of Object.entries(changes)) value ? next.set(name, value) : next.delete(name);
       // A bare # would make the browser jump to the top.
-      return "#" + (String(next) || "view=models");
+      return "#" + (String(next) || "view=records");
     }
-    const path = (name) => "/entries/" + encodeURIComponent(name);
+    // The name of a field's filter in the address.
+    const slot = (field) => /^(view|collection|entry|search|index|reverse)$/.test(field) ? "eq." + field : field;
 
-    // MARK: Models
+    // MARK: The schema, which can change while the page is open
 
-    const filters = ["search", "type", "owner"];
+    let schema = null;
+    let collections = [];
+    let current = null;
+
+    async function describe() {
+      const found = await get("/schema");
+      if (JSON.stringify(found) === JSON.stringify(schema)) return false;
+      schema = found;
+      const fullName = (thing) => "@" + thing.namespace + "/" + thing.name;
+      const types = new Map(schema.schema.schema.map((type) => [fullName(type), type]));
+      const resolve = (name) => types.get(name)?.alias ? resolve(types.get(name).alias) : types.get(name) || { name };
+      const isBytes = (field) => /^(fixed|buffer|raw)/.test(field.kind.name) && !field.kind.namespace;
+      collections = schema.database.schema.filter((entry) => !entry.collection).map((entry) => {
+        const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry));
+        const fields = resolve(entry.schema).fields.map((field) => ({ ...field, kind: resolve(field.type) }));
+        const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - 99 : +isBytes(field);
+        const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)];
+        const columns = fields.map((field) => ({ ...field, isBytes: isBytes(field) })).sort((a, b) => rank(a) - rank(b));
+        return {
+          name: entry.name, path: "/@" + [entry.namespace, entry.name].map(encodeURIComponent).join("/"), key: entry.key,
+          indexes, columns, filters: columns.filter((field) => indexed.includes(field.name)),
+          ...(schema.version === 0 ? models : { title: entry.name, noun: "record", sections: async () => [] }),
+        };
+      });
+      document.title = $("title").textContent = schema.version === 0 ? "Registry" : schema.name;
+      current = null;
+      return true;
+    }
+
+    // A value as filters and paths take it, and as people read it.
+    const plain = (value) => typeof value === "string" ? value : JSON.stringify(value) ?? "";
+    const member = (record, name) => Object.hasOwn(record, name) ? record[name] : undefined;
+    function text(record, field) {
+      const value = member(record, field.name);
+      if (typeof value !== "number") return plain(value);
+      if (field.kind.enum) return field.kind.enum[value - field.kind.offset]?.key ?? plain(value);
+      return field.kind.name === "date" && !field.kind.namespace && new Date(value).toJSON() || plain(value);
+    }
+
+    // The key of a record in the address, and its fields.
+    function identify(record) {
+      const parts = current.key.map((name) => plain(record[name]));
+      return parts.length === 1 && /^[^[]/.test(parts[0]) ? parts[0] : JSON.stringify(parts);
+    }
+    function keyParts(name) {
+      try {
+        return name.startsWith("[") ? JSON.parse(name).map(plain) : [name];
+      } catch {
+        return [name];
+      }
+    }
+
+    // MARK: The records of a collection
+
     let listing = new AbortController();
     let shown = [];
     let next = null;
     let query = null;
 
+    function choose(collection) {
+      current = collection;
+      [shown, next, query, shownState] = [[], null, null, ""];
+      $("fields").replaceChildren(...current.filters.flatMap((field, number) => {
+        const input = make("input", { name: slot(field.name), placeholder: field.name, ariaLabel: field.name,
+          autocomplete: "off", spellcheck: false });
+        input.setAttribute("list", "values-" + number);
+        return [input, make("datalist", { id: "values-" + number })];
+      }));
+      $("none").textContent = "No " + current.noun + " matches.";
+      draw();
+      $("none").hidden = true;
+    }
+
+    const inputs = () => [$("search"), ...$("fields").querySelectorAll("input")];
+
+    function selection() {
+      const now = place();
+      const names = [...["search", "index", "reverse"].map((name) => [name, name]),
+        ...current.filters.map((field) => ["eq." + field.name, slot(field.name)])];
+      return new URLSearchParams(names.map(([name, from]) => [name, now.get(from)]).filter(([, value]) => value));
+    }
+
     async function list(continues, keeps) {
       listing.abort();
       listing = new AbortController();
-      const now = place();
-      const parameters = new URLSearchParams({ limit: keeps ? Math.min(1000, Math.max(50, shown.length)) : 50 });
-      for (const name of filters) if (now.get(name)) parameters.set(name, now.get(name));
-      if (continues) parameters.set("after", next);
+      const parameters = selection();
+      parameters.set("limit", keeps ? Math.min(1000, Math.max(50, shown.length)) : 50);
+      if (continues) parameters.set("after", JSON.stringify(next));
       try {
-        const page = await get("/entries?" + parameters, listing.signal);
-        const known = new Map(shown.map((entry) => [entry.name, JSON.stringify(entry)]));
-        const fresh = keeps ? page.entries.filter((entry) => known.get(entry.name) !== JSON.stringify(entry)) : [];
-        shown = continues ? shown.concat(page.entries) : page.entries;
+        const page = await get(current.path + "?" + parameters, listing.signal);
+        const known = new Set(shown.map((record) => JSON.stringify(record)));
+        const fresh = keeps ? page.records.filter((record) => !known.has(JSON.stringify(record))) : [];
+        shown = continues ? shown.concat(page.records) : page.records;
         next = page.next;
-        draw(new Set(fresh.map((entry) => entry.name)));
+        draw(new Set(fresh));
         tell();
       } catch (error) {
+        // Records that stayed would seem to pass the filter.
+        if (error.code && !continues) {
+          [shown, next] = [[], null];
+          draw();
+          $("none").hidden = true;
+        }
         tell(error);
       }
     }
 
+    // The title of a column. It sorts when the key or an index begins with its field.
+    function heading(field) {
+      const index = field.name === current.key[0] ? ""
+        : current.indexes.find((index) => index.key[0] === field.name)?.name;
+      if (index === undefined) return make("th", {}, field.name);
+      const isChosen = index === (place().get("index") || "");
+      const isReversed = isChosen && place().has("reverse");
+      return make("th", { ariaSort: isChosen ? isReversed ? "descending" : "ascending" : null },
+        make("a", { href: link({ index, reverse: isChosen && !isReversed ? "true" : "" }) }, field.name));
+    }
+
     function draw(fresh = new Set()) {
-      const current = place().get("entry");
+      const open = place().get("entry");
       const focused = document.activeElement?.dataset?.name;
-      $("list").replaceChildren(...shown.map((entry) => {
-        const about = [entry.owner, entry.description].filter(Boolean).join(" · ");
-        const row = make("a", { href: link({ entry: entry.name }), dir: "auto" },
-          make("span", { className: "name" }, entry.name), make("span", { className: "kind" }, entry.type),
-          about ? make("span", { className: "about" }, about) : null);
-        row.dataset.name = entry.name;
-        if (entry.name === current) row.setAttribute("aria-current", "true");
-        return make("li", { className: fresh.has(entry.name) ? "fresh" : "" }, row);
+      $("columns").replaceChildren(...current.columns.map(heading));
+      $("list").replaceChildren(...shown.map((record) => {
+        const name = identify(record);
+        const anchor = make("a", { href: link({ entry: name }) }, text(record, current.columns[0]) || "(empty)");
+        anchor.dataset.name = name;
+        const cells = current.columns.map((field, number) => make("td",
+          { className: field.isBytes ? "key" : "", dir: "auto" }, number ? text(record, field).slice(0, 200) : anchor));
+        const onclick = (event) => { if (event.target !== anchor && getSelection().isCollapsed) anchor.click(); };
+        return make("tr", { className: fresh.has(record) ? "fresh" : "", ariaCurrent: name === open, onclick }, ...cells);
       }));
       if (focused !== undefined) focusRow(focused, { preventScroll: true });
+      $("table").hidden = !shown.length;
       $("none").hidden = shown.length > 0 || Boolean(next);
       $("more").hidden = !next;
-      suggest("types", "type");
-      suggest("owners", "owner");
+      current.filters.forEach((field, number) => suggest($("values-" + number), field));
     }
 
     const rows = () => [...$("list").querySelectorAll("a")];
     const focusRow = (name, how) => rows().find((row) => row.dataset.name === name)?.focus(how);
 
-    function suggest(id, field) {
-      const known = new Set([...$(id).children].map((option) => option.value));
-      for (const entry of shown) if (entry[field]) known.add(entry[field]);
-      if (known.size > $(id).children.length) {
-        $(id).replaceChildren(...[...known].sort().slice(0, 500).map((value) => make("option", { value })));
+    function suggest(options, field) {
+      const known = new Set([...options.children].map((option) => option.value));
+      for (const record of shown) if (text(record, field)) known.add(text(record, field));
+      if (known.size > options.children.length) {
+        options.replaceChildren(...[...known].sort().slice(0, 500).map((value) => make("option", { value })));
       }
     }
 
@@ -132,7 +228,7 @@ extension Page {
     $("filters").addEventListener("input", () => {
       clearTimeout(typing);
       typing = setTimeout(() => {
-        const values = Object.fromEntries(filters.map((name) => [name, $(name).value.trim()]));
+        const values = Object.fromEntries(inputs().map((input) => [input.name, input.value.trim()]));
         history.replaceState(null, "", link({ ...values, entry: "" }));
         show();
       }, 150);
@@ -140,60 +236,86 @@ extension Page {
     $("filters").addEventListener("submit", (event) => event.preventDefault());
     $("more").addEventListener("click", () => list(true));
 
-    // MARK: One model
+    // MARK: One record
 
     let shownEntry = null;
     let shownState = "";
     let listOffset = 0;
+    const note = (words) => make("p", { className: "soft" }, words);
 
     async function detail(name) {
       const isNew = shownEntry !== name;
-      // On a phone the model takes the place of the list, which would forget how far it was scrolled.
+      // On a phone the record takes the place of the list, which would forget how far it was scrolled.
       const wasListHidden = !$("finder").offsetParent;
       if (!wasListHidden) listOffset = scrollY;
       shownEntry = name;
       if (isNew) shownState = "";
-      $("models").classList.toggle("split", name !== null);
+      $("records").classList.toggle("split", name !== null);
       if (name === null) {
         $("entry").hidden = true;
         if (wasListHidden) scrollTo(0, listOffset);
         return;
       }
-      const [entry, past] = await Promise.all([
-        get(path(name)).catch((error) => error), get(path(name) + "/history").catch((error) => error),
-      ]);
-      const drive = entry.driveKey && await get("/drives/" + entry.driveKey).catch((error) => error);
+      const collection = current;
+      const key = keyParts(name);
+      // A browser would take the keys . and .. in a path for folders.
+      const segment = (part) => (/^\.{0,2}$/.test(part) ? "=" : "") + encodeURIComponent(part);
+      const path = [collection.path, ...key.map(segment)].join("/");
+      const [record, past] = await Promise.all([path, path + "/history"].map((path) => get(path).catch((error) => error)));
+      const sections = record instanceof Error ? [] : await collection.sections(record);
       // Drawing the same again would drop the focus and the selection.
-      const state = JSON.stringify([entry, past.changes, drive, location.hash]);
-      if (shownEntry !== name || state === shownState) return;
+      const state = JSON.stringify([record, past.changes, sections.map((part) => part.textContent), location.hash]);
+      if (shownEntry !== name || collection !== current || state === shownState) return;
       shownState = state;
       const back = make("a", { href: link({ entry: "" }) }, "Close");
-      const parts = [make("div", { className: "bar" }, make("h2", { dir: "auto" }, name), back)];
-      if (entry instanceof Error) {
-        const text = entry.code === "NO_SUCH_ENTRY" ? "There is no model with this name now." : entry.message;
-        parts.push(make("p", { className: "soft" }, text));
+      const parts = [make("div", { className: "bar" }, make("h2", { dir: "auto" }, key.join(" / ")), back)];
+      if (record instanceof Error) {
+        parts.push(note(record.code === "NO_SUCH_RECORD" ? "There is no such " + current.noun + " now." : record.message));
       } else {
-        const all = { search: "", type: "", owner: "", entry: "" };
-        parts.push(table({
-          Type: make("a", { href: link({ ...all, type: entry.type }) }, entry.type),
-          Owner: entry.owner && make("a", { href: link({ ...all, owner: entry.owner }) }, entry.owner),
-          Description: entry.description,
-          Drive: make("span", { className: "key" }, entry.driveKey),
-        }), make("h3", {}, "Files"), ...files(drive, entry.driveKey));
+        const all = Object.fromEntries([...inputs().map((input) => [input.name, ""]), ["entry", ""]]);
+        parts.push(table(current.columns.map((field) => {
+          const [value, className] = [text(record, field), field.isBytes ? "key" : ""];
+          const href = current.filters.includes(field) && link({ ...all, [slot(field.name)]: value });
+          return [field.name, value && make(href ? "a" : "span", { href, className }, value)];
+        })), ...sections);
       }
       if (!(past instanceof Error)) {
         parts.push(make("h3", {}, "History"), make("ol", {}, ...past.changes.map((change, index) => {
-          return make("li", {}, ...difference(change, past.changes[index + 1]));
+          return make("li", {}, ...difference(change, past.changes[index + 1], past.next));
         })));
-        if (past.next) parts.push(make("p", { className: "soft" }, "Older changes are not shown."));
+        if (past.next) parts.push(note("Older changes are not shown."));
       }
       $("entry").replaceChildren(...parts);
       $("entry").hidden = false;
       if (isNew) $("entry").focus({ preventScroll: true });
     }
 
+    // Titles and values; those without a value are left out.
+    function table(pairs) {
+      return make("dl", {}, ...pairs.filter(([, value]) => value).flatMap(([title, value]) =>
+        [make("dt", {}, title), make("dd", { dir: "auto" }, value)]));
+    }
+
+    // What a change did, compared with the one before it.
+    function difference(change, before, hasOlder) {
+      const block = make("span", { className: "soft" }, "block " + change.seq + ": ");
+      if (change.op === "del") return [block, "deleted"];
+      if (!before || before.op === "del") return [block, !before && hasOlder ? "stored" : "created"];
+      const changed = current.columns.filter((field) => text(change.value, field) !== text(before.value, field));
+      return [block, changed.length ? "changed" : "stored again", ...changed.map((field) => make("div", {},
+        field.name + " ", make("del", { dir: "auto" }, text(before.value, field) || "none"), " → ",
+        make("ins", { dir: "auto" }, text(change.value, field) || "none")))];
+    }
+
+    // MARK: The registry: its records are models, and each has files
+
+    const models = {
+      title: "Models", noun: "model",
+      sections: async ({ driveKey }) =>
+        [make("h3", {}, "Files"), ...files(await get("/drives/" + driveKey).catch((error) => error), driveKey)],
+    };
+
     function files(drive, key) {
-      const note = (text) => make("p", { className: "soft" }, text);
       const command = make("p", { className: "key" }, "hc-drive get " + key);
       if (drive instanceof Error) return [note("Not shown, because " + drive.message + "."), command];
       const list = make("ul", { className: "files" }, ...drive.files.map((file) => make("li", {},
@@ -206,25 +328,6 @@ extension Page {
     function size(bytes) {
       const step = Math.min(4, Math.floor(Math.log2(bytes || 1) / 10));
       return Number((bytes / 1024 ** step).toFixed(1)) + " " + ["B", "KiB", "MiB", "GiB", "TiB"][step];
-    }
-
-    // Titles and values; those without a value are left out.
-    function table(values) {
-      const filled = Object.entries(values).filter(([, value]) => value);
-      return make("dl", {}, ...filled.flatMap(([title, value]) =>
-        [make("dt", {}, title), make("dd", { dir: "auto" }, value)]));
-    }
-
-    // What a change did, compared with the one before it.
-    function difference(change, before) {
-      const block = make("span", { className: "soft" }, "block " + change.seq + ": ");
-      if (change.op === "del") return [block, "deleted"];
-      if (!before || before.op === "del") return [block, "created"];
-      const fields = ["type", "owner", "description", "driveKey"];
-      const changed = fields.filter((name) => change.value[name] !== before.value[name]);
-      return [block, changed.length ? "changed" : "stored again", ...changed.map((name) => make("div", {}, name + " ",
-        make("del", { dir: "auto" }, before.value[name] || "none"), " → ",
-        make("ins", { dir: "auto" }, change.value[name] || "none")))];
     }
 
     // MARK: Nodes
@@ -261,14 +364,14 @@ extension Page {
             make("div", { className: "bar" },
               make("h2", {}, node.name || node.key.slice(0, 8)),
               make("span", { className: "state " + (isLocal ? "up" : node.presence) }, state)),
-            table({
+            table(Object.entries({
               Log: log && log.length + " blocks" + (log.percent < 100 ? ", " + log.percent + " % are here" : ""),
               "Waits for": waits ? waits.map((wait) => named(wait.text)).join("; ") || "nothing" : "not known here",
               Awaited: owes.join(", "),
               "Its log": log?.role === "writer" && log.waits.map(named).join(", "),
               Program: node.software,
               Key: make("span", { className: "key" }, node.key),
-            }));
+            })));
         }));
         tell();
       } catch (error) {
@@ -300,13 +403,15 @@ extension Page {
       try {
         const text = await (await ask("/metrics")).text();
         const value = (name) => Number(text.match(new RegExp("^hypertools_" + name + " (.*)$", "m"))?.[1]);
-        const count = value("entries");
-        const parts = [count.toLocaleString() + (count === 1 ? " model" : " models")];
+        const label = (name) => 'hypertools_records{collection=' + JSON.stringify(name) + "} ";
+        const line = current && text.split("\n").find((line) => line.startsWith(label(current.name)));
+        const count = line && Number(line.split(" ").pop());
+        const parts = line ? [count.toLocaleString() + " " + current.noun + (count === 1 ? "" : "s")] : [];
         if (value("view_unsigned_blocks") > 0) parts.push("the newest changes are not final yet");
         const problems = [...text.matchAll(/^hypertools_problems\{reason="(.*)"\}/gm)].map((found) => found[1]);
         if (problems.length) parts.push("the node needs help (" + problems.join(", ") + "): see Nodes");
         if (!isLive) parts.push("not connected");
-        if (!isNaN(count)) $("summary").textContent = parts.join(" · ");
+        if (!isNaN(value("healthy"))) $("summary").textContent = parts.join(" · ");
       } catch {
         $("summary").textContent = "not connected";
       }
@@ -324,6 +429,7 @@ extension Page {
         changed = null;
         summarise();
         if (place().get("view") === "nodes") return nodes();
+        if (!current) return show();
         list(false, true);
         if (shownEntry !== null) detail(shownEntry);
       }, 400);
@@ -367,22 +473,32 @@ extension Page {
 
     // MARK: The views
 
-    function show() {
+    async function show() {
+      const failure = schema ? null : await describe().then(() => null, (error) => error);
       const now = place();
       const isNodes = now.get("view") === "nodes";
-      $("models").hidden = isNodes;
+      const chosen = collections.find((collection) => collection.name === now.get("collection")) || collections[0];
+      $("records").hidden = isNodes || !chosen;
       $("nodes").hidden = !isNodes;
-      $("to-models").setAttribute("aria-current", isNodes ? "false" : "page");
-      $("to-nodes").setAttribute("aria-current", isNodes ? "page" : "false");
+      $("collections").replaceChildren(...collections.map((collection) => make("a", {
+        href: "#" + new URLSearchParams({ collection: collection.name }),
+        ariaCurrent: !isNodes && collection === chosen ? "page" : "false",
+      }, collection.title)));
+      $("to-nodes").ariaCurrent = isNodes ? "page" : "false";
+      if (chosen && chosen !== current) {
+        choose(chosen);
+        summarise();
+      }
       if (isNodes) return nodes();
-      for (const name of filters) if (document.activeElement !== $(name)) $(name).value = now.get(name) || "";
-      const wanted = filters.map((name) => now.get(name) || "").join("\n");
+      if (!chosen) return tell(failure);
+      for (const input of inputs()) if (document.activeElement !== input) input.value = now.get(input.name) || "";
+      const wanted = String(selection());
       if (wanted !== query || !shown.length) list(false); else draw();
       query = wanted;
       detail(now.get("entry"));
     }
 
-    // The keys: / searches, the arrows walk through the list, Escape closes a model.
+    // The keys: / searches, the arrows walk through the list, Escape closes a record.
     document.addEventListener("keydown", (event) => {
       const isTyping = event.target.matches("input");
       if (event.key === "/" && !isTyping) {
@@ -400,10 +516,11 @@ extension Page {
       }
     });
     addEventListener("hashchange", show);
-    // Votes and signatures change no entry, so no event tells of them.
+    // Votes, signatures and the schema change no record, so no event tells of them.
     setInterval(() => {
       if (document.hidden) return;
       summarise();
+      describe().then((isNew) => isNew && show(), () => {});
       if (place().get("view") === "nodes") nodes();
     }, 5000);
     show();

@@ -30,7 +30,8 @@ extension Page {
     h2 { margin: 0; font-size: 1.25rem; overflow-wrap: anywhere; }
     h3 { margin: 1.5rem 0 .5rem; font-size: .95rem; color: var(--soft); }
     #summary { margin: 0; color: var(--soft); font-size: .9rem; flex: 1; min-width: 12rem; }
-    nav { display: flex; gap: .25rem; }
+    nav { display: flex; flex-wrap: wrap; gap: .25rem; }
+    #collections, #fields { display: contents; }
     nav a { padding: .35rem .8rem; border-radius: 99px; }
     nav a[aria-current="page"] { background: var(--tint); font-weight: 600; }
     #notice { margin: 0; padding: .6rem 1rem; color: var(--bad); background: var(--card);
@@ -42,20 +43,24 @@ extension Page {
     button { cursor: pointer; color: var(--accent); }
     #gate { display: flex; flex-wrap: wrap; gap: .5rem; align-items: center; padding: 1rem; }
     main { max-width: 76rem; margin: 0 auto; padding: 1rem; }
-    #models { display: grid; grid-template-columns: minmax(0, 1fr); gap: 1.25rem; align-items: start; }
-    #filters { display: grid; grid-template-columns: 2fr 1fr 1fr; gap: .5rem; margin-bottom: .75rem; }
+    #records { display: grid; grid-template-columns: minmax(0, 1fr); gap: 1.25rem; align-items: start; }
+    #filters { display: flex; flex-wrap: wrap; gap: .5rem; margin-bottom: .75rem; }
+    #filters input { flex: 1 1 6rem; width: 0; }
+    #filters #search { flex: 2 1 12rem; }
     ul { list-style: none; margin: 0; padding: 0; }
-    #list { background: var(--card); border: 1px solid var(--line); border-radius: 10px; overflow: hidden; }
-    #list:empty { display: none; }
-    #list li + li { border-top: 1px solid var(--line); }
-    #list a { display: block; padding: .55rem .9rem; color: inherit; }
-    #list a:hover { background: var(--tint); text-decoration: none; }
-    #list a[aria-current="true"] { background: var(--tint); box-shadow: inset 3px 0 var(--accent); }
-    #list a:focus-visible { outline-offset: -2px; }
-    .name { font-weight: 600; overflow-wrap: anywhere; }
-    .kind { color: var(--accent); font-size: .85rem; margin-left: .5rem; }
-    .about { display: block; color: var(--soft); font-size: .9rem; overflow: hidden; white-space: nowrap;
+    #table { background: var(--card); border: 1px solid var(--line); border-radius: 10px; overflow-x: auto; }
+    table { width: 100%; border-collapse: collapse; }
+    th, td { padding: .5rem .9rem; max-width: 20rem; text-align: left; overflow: hidden; white-space: nowrap;
       text-overflow: ellipsis; }
+    th { color: var(--soft); font-size: .85rem; }
+    th[aria-sort="ascending"]::after { content: " ↑"; }
+    th[aria-sort="descending"]::after { content: " ↓"; }
+    td { border-top: 1px solid var(--line); }
+    td.key { max-width: 8rem; color: var(--soft); }
+    #list tr { cursor: pointer; }
+    #list tr:hover, #list tr[aria-current="true"] { background: var(--tint); }
+    #list tr[aria-current="true"] td:first-child { box-shadow: inset 3px 0 var(--accent); }
+    #list a { color: inherit; font-weight: 600; }
     .fresh { animation: fresh 2s; }
     @keyframes fresh { from { background: var(--tint); } }
     #more { display: block; margin: .75rem auto; }
@@ -85,15 +90,14 @@ extension Page {
     .state { font-size: .85rem; font-weight: 600; white-space: nowrap; }
     .up { color: var(--good); } .silent { color: var(--bad); } .checking, .unknown { color: var(--warm); }
     @media (min-width: 56rem) {
-      #models.split { grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); }
+      #records.split { grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); }
       article { position: sticky; top: 4.5rem; max-height: calc(100vh - 5.5rem); overflow: auto; }
     }
     @media (max-width: 55.99rem) {
-      #models.split #finder { display: none; }
+      #records.split #finder { display: none; }
     }
     @media (max-width: 34rem) {
-      #filters { grid-template-columns: 1fr 1fr; }
-      #search { grid-column: 1 / -1; }
+      #filters #search { flex-basis: 100%; }
       main { padding: .75rem; }
       dl { grid-template-columns: minmax(0, 1fr); gap: 0; }
       dd { margin-bottom: .6rem; }

@@ -4,8 +4,8 @@ import HypercoreCrypto
 
 /// The page at `/`: one text without outside resources, which reads everything else over this interface.
 ///
-/// It tells nothing about the registry itself, so every client may load it. It runs only the script and the style whose
-/// hashes the header names, so that a text from the registry can never become code.
+/// It tells nothing about the database itself, so every client may load it. It runs only the script and the style whose
+/// hashes the header names, so that a text from the database can never become code.
 enum Page {
   private static let html = Array(
     body.replacing("/*STYLE*/", with: style).replacing("/*SCRIPT*/", with: script).utf8)
