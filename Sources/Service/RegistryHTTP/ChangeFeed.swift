@@ -7,7 +7,7 @@ import JSON
 import Registry
 public import RegistryNode
 
-/// The changes of all entries as server-sent events, for one client.
+/// The changes of all collections as server-sent events, for one client.
 ///
 /// Each event holds a change in its `data`, as a line of `hdb-view watch --json`, and in its `id` the position after it.
 /// A client that comes back with the last `id` misses nothing, since the changes are read from the view. Nothing is kept
@@ -46,14 +46,14 @@ public final class ChangeFeed: @unchecked Sendable {
     }
     var next = try ChangePosition(start, in: view, of: node)
     if isTruncated { add(["op": "truncate", "length": .integer(Int64(start))], next) }
-    var changes = try node.view.database.changes(Bounds(gte: Int64(start)))
+    var changes = try node.records.database().changes(Bounds(gte: Int64(start)))
     while events.count < Self.portionByteCount {
       guard let change = try changes.next() else {
         next = try ChangePosition(view.length, in: view, of: node)
         break
       }
       next = try ChangePosition(change.sequence + 1, in: view, of: node)
-      add(try change.json(), next)
+      add(try change.json(in: node.records.definition()), next)
     }
     self.position = next
     return events

@@ -25,7 +25,7 @@ struct FileList: Sendable {
 
   static func refusal(_ reason: String) -> Refusal { Refusal(.notFound, "NO_SUCH_DRIVE", reason) }
 
-  var step: Step { .read("files") { try response($0.node) } }
+  var step: Step { .read("http-files") { try response($0.node) } }
 
   private func response(_ node: RegistryNode) throws -> HTTPResponse {
     guard try node.view.get(driveKey: key) != nil else { throw Self.refusal("no entry names this drive") }

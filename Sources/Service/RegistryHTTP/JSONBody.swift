@@ -3,10 +3,15 @@ import JSON
 
 /// Reads the body of a request as JSON.
 enum JSONBody {
-  /// Every request is an object with a few members. A parsed value takes many times the room of its text.
-  private static let maximumValueCount = 100
+  /// - Parameter isFlat: whether the request is an object with a few members.
+  static func parse(_ request: HTTPRequest, isFlat: Bool) throws(Refusal) -> JSON {
+    let text = try text(request, isFlat: isFlat)
+    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; it is JSON") }
+    do { return try JSON(parsingExactly: text) } catch { throw .badRequest("\(error)") }
+  }
 
-  static func parse(_ request: HTTPRequest) throws(Refusal) -> JSON {
+  /// The body, if it is safe to parse: a parsed value takes many times the room of its text.
+  static func text(_ request: HTTPRequest, isFlat: Bool = false) throws(Refusal) -> [UInt8] {
     if let coding = request.fields["Content-Encoding"], HTTPFields.compressions.contains(coding.lowercased()) {
       throw Refusal(
         .unsupportedMedia, "BAD_REQUEST", "this server takes no compressed bodies", ["Accept-Encoding": "identity"])
@@ -14,15 +19,15 @@ enum JSONBody {
     guard request.fields["Content-Range"] == nil else { throw .badRequest("this server takes no part of a body") }
     // Editors may have put a byte order mark before it.
     let text = request.body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(request.body[3...]) : request.body
-    guard text.contains(where: { $0 > 32 }) else { throw .badRequest("the request has no body; it is JSON") }
-    guard hasFewValues(text) else {
-      throw .badRequest("the body has more than \(maximumValueCount) values; a request is one object")
+    let limit = isFlat ? 100 : 100_000
+    guard hasValues(text, upTo: limit) else {
+      throw .badRequest("the body has more than \(limit) values\(isFlat ? "; a request is one object" : "")")
     }
-    do { return try JSON(parsingExactly: text) } catch { throw .badRequest("\(error)") }
+    return text
   }
 
   /// Counts without building: outside of strings, each value but the first follows a bracket or a comma.
-  private static func hasFewValues(_ text: [UInt8]) -> Bool {
+  private static func hasValues(_ text: [UInt8], upTo limit: Int) -> Bool {
     var (count, isInString, isEscaped) = (1, false, false)
     for byte in text {
       switch byte {
@@ -32,7 +37,7 @@ enum JSONBody {
       case UInt8(ascii: "["), UInt8(ascii: "{"), UInt8(ascii: ","): if !isInString { count += 1 }
       default: break
       }
-      if count > maximumValueCount { return false }
+      if count > limit { return false }
     }
     return true
   }

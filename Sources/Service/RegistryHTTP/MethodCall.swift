@@ -1,61 +1,91 @@
 import ByteCoding
 import CompactEncoding
 import HTTP
-import HypercoreCrypto
 import Hyperschema
 import JSON
+import Registry
 import RegistryNode
 import SchemaJSON
 
-/// Answers `POST /calls/METHOD`: a call of any method, with requests and replies as `rpc-call` takes and prints them.
-struct MethodCall {
-  let name: String
-  let request: HTTPRequest
-  let right: RegistryRights.Need
-  /// The methods that commands answer. Their requests and replies are any bytes.
-  let commands: [String]
+/// `POST /calls/METHOD`: a call of any method, with requests and replies as `rpc-call` takes and prints them.
+enum MethodCall {
+  /// A method that a command answers. Its requests and replies are any bytes.
+  case command(String)
+  /// A method with binary requests and replies.
+  case typed(RegistryMethod)
+  case ofDefinition(DatabaseMethod)
 
-  var step: Step {
-    .continuing {
-      if commands.containsExactly(name) { return .run(method: name, value: request.body) }
-      guard let method = RegistryMethod.named(name) else {
-        let known = (RegistryMethod.all.map(\.name) + commands).joined(separator: ", ")
-        throw Refusal(.notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known)")
-      }
-      if method.need != .read, (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil {
-        throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of /entries/NAME do")
-      }
-      let call = RegistryService.Call(right: right, method: name, value: try value(method))
-      return .ask(call) { result in .answering { try response(method, result.refusing()) } }
+  private static let types = SchemaTypes(RegistrySpecification.callSchema)
+
+  /// - Parameter definition: is asked only for a method that not every node has.
+  init(_ name: String, commands: [String], definition: () throws -> Definition) throws {
+    let typed = RegistryMethod.named(name)
+    if commands.containsExactly(name) {
+      self = .command(name)
+    } else if let typed, try !Self.isAboutEntries(name) || definition().isRegistry || definition().method(name) == nil {
+      self = .typed(typed)
+    } else if let method = try definition().method(name) {
+      self = .ofDefinition(method)
+    } else {
+      let definition = try definition()
+      let common = RegistryMethod.all.map(\.name).filter { definition.isRegistry || !Self.isAboutEntries($0) }
+      let known = common + definition.methodNames.filter { !common.contains($0) } + commands
+      throw Refusal(
+        .notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known.joined(separator: ", "))")
     }
   }
 
-  private func value(_ method: RegistryMethod) throws -> [UInt8] {
+  private static func isAboutEntries(_ name: String) -> Bool {
+    name.split(separator: "-").contains { $0 == "entry" || $0 == "entries" }
+  }
+
+  var need: RegistryRights.Need {
+    switch self {
+    case .command: .write
+    case .typed(let method): method.need
+    case .ofDefinition(let method): method.writes ? .write : .read
+    }
+  }
+
+  var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
+
+  /// - Parameter waits: whether the answer waits until what the node has stored is signed.
+  func step(_ request: HTTPRequest, right: RegistryRights.Need, waits: Bool) throws -> Step {
+    let call: RegistryService.Call
+    switch self {
+    case .command(let name): return .run(method: name, value: request.body)
+    case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
+      throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
+    case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
+    case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
+    }
+    guard need == .read else { return WriteAnswer(waits: waits).step(call) { HTTPResponse(.noContent) } }
+    let step = Step.ask(call) { result in .answering { try response(result.refusing()) } }
+    return waits ? step.untilSigned : step
+  }
+
+  private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {
     guard case .type(let type) = method.request else { return [] }
-    var json = try JSONBody.parse(request)
+    var json = try JSONBody.parse(request, isFlat: true)
     // Entries name this member in another way.
     if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
       object["driveKey"] = nil as JSON?
       object["key"] = key
       json = .object(object)
     }
-    do {
-      return try EntryForm.types.encoding(type).encode(EntryForm.types.value(json, type, isStrict: true))
-    } catch {
-      throw Refusal.badRequest("\(name): \(error)")
-    }
+    do { return try types.stored(json, type).bytes } catch { throw Refusal.badRequest("\(method.name): \(error)") }
   }
 
-  private func response(_ method: RegistryMethod, _ reply: [UInt8]) throws -> HTTPResponse {
-    guard case .type(let type) = method.reply else {
+  private func response(_ reply: [UInt8]) throws -> HTTPResponse {
+    if case .ofDefinition(.get(let collection)) = self, reply == JSON.null.utf8() {
+      throw Refusal(.notFound, "NO_SUCH_RECORD", "there is no such \(collection.name)")
+    }
+    guard case .typed(let method) = self, case .type(let type) = method.reply else {
       return reply.isEmpty ? HTTPResponse(.noContent) : .json(reply)
     }
-    var json = try EntryForm.types.json(
-      EntryForm.types.encoding(type).decode(reply), type, keyText: { KeyIdentifier.encode($0) })
-    if type == "@registry/entry-result" {
-      guard let entry = json["entry"] else { throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no such entry") }
-      json = entry
-    }
-    return .json(json)
+    let json = try Self.types.json(Self.types.encoding(type).decode(reply), type)
+    guard type == "@registry/entry-result" else { return .json(json) }
+    guard let entry = json["entry"] else { throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no such entry") }
+    return .json(entry)
   }
 }

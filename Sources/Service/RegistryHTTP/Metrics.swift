@@ -1,15 +1,22 @@
 import Autobase
 import ByteCoding
 import HypercoreCrypto
+import Registry
 import RegistryNode
 
 /// The state of a node for Prometheus.
 enum Metrics {
-  /// - Parameter entryCount: nil while blocks of the view are missing.
-  static func text(_ status: NodeStatus, _ figures: NodeFigures, entryCount: Int?) -> String {
+  /// - Parameter counts: the collections whose number of records is known.
+  static func text(
+    _ status: NodeStatus, _ figures: NodeFigures, counts: [(collection: RecordCollection, count: Int)]
+  ) -> String {
     var metrics = MetricsText()
     metrics.add("build_info", "The program.", [([("version", figures.software)], 1)])
-    if let entryCount { metrics.add("entries", "Entries in the registry.", entryCount) }
+    for (collection, count) in counts where collection === RecordCollection.entries {
+      metrics.add("entries", "Entries in the registry.", count)
+    }
+    metrics.add(
+      "records", "Records in each collection.", counts.map { ([("collection", $0.collection.name)], $0.count) })
     if let view = status.view {
       metrics.add("view_length_blocks", "Length of the database.", view.length)
       metrics.add("view_signed_length_blocks", "Length of the part that a majority has signed.", view.signedLength)

@@ -2,6 +2,8 @@ public import RegistryNode
 
 /// What the server tells about itself and its node.
 public protocol NodeObserver: AnyObject, Sendable {
+  /// Is used on the thread of the node.
+  var node: RegistryNode { get }
   func status() throws -> NodeStatus
   var figures: NodeFigures { get }
 }

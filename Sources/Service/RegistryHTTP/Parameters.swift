@@ -1,24 +1,36 @@
 import ByteCoding
+import JSON
 import Registry
 
 /// The parameters of a query, each given at most once.
 struct Parameters {
-  private var values: [ExactText: String] = [:]
+  private let values: [ExactText: String]
+  /// The parameters that are not empty: the known ones in their order, then those about fields as they were given.
+  let all: [(name: String, value: String)]
 
-  /// - Parameter known: the names that have a meaning. Another one is probably a typing error, so it is refused.
-  ///   Only `_` is not: libraries add it to get past caches.
-  init(_ parameters: [(name: String, value: String)], known: [String]) throws(Refusal) {
+  /// - Parameters:
+  ///   - known: the names that have a meaning. Another one is probably a typing error, so it is refused. Only `_` is
+  ///     not: libraries add it to get past caches.
+  ///   - fields: further names, which may also follow a comparison and a dot.
+  init(_ parameters: [(name: String, value: String)], known: [String], fields: [String] = []) throws(Refusal) {
+    let prefixes = [""] + RecordSelection.comparisons.map { $0 + "." }
+    var values: [ExactText: String] = [:]
     for (name, value) in parameters where name != "_" {
-      guard known.contains(where: { $0.isExactly(name) }) else {
+      guard
+        known.containsExactly(name)
+          || prefixes.contains(where: { start in fields.contains { name.isExactly(start + $0) } })
+      else {
         throw .badRequest(
-          known.isEmpty
-            ? "there are no parameters here, and so no \(name)"
-            : "there is no parameter \(name); there are: \(known.joined(separator: ", "))")
+          "there is no parameter \(name); there are: \(known.joined(separator: ", "))"
+            + (fields.isEmpty ? "" : ", and the fields \(fields.joined(separator: ", "))"))
       }
       guard values.updateValue(value, forKey: ExactText(name)) == nil else {
         throw .badRequest("the parameter \(name) is given twice")
       }
     }
+    let given = parameters.filter { $0.name != "_" && !$0.value.isEmpty }
+    all = known.flatMap { name in given.filter { $0.name == name } } + given.filter { !known.contains($0.name) }
+    self.values = values
   }
 
   /// The value of a parameter; nil when it is missing or empty.
@@ -31,15 +43,22 @@ struct Parameters {
   }
 
   /// How many changes or files a page may have.
-  func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), ListRequest.maximumLimit)) }
+  func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), UInt64(RecordQuery.maximumLimit))) }
 
-  /// The steps of a write, which end with its signatures when the client has asked for that.
-  func waiting(_ step: Step) throws(Refusal) -> Step {
-    switch self["wait"] {
-    case nil: return step
-    case "signed": return step.untilSigned
-    case let text?: throw .badRequest("wait is signed, not \(text)")
+  func object(_ name: String) throws(Refusal) -> JSON? {
+    guard let text = self[name] else { return nil }
+    guard let json = try? JSON(parsingExactly: Array(text.utf8)), json.object != nil else {
+      let other = name == "after" ? "it takes next of the last page" : "or write \(name).FIELD=VALUE"
+      throw .badRequest("\(name) is a JSON object, not \(text); \(other)")
     }
+    return json
+  }
+
+  /// Whether the client has asked to be answered when its write is signed.
+  func waits() throws(Refusal) -> Bool {
+    guard let text = self["wait"] else { return false }
+    guard text == "signed" else { throw .badRequest("wait is signed, not \(text)") }
+    return true
   }
 
   /// Whether a parameter is on: `reverse`, `reverse=1` or `reverse=true`.

@@ -27,8 +27,11 @@ public struct PublicAddress: Sendable {
     guard Self.consists(String(path), of: "-._~/"), !segments.contains(where: { ["", ".", ".."].contains($0) }) else {
       throw Failure(description: "its path has only letters, digits and -._~ between single slashes, and no query")
     }
-    // Without this, `inner` could not tell whether the proxy has removed the path.
-    for own in [String(path), path + "/x"] where !path.isEmpty && (try? Resource(path: own)) != nil {
+    // Without this, `inner` could not tell whether the proxy has removed the path. Other paths have a second spelling.
+    let own =
+      ["entries", "drives", "calls"]
+      + (segments.count > 1 ? [] : ["changes", "status", "peers", "health", "ready", "metrics", "graph"])
+    if let first = segments.first, own.contains(String(first)) {
       throw Failure(description: "the server has the path \(path) itself; choose another one")
     }
     self.origin = origin

@@ -1,6 +1,8 @@
 import HTTP
 import JSON
+import Registry
 import RegistryNode
+import SchemaJSON
 
 /// Why a request fails. The client gets `{"error":TEXT,"code":CODE}`, as `rpc-call --json` prints it.
 struct Refusal: Error {
@@ -24,6 +26,14 @@ struct Refusal: Error {
     if status == .unavailable { fields["Retry-After"] = "1" }
   }
 
+  init(explaining error: any Error) {
+    switch error {
+    case let refusal as Refusal: self = refusal
+    case is FormError, is RequestTarget.Failure: self = .badRequest("\(error)")
+    default: self.init(.serverError, "ERROR", "\(error)")
+    }
+  }
+
   private static func status(_ failure: RegistryFailure) -> HTTPStatus {
     switch failure {
     case .unknownMethod: .notFound
@@ -33,15 +43,15 @@ struct Refusal: Error {
     case .refused(_, let code):
       switch code {
       case "NOT_AUTHORIZED": .forbidden
-      case "NO_SUCH_ENTRY": .notFound
+      case "NO_SUCH_ENTRY", "NO_SUCH_RECORD", FailureCode.otherSchema: .notFound
       case "TOO_LARGE": .tooLarge
-      case "PRECONDITION_FAILED": .preconditionFailed
+      case "PRECONDITION_FAILED", "CONDITION_FAILED": .preconditionFailed
       // Another node may be able to.
-      case "NOT_WRITABLE": .unavailable
+      case "NOT_WRITABLE", FailureCode.cannotApply: .unavailable
       // Not 503, after which clients and proxies repeat a request: the write is stored.
       case RegistryFailure.notSigned.code: .gatewayTimeout
-      case "AUTOBASE_ERROR": .serverError
-      case "BAD_ENTRY", "BAD_KEY": .badRequest
+      case "AUTOBASE_ERROR", "BAD_ANSWER": .serverError
+      case "BAD_ENTRY", "BAD_KEY", "BAD_REQUEST": .badRequest
       default: .conflict
       }
     }
@@ -64,5 +74,15 @@ extension HTTPResponse {
     var response = HTTPResponse(status, type: "application/json", bytes + [0x0a])
     for (name, value) in fields.all { response.fields[name] = value }
     return response
+  }
+}
+
+extension Result where Success == [UInt8], Failure == RegistryFailure {
+  /// The reply of a call.
+  func refusing() throws(Refusal) -> [UInt8] {
+    switch self {
+    case .success(let reply): return reply
+    case .failure(let failure): throw Refusal(failure)
+    }
   }
 }

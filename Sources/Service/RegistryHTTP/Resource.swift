@@ -1,11 +1,17 @@
 import HTTP
+import Registry
 
 /// What a path names.
-enum Resource: Equatable {
+///
+/// The first segment decides. A collection is always at its full name, `/@shop/order`, since no path of the node begins
+/// like that. It is also at its name alone, unless the node has that path.
+enum Resource {
   case page
-  case entries
-  case entry(String)
-  case history(String)
+  case schema
+  case list(RecordForm)
+  /// With a text for each field of the key.
+  case record(RecordForm, [String])
+  case history(RecordForm, [String])
   case drive(String)
   case changes
   case status
@@ -15,74 +21,86 @@ enum Resource: Equatable {
   case metrics
   case graph
   case call(String)
+  case outcome(writer: String, length: String)
 
-  /// Finds the resource of a path as it was sent; nil when there is none.
-  ///
-  /// Names of entries have slashes. A name that ends with `/history` needs that slash percent-encoded.
-  init?(path: String) throws(RequestTarget.Failure) {
-    let bytes = Array(path.utf8)
-    func rest(after start: String) -> ArraySlice<UInt8>? {
-      bytes.starts(with: start.utf8) && bytes.count > start.utf8.count ? bytes[start.utf8.count...] : nil
+  /// The paths of one segment that every node has.
+  private static let plain: KeyValuePairs<String, Resource> = [
+    "": .page, "schema": .schema, "write": .call(DatabaseMethod.write.name), "changes": .changes, "status": .status,
+    "peers": .peers, "health": .health, "ready": .ready, "metrics": .metrics, "graph": .graph,
+  ]
+
+  /// Whether every node has paths with this first segment.
+  static func isOwn(_ name: String) -> Bool {
+    name == "calls" || name == "outcome" || plain.contains { $0.key == name }
+  }
+
+  /// Finds a resource that every node has.
+  init?(own path: Path) throws(RequestTarget.Failure) {
+    if path.first == "calls", !path.rest.isEmpty {
+      self = .call(try path.text(of: path.rest))
+    } else if path.first == "outcome", path.rest.count == 2 {
+      self = .outcome(writer: path.rest[0], length: path.rest[1])
+    } else if path.rest.isEmpty, let found = Self.plain.first(where: { $0.key == path.first }) {
+      self = found.value
+    } else {
+      return nil
     }
-    if let name = rest(after: "/entries/") {
-      let end = Array("/history".utf8)
-      self =
-        name.count > end.count && name.suffix(end.count).elementsEqual(end)
-        ? .history(try RequestTarget.decode(name.dropLast(end.count))) : .entry(try RequestTarget.decode(name))
+  }
+
+  /// Finds a resource that follows from a definition.
+  init?(_ path: Path, in definition: Definition) throws(RequestTarget.Failure) {
+    if definition.isRegistry, let found = try EntryPaths.resource(path) {
+      self = found
       return
     }
-    if let key = rest(after: "/drives/") {
-      self = .drive(try RequestTarget.decode(key))
-      return
+    let nameCount = try path.text(of: [path.first]).hasPrefix("@") ? 1 : 0
+    let name = try path.text(of: [path.first] + path.rest.prefix(nameCount))
+    guard let collection = definition.collection(name) else { return nil }
+    let form = RecordForm(collection: collection, types: definition.types, path: "/" + name)
+    let rest = Array(path.rest.dropFirst(nameCount))
+    var key: [String] = []
+    for segment in rest.prefix(collection.key.count) {
+      // Clients take the segments . and .. for folders, in any spelling.
+      key.append(segment == "=." || segment == "=.." ? String(segment.dropFirst()) : try path.text(of: [segment]))
     }
-    if let method = rest(after: "/calls/") {
-      self = .call(try RequestTarget.decode(method))
-      return
-    }
-    switch path {
-    case "/": self = .page
-    case "/entries", "/entries/": self = .entries
-    case "/changes": self = .changes
-    case "/status": self = .status
-    case "/peers": self = .peers
-    case "/health": self = .health
-    case "/ready": self = .ready
-    case "/metrics": self = .metrics
-    case "/graph": self = .graph
+    switch rest.count - collection.key.count {
+    case _ where rest.isEmpty || rest == [""]: self = .list(form)
+    case 0: self = .record(form, key)
+    case 1 where rest.last == "history": self = .history(form, key)
     default: return nil
     }
   }
 
-  static let paths =
-    "/, /entries, /entries/NAME, /entries/NAME/history, /drives/KEY, /changes, /status, /peers, /health, "
-    + "/ready, /metrics, /graph, /calls/METHOD"
+  /// All paths, for people.
+  static func paths(of definition: Definition?) -> [String] {
+    let ofCollections = (definition?.collections ?? []).flatMap { collection in
+      let list = "/" + (isOwn(collection.name) ? collection.fullName : collection.name)
+      let record = ([list] + collection.key.map { $0.path.uppercased() }).joined(separator: "/")
+      return [list, record, record + "/history"]
+    }
+    let own = plain.map { "/" + $0.key } + ["/outcome/WRITER/LENGTH", "/calls/METHOD"]
+    return (definition?.isRegistry == true ? EntryPaths.paths : ofCollections) + own
+  }
 
   /// The methods that the resource has. `HEAD` comes with `GET`.
   var methods: [String] {
     switch self {
-    case .entry: ["GET", "HEAD", "PUT", "DELETE", "OPTIONS"]
+    case .record: ["GET", "HEAD", "PUT", "DELETE", "OPTIONS"]
     case .call: ["POST", "OPTIONS"]
     default: ["GET", "HEAD", "OPTIONS"]
     }
   }
 
-  /// Whether a query can ask for another answer. Where it cannot, it is ignored: monitors add parameters of their own.
-  var heedsQuery: Bool {
+  /// Reads a query. Where none can ask for another answer, it is ignored: monitors add parameters of their own.
+  func parameters(_ given: [(name: String, value: String)]) throws(Refusal) -> Parameters {
     switch self {
-    case .entries, .entry, .history, .drive, .changes, .call: true
-    default: false
-    }
-  }
-
-  /// The parameters that the query may have.
-  var parameters: [String] {
-    switch self {
-    case .entries: ["type", "owner", "driveKey", "search", "limit", "after", "reverse", "at"]
-    case .history: ["limit", "before"]
-    case .drive: ["limit", "after"]
-    case .changes: ["since"]
-    case .entry, .call: ["wait"]
-    default: []
+    case .list(let form) where form.isEntries: try Parameters(given, known: EntryPaths.parameters)
+    case .list(let form): try Parameters(given, known: RecordSelection.parameters, fields: form.fields.map(\.path))
+    case .history: try Parameters(given, known: ["limit", "before"])
+    case .drive: try Parameters(given, known: ["limit", "after"])
+    case .changes: try Parameters(given, known: ["since"])
+    case .record, .call: try Parameters(given, known: ["wait"])
+    default: try Parameters([], known: [])
     }
   }
 }

@@ -1,6 +1,6 @@
+import Autobase
 import ByteCoding
 public import HTTP
-import Hypercore
 import JSON
 import Registry
 import RegistryNode
@@ -20,34 +20,63 @@ public struct Router: Sendable {
     self.observer = observer
   }
 
+  /// The definition at hand may be out of date, or need blocks that are not here yet. So the node is asked for it before
+  /// a request is refused because of it.
   public func step(for request: HTTPRequest) -> Step {
-    .continuing {
-      do { return try route(request) } catch let failure as RequestTarget.Failure {
-        throw Refusal.badRequest(failure.description)
+    do { return try route(request) } catch {
+      let refusal = Refusal(explaining: error)
+      guard [.badRequest, .notFound, .serverError].contains(refusal.status), !isRegistry,
+        (try? access.right(of: request, needing: .read)) != nil
+      else { return .answer(refusal.response) }
+      return .ask(Self.describe) { result in
+        .continuing {
+          _ = try result.refusing()
+          return try route(request)
+        }
       }
     }
   }
 
-  /// The largest body of a client that may only read: all that such a call names is an entry.
+  private static let describe = RegistryService.Call(right: .read, method: DatabaseMethod.describe.name, value: [])
+
+  /// Whether the node is known to serve the registry, whose definition never changes.
+  private var isRegistry: Bool {
+    observer.node.base.info.members > 0 && (try? observer.node.definition().isRegistry) == true
+  }
+
+  /// The largest body of a client that may only read: all that such a call names is a key or a range.
   private static let readerByteCount = 64 << 10
 
   /// How large a body the answer to a request needs; nil when the head decides it.
   public func bodyByteCount(for head: HTTPRequest) -> Int? {
-    guard ["PUT", "POST"].contains(head.method), let (resource, _) = try? find(head),
-      let right = try? access.right(of: head, needing: need(head, resource))
-    else { return nil }
-    if case .call(let name) = resource, !commands.containsExactly(name) {
-      guard case .type? = RegistryMethod.named(name)?.request else { return nil }
+    guard ["PUT", "POST"].contains(head.method) else { return nil }
+    var need: RegistryRights.Need = head.method == "PUT" ? .write : .read
+    do {
+      if case .call(let name) = try find(head).0 {
+        let call = try method(name)
+        guard call.takesBody else { return nil }
+        need = call.need
+      }
+    } catch {
+      // The next definition may have it.
+      guard !isRegistry else { return nil }
     }
-    return right == .read ? Self.readerByteCount : .max
+    return (try? access.right(of: head, needing: need)).map { $0 == .read ? Self.readerByteCount : .max }
   }
 
   /// What a request is about, if that has the request's method.
   private func find(_ request: HTTPRequest) throws -> (Resource, RequestTarget) {
     let target = try RequestTarget(request.target)
-    guard let resource = try Resource(path: access.address?.inner(target.path) ?? target.path) else {
+    var found: Resource?
+    let path = Path(access.address?.inner(target.path) ?? target.path)
+    if let path { found = try Resource(own: path) }
+    // Only those who may read learn the names of collections.
+    if found == nil, !isRegistry { _ = try access.right(of: request, needing: .read) }
+    if let path, !Resource.isOwn(path.first) { found = try Resource(path, in: observer.node.definition()) }
+    guard let resource = found else {
       let place = access.address.flatMap { $0.path.isEmpty ? nil : ", below \($0.path)" } ?? ""
-      throw Refusal(.notFound, "NOT_FOUND", "there is no \(target.path); there are\(place): \(Resource.paths)")
+      let paths = Resource.paths(of: try observer.node.definition()).joined(separator: ", ")
+      throw Refusal(.notFound, "NOT_FOUND", "there is no \(target.path); there are\(place): \(paths)")
     }
     guard resource.methods.contains(request.method) else {
       throw Refusal(
@@ -58,36 +87,42 @@ public struct Router: Sendable {
     return (resource, target)
   }
 
+  private func method(_ name: String) throws -> MethodCall {
+    try MethodCall(name, commands: commands) { try observer.node.definition() }
+  }
+
   private func route(_ request: HTTPRequest) throws -> Step {
     // `OPTIONS *` asks about the server as a whole.
     if request.method == "OPTIONS", request.target == "*" { return .answer(Self.allow(["GET", "HEAD", "OPTIONS"])) }
     let (resource, target) = try find(request)
     if request.method == "OPTIONS" { return .answer(Self.allow(resource.methods)) }
-    // The page itself tells nothing about the registry.
-    if resource == .page { return .answer(Page.response(to: request)) }
-    if resource == .ready { return readiness(request) }
+    // The page itself tells nothing about the database.
+    if case .page = resource { return .answer(Page.response(to: request)) }
+    if case .ready = resource { return readiness(request) }
     let right = try access.right(of: request, needing: need(request, resource))
-    let query = try Parameters(resource.heedsQuery ? target.parameters : [], known: resource.parameters)
+    let query = try resource.parameters(target.parameters)
     switch resource {
     case .page: return .answer(Page.response(to: request))
-    case .entries: return try EntryList(query, request.fields).step
-    case .entry(let name): return try query.waiting(EntryRequests(name: name, request: request, right: right).step)
-    case .history(let name): return try EntryHistory(name, query).step
+    case .schema: return .reply(of: Self.describe)
+    case .list(let form): return try RecordList(form, query, request.fields).step
+    case .record(let form, let key):
+      return try RecordRequests(form: form, key: form.key(key), request: request, right: right, waits: query.waits())
+        .step()
+    case .history(let form, let key): return try RecordHistory(form, key: form.key(key), query).step
     case .drive(let key):
       guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
       return try FileList(key, query).step
     case .changes: return try changes(request, query)
-    case .status:
-      return .ask(.init(right: right, method: "node-status", value: [])) { result in
-        .answering { .json(try result.refusing()) }
-      }
+    case .status: return Self.status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
-    case .health: return .read("health") { [observer] _ in Health.verdict(try observer.status()) }
+    case .health: return .read("http-health") { [observer] _ in Health.verdict(try observer.status()) }
     case .ready: return readiness(request)
     case .metrics: return metrics
     case .graph: return .draw
-    case .call(let method):
-      return try query.waiting(MethodCall(name: method, request: request, right: right, commands: commands).step)
+    case .call(let name): return try method(name).step(request, right: right, waits: query.waits())
+    case .outcome(let writer, let length):
+      let ticket = try Ticket(["writer": .string(writer), "length": .integer(Int64(length) ?? 0)])
+      return .reply(of: WriteAnswer.outcome(of: ticket))
     }
   }
 
@@ -98,7 +133,7 @@ public struct Router: Sendable {
   /// The right that a request needs. The node checks it as well, but only after the body has been read.
   private func need(_ request: HTTPRequest, _ resource: Resource) -> RegistryRights.Need {
     guard case .call(let name) = resource else { return ["PUT", "DELETE"].contains(request.method) ? .write : .read }
-    return RegistryMethod.named(name)?.need ?? (commands.containsExactly(name) ? .write : .read)
+    return (try? method(name).need) ?? .read
   }
 
   private func changes(_ request: HTTPRequest, _ query: Parameters) throws -> Step {
@@ -115,16 +150,26 @@ public struct Router: Sendable {
   /// Many load balancers can send neither a token nor a name.
   private func readiness(_ request: HTTPRequest) -> Step {
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
-    return .read("ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
+    return .read("http-ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
+  }
+
+  /// What is wrong with a node matters most when its records cannot be counted, as after a fast-forward.
+  private static func counts(_ node: RegistryNode) -> [(collection: RecordCollection, count: Int)] {
+    (try? node.recordCountsAtOnce()) ?? []
+  }
+
+  private static var status: Step {
+    .read("node-status") { service in
+      var object = try JSON(parsingExactly: service.describe?() ?? []).object ?? JSONObject()
+      object["records"] = .object(
+        JSONObject(counts(service.node).map { ($0.collection.name, .integer(Int64($0.count))) }))
+      return .json(.object(object))
+    }
   }
 
   private var metrics: Step {
-    .read("metrics") { [observer] service in
-      var count: Int?
-      do { count = try service.node.entryCountAtOnce() } catch is LogError {
-        // Blocks of the view are missing after a fast-forward.
-      }
-      let text = Metrics.text(try observer.status(), observer.figures, entryCount: count)
+    .read("http-metrics") { [observer] service in
+      let text = Metrics.text(try observer.status(), observer.figures, counts: Self.counts(service.node))
       return HTTPResponse(.ok, type: "text/plain; version=0.0.4; charset=utf-8", Array(text.utf8))
     }
   }
@@ -140,6 +185,9 @@ public struct Router: Sendable {
     }
     if let address = access.address, let link = response.fields["Link"], link.hasPrefix("</") {
       response.fields["Link"] = "<" + address.path + link.dropFirst()
+    }
+    if let address = access.address, let path = response.fields["Location"] {
+      response.fields["Location"] = address.path + path
     }
     return Self.complete(response)
   }

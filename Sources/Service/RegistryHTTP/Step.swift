@@ -1,5 +1,6 @@
 public import HTTP
 public import JSON
+import Registry
 public import RegistryNode
 
 /// What to do next for a request.
@@ -20,9 +21,7 @@ public enum Step {
 extension Step {
   /// The step that `body` returns, or the answer that it throws.
   static func continuing(_ body: () throws -> Step) -> Step {
-    do { return try body() } catch let refusal as Refusal { return .answer(refusal.response) } catch {
-      return .answer(Refusal(.serverError, "ERROR", "\(error)").response)
-    }
+    do { return try body() } catch { return .answer(Refusal(explaining: error).response) }
   }
 
   static func answering(_ body: () throws -> HTTPResponse) -> Step { continuing { .answer(try body()) } }
@@ -42,15 +41,22 @@ extension Step {
     }
   }
 
+  /// Answers with the reply of a call, which is JSON.
+  static func reply(of call: RegistryService.Call) -> Step {
+    .ask(call) { result in .answering { .json(try result.refusing()) } }
+  }
+
   /// Reads from the node and answers with the result.
   static func read(_ name: String, _ body: @escaping @Sendable (RegistryService) throws -> HTTPResponse) -> Step {
     look(name) { .done(try body($0)) }
   }
 
   /// Looks at the database once, or, when that is not enough, again.
+  ///
+  /// - Parameter name: the method as which the metrics count each look.
   static func look(_ name: String, _ body: @escaping @Sendable (RegistryService) throws -> Look) -> Step {
     let found = Found()
-    let call = RegistryService.Call(named: "http-\(name)") { service in
+    let call = RegistryService.Call(named: name) { service in
       do {
         found.look = try body(service)
       } catch let refusal as Refusal {

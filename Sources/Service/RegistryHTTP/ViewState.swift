@@ -34,9 +34,9 @@ struct ViewState: Equatable, CustomStringConvertible {
   var tag: String { "\"\(self)\"" }
 
   /// The database in this state, and the state with its hash.
-  func database(_ node: RegistryNode) throws -> (RegistryView, ViewState) {
+  func database(_ node: RegistryNode) throws -> (DatabaseView, ViewState) {
     let view = try node.base.view(RegistryView.name)
-    if length == view.length, hash == nil || hash == Self.hash(view.treeHash) { return (node.view, try Self(node)) }
+    if length == view.length, hash == nil || hash == Self.hash(view.treeHash) { return (node.records, try Self(node)) }
     guard length <= view.length else {
       throw Refusal(.notFound, "NO_SUCH_STATE", "the view has \(view.length) blocks, not \(length)")
     }
@@ -45,7 +45,7 @@ struct ViewState: Equatable, CustomStringConvertible {
       throw Refusal(
         .gone, "STATE_GONE", "the order of the newest entries has changed since state \(self); start again without at")
     }
-    guard let database = try node.view.at(length) else {
+    guard let database = try node.records.at(length) else {
       throw Refusal.badRequest("length \(length) lies inside a transaction")
     }
     return (database, ViewState(length: length, hash: found))

@@ -6,19 +6,20 @@ import Hyperbee
 import Hypercore
 import Registry
 
-/// Keeps the ``EntryCount`` beside the view close to its signed end.
+/// Keeps the ``EntryCount`` of each collection beside the view close to its signed end.
 ///
 /// A view has no count yet after it was fetched from peers, or has moved to a new core. It may be large, so it is counted
 /// in slices, between which the node answers its callers.
 struct EntryCounter {
-  /// How many blocks the signed view grows before the entries are counted again. An entry is four blocks.
+  /// How many blocks the signed view grows before the records are counted again. An entry is four blocks.
   var interval: UInt64 = 8192
-  /// The entries that one step counts.
+  /// The records that one step counts.
   var sliceCount = 8192
 
   private enum State {
     case resting(untilLength: UInt64)
-    case counting(RecordIterator, length: UInt64, count: Int)
+    /// The collections that are too large for one step, and how many records of each are counted.
+    case counting([(collection: String, rest: RecordIterator, count: Int)], length: UInt64)
   }
 
   private var state = State.resting(untilLength: 0)
@@ -42,28 +43,33 @@ struct EntryCounter {
   private mutating func begin(at length: UInt64, _ node: RegistryNode) throws {
     let log = try node.viewLog()
     guard log.contiguousLength >= length else { return log.close() }
-    let known = try EntryCount(storedWith: log)
-    if let known, length < known.length + interval { return state = .resting(untilLength: known.length + interval) }
-    let schema = node.view.database.schema
-    if let known, length <= known.length + 4 * UInt64(sliceCount) {
-      try store(EntryCount.count(HyperDB(node.view.database.bee.at(length), schema), from: known), at: length, node)
-    } else {
-      // The signed log, since a reorder truncates the view under a reader.
-      state = .counting(
-        try HyperDB(Hyperbee(log).at(length), schema).find(EntryCount.collection), length: length, count: 0)
+    let definition = try node.records.definition(at: length)
+    var large: [(collection: String, rest: RecordIterator, count: Int)] = []
+    var next = length + interval
+    for name in definition.collections.map(\.fullName) {
+      let known = try EntryCount(of: name, storedWith: log)
+      if let known, length < known.length + interval {
+        next = min(next, known.length + interval)
+      } else if let known, length <= known.length + 4 * UInt64(sliceCount) {
+        let database = HyperDB(node.records.bee.at(length), definition.database)
+        let count = try EntryCount.count(name, in: database, from: known)
+        try EntryCount(count: count, at: length, of: log).store(of: name, with: log)
+      } else {
+        // The signed log, since a reorder truncates the view under a reader.
+        large.append((name, try HyperDB(Hyperbee(log).at(length), definition.database).find(name), 0))
+      }
     }
+    state = large.isEmpty ? .resting(untilLength: next) : .counting(large, length: length)
   }
 
   private mutating func countSlice(_ node: RegistryNode) throws {
-    guard case .counting(var rest, let length, let count) = state else { return }
-    let added = try rest.skip(sliceCount)
-    guard added == sliceCount else { return try store(count + added, at: length, node) }
-    state = .counting(rest, length: length, count: count + added)
-  }
-
-  private mutating func store(_ count: Int, at length: UInt64, _ node: RegistryNode) throws {
-    let log = try node.viewLog()
-    try EntryCount(count: count, at: length, of: log).store(with: log)
-    state = .resting(untilLength: length + interval)
+    guard case .counting(var large, let length) = state else { return }
+    let added = try large[0].rest.skip(sliceCount)
+    large[0].count += added
+    if added < sliceCount {
+      let (done, log) = (large.removeFirst(), try node.viewLog())
+      try EntryCount(count: done.count, at: length, of: log).store(of: done.collection, with: log)
+    }
+    state = large.isEmpty ? .resting(untilLength: length + interval) : .counting(large, length: length)
   }
 }

@@ -2,20 +2,42 @@ import Autobase
 import Corestore
 import HyperDB
 import Hypercore
-import Registry
+import IndexEncoder
+package import Registry
 
 extension RegistryNode {
-  /// The number of entries.
+  /// The number of entries; in another database, that of the records of all collections.
   ///
   /// - Throws: `LogError` while blocks of the view are missing.
-  public func entryCount() throws -> Int {
-    try store.read { try EntryCount.count(view.database, from: EntryCount(storedWith: viewLog())) }
+  public func entryCount() throws -> Int { try recordCounts().reduce(0) { $0 + $1.count } }
+
+  /// The number of records of each collection.
+  ///
+  /// - Throws: `LogError` while blocks of the view are missing.
+  package func recordCounts() throws -> [(collection: RecordCollection, count: Int)] { try recordCounts(lag: .max) }
+
+  /// The same, without the large collections that the running node is still counting in slices.
+  package func recordCountsAtOnce() throws -> [(collection: RecordCollection, count: Int)] {
+    try recordCounts(lag: 65_536)
   }
 
-  /// The same; nil while the running node is still counting a large part of the view in slices.
-  package func entryCountAtOnce() throws -> Int? {
-    let counted = try store.read { try EntryCount(storedWith: viewLog())?.length ?? 0 }
-    return try base.view(RegistryView.name).signedLength > counted + 65_536 ? nil : entryCount()
+  /// - Parameter lag: by how many blocks a stored count may be behind the signed view.
+  private func recordCounts(lag: UInt64) throws -> [(collection: RecordCollection, count: Int)] {
+    try store.read {
+      let (log, database) = (try viewLog(), try records.database())
+      let signedLength = try base.view(RegistryView.name).signedLength
+      let many = 8_192
+      return try definition().collections.compactMap { collection -> (collection: RecordCollection, count: Int)? in
+        let known = try EntryCount(of: collection.fullName, storedWith: log)
+        if signedLength - min(signedLength, known?.length ?? 0) <= lag {
+          return (collection, try EntryCount.count(collection.fullName, in: database, from: known))
+        }
+        // A collection that is new in a large database has no count yet, and few records.
+        var all = try database.find(collection.fullName)
+        let count = try all.skip(many)
+        return count < many ? (collection, count) : nil
+      }
+    }
   }
 
   func viewLog() throws -> Hypercore {

@@ -20,6 +20,7 @@ public struct HTTPResponse: Sendable {
 public enum HTTPStatus: Int, Sendable {
   case ok = 200
   case created = 201
+  case accepted = 202
   case noContent = 204
   case notModified = 304
   case badRequest = 400

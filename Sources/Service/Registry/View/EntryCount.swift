@@ -3,14 +3,13 @@ public import HyperDB
 public import Hypercore
 import HypercoreCrypto
 
-/// The number of entries at one length of the view, which the node keeps beside the log.
+/// The number of records of a collection at one length of the view, which the node keeps beside the log.
 ///
 /// Counting reads all tree nodes of the database. From a known number, it reads only those that have changed since. The
 /// hash of the Merkle tree tells whether the log still begins with the blocks that were counted.
 public struct EntryCount: Sendable, Hashable {
-  /// The collection that is counted.
-  public static let collection = RegistryView.entries
-  private static let userDataKey = "registry/count"
+  /// The collection that is counted when none is named.
+  public static let collection = "@registry/entry"
 
   /// The length of the view.
   public let length: UInt64
@@ -19,8 +18,13 @@ public struct EntryCount: Sendable, Hashable {
   private let treeHash: Fixed32
 
   /// Reads the number that is stored with a view, if it is still valid.
-  public init?(storedWith view: Hypercore) throws {
-    guard let bytes = try view.userData(Self.userDataKey), let stored = try? Self(decoding: bytes) else { return nil }
+  public init?(storedWith view: Hypercore) throws { try self.init(of: Self.collection, storedWith: view) }
+
+  /// - Parameter collection: a full name.
+  package init?(of collection: String, storedWith view: Hypercore) throws {
+    guard let bytes = try view.userData(Self.userDataKey(collection)), let stored = try? Self(decoding: bytes) else {
+      return nil
+    }
     guard stored.length <= view.length, try view.treeHash(at: stored.length) == stored.treeHash else { return nil }
     self = stored
   }
@@ -34,12 +38,24 @@ public struct EntryCount: Sendable, Hashable {
 
   /// The number of entries in a database over the view, counted from a known number unless that is newer.
   public static func count(_ database: HyperDB, from known: EntryCount?) throws -> Int {
+    try count(collection, in: database, from: known)
+  }
+
+  package static func count(_ collection: String, in database: HyperDB, from known: EntryCount?) throws -> Int {
     guard let known, known.length <= database.version else { return try database.count(collection) }
     return try database.count(collection, since: (known.length, known.count))
   }
 
   /// Stores the number with the view. Peers never see it.
-  public func store(with view: Hypercore) throws { try view.setUserData(Self.userDataKey, encoded()) }
+  public func store(with view: Hypercore) throws { try store(of: Self.collection, with: view) }
+
+  package func store(of collection: String, with view: Hypercore) throws {
+    try view.setUserData(Self.userDataKey(collection), encoded())
+  }
+
+  private static func userDataKey(_ collection: String) -> String {
+    collection == Self.collection ? "registry/count" : "registry/count/\(collection)"
+  }
 }
 
 extension EntryCount: CompactEncodable, CompactDecodable {

@@ -37,9 +37,7 @@ extension Page {
 
     async function get(path, signal) {
       const reply = await ask(path, {}, signal);
-      // A field of the type json may hold numbers with more digits than JavaScript keeps.
-      const body = JSON.parse(await reply.text(), (name, value, context) =>
-        typeof value === "number" && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value);
+      const body = await reply.json();
       if (!reply.ok) throw Object.assign(new Error(body.error), { code: body.code });
       return body;
     }
@@ -79,8 +77,12 @@ extension Page {
     let collections = [];
     let current = null;
 
-    async function describe() {
-      const found = await get("/schema");
+    let describing = null;
+
+    // A node that has just joined answers when it knows its schema. Returns whether that is a new one.
+    const describe = () => describing ??= get("/schema").then(adopt).finally(() => { describing = null; });
+
+    function adopt(found) {
       if (JSON.stringify(found) === JSON.stringify(schema)) return false;
       schema = found;
       const fullName = (thing) => "@" + thing.namespace + "/" + thing.name;
@@ -259,7 +261,7 @@ extension Page {
       const collection = current;
       const key = keyParts(name);
       // A browser would take the keys . and .. in a path for folders.
-      const segment = (part) => (/^\.{0,2}$/.test(part) ? "=" : "") + encodeURIComponent(part);
+      const segment = (part) => (/^\.{1,2}$/.test(part) ? "=" : "") + encodeURIComponent(part);
       const path = [collection.path, ...key.map(segment)].join("/");
       const [record, past] = await Promise.all([path, path + "/history"].map((path) => get(path).catch((error) => error)));
       const sections = record instanceof Error ? [] : await collection.sections(record);
@@ -473,8 +475,8 @@ extension Page {
 
     // MARK: The views
 
-    async function show() {
-      const failure = schema ? null : await describe().then(() => null, (error) => error);
+    function show() {
+      if (!schema) describe().then(show, tell);
       const now = place();
       const isNodes = now.get("view") === "nodes";
       const chosen = collections.find((collection) => collection.name === now.get("collection")) || collections[0];
@@ -490,7 +492,7 @@ extension Page {
         summarise();
       }
       if (isNodes) return nodes();
-      if (!chosen) return tell(failure);
+      if (!chosen) return;
       for (const input of inputs()) if (document.activeElement !== input) input.value = now.get(input.name) || "";
       const wanted = String(selection());
       if (wanted !== query || !shown.length) list(false); else draw();

@@ -42,6 +42,11 @@ extension NodeService {
 }
 
 extension NodeService: NodeObserver {
+  var node: RegistryNode {
+    guard let registry else { preconditionFailure("only a registry answers HTTP requests") }
+    return registry.host.node
+  }
+
   func status() throws -> NodeStatus {
     guard let registry else { preconditionFailure("only a registry answers HTTP requests") }
     return try registry.host.status()

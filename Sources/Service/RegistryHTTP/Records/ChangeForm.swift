@@ -1,12 +1,14 @@
 import HyperDB
 import JSON
+import Registry
 
 extension ChangeIterator.Change {
   /// The change as `hdb-view history --json` and `hdb-view watch --json` print it.
-  func json() throws -> JSON {
-    [
+  func json(in definition: Definition) throws -> JSON {
+    let form = try definition.collection(named: .string(collection))
+    return [
       "seq": .integer(Int64(sequence)), "op": kind == .insert ? "put" : "del", "collection": .string(collection),
-      "value": try EntryForm.json(value),
+      "value": try kind == .insert ? form.json(value) : form.keyJSON(value),
     ]
   }
 }

@@ -5,13 +5,14 @@ import JSON
 import Registry
 import RegistryNode
 
-/// Answers `GET /entries/NAME/history`: the changes of one entry, the newest first, like the lines of
+/// Answers `GET /COLLECTION/KEY/history`: the changes of one record, the newest first, like the lines of
 /// `hdb-view history --json`.
 ///
 /// One look reads a limited number of blocks. More looks follow, and after many of them the answer says where to
 /// continue.
-struct EntryHistory: Sendable {
-  private let name: String
+struct RecordHistory: Sendable {
+  private let form: RecordForm
+  private let key: Value
   private let limit: Int
   private var end: UInt64
   private var changes: [JSON] = []
@@ -19,38 +20,38 @@ struct EntryHistory: Sendable {
   /// How many more blocks may be read.
   private var blocksLeft = 200_000
 
-  init(_ name: String, _ query: Parameters) throws(Refusal) {
-    self.name = name
+  init(_ form: RecordForm, key: Value, _ query: Parameters) throws(Refusal) {
+    (self.form, self.key) = (form, key)
     limit = try query.limit()
     end = min(try query.number("before") ?? .max, UInt64(Int64.max))
   }
 
-  var step: Step { .look("history", look) }
+  var step: Step { .look("http-history", look) }
 
   private func look(_ service: RegistryService) throws -> Look {
-    // A block takes half as long as an entry of a list.
+    // A block takes half as long as a record of a list.
     let blockCount = service.share { work in
       defer { work = 0 }
       return min(2 * work, blocksLeft)
     }
     guard blockCount > 0 else { return .more(step) }
-    let (found, end) = try service.node.view.database.changes(
-      of: EntryCount.collection, .object([("name", .string(name))]), before: end, limit: limit - changes.count,
-      reading: blockCount)
+    let records = service.node.records
+    let (found, end) = try records.database().changes(
+      of: form.collection.fullName, key, before: end, limit: limit - changes.count, reading: blockCount)
     var history = self
     history.end = end
     history.blocksLeft -= blockCount
     for change in found {
-      let json = try change.json()
+      let json = try change.json(in: records.definition())
       history.changes.append(json)
       history.byteCount += json.utf8().count
     }
     let isFull =
-      end == 0 || history.changes.count >= limit || history.byteCount >= RegistryView.maximumPageSize
+      end == 0 || history.changes.count >= limit || history.byteCount >= RecordScan.maximumPageSize
       || history.blocksLeft == 0
     guard isFull else { return .more(history.step) }
     if history.changes.isEmpty, end == 0 {
-      throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no entry \(name), and no change of it")
+      throw Refusal(.notFound, form.missingCode, "there is no \(form.name(key)), and no change of it")
     }
     var object = JSONObject([("changes", .array(history.changes))])
     if end > 0 { object["next"] = .integer(Int64(end)) }

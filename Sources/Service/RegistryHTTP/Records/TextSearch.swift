@@ -1,12 +1,11 @@
+import CompactEncoding
 import Registry
-import RegistryNode
 
-/// Finds entries in which every word of a text occurs, whatever its case: in the name, the type, the owner or the
-/// description.
+/// Finds records in whose texts and whole numbers every word of a text occurs, whatever its case.
 struct TextSearch: Sendable {
   private let words: [[UInt8]]
 
-  /// Each word is looked for in each entry.
+  /// Each word is looked for in each record.
   private static let maximumWordCount = 32
 
   init(_ text: String) throws(Refusal) {
@@ -17,9 +16,21 @@ struct TextSearch: Sendable {
     }
   }
 
-  func matches(_ entry: Entry) -> Bool {
-    let text = Self.folded("\(entry.name)\n\(entry.type)\n\(entry.owner ?? "")\n\(entry.description ?? "")")
+  func matches(_ record: Value) -> Bool {
+    var text: [UInt8] = []
+    Self.add(record, to: &text)
     return words.allSatisfy { Self.contains(text, $0) }
+  }
+
+  private static func add(_ value: Value, to text: inout [UInt8]) {
+    switch value {
+    case .string(let part): text += folded(part)
+    case .integer(let number): text += String(number).utf8
+    case .array(let items): for item in items { add(item, to: &text) }
+    case .object(let record): for member in record.values { add(member, to: &text) }
+    default: return
+    }
+    text.append(0x0a)
   }
 
   private static func folded(_ text: String) -> [UInt8] {

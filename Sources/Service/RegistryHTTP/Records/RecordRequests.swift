@@ -1,0 +1,90 @@
+import CompactEncoding
+import HTTP
+import JSON
+import Registry
+import RegistryNode
+
+/// The requests about one record. The metrics count each as the method that does the same.
+struct RecordRequests: Sendable {
+  let form: RecordForm
+  let key: Value
+  let request: HTTPRequest
+  let right: RegistryRights.Need
+  let waits: Bool
+
+  private var collection: RecordCollection { form.collection }
+  private var missing: RegistryFailure { .refused("there is no \(form.name(key))", code: form.missingCode) }
+
+  func step() throws -> Step {
+    switch request.method {
+    case "PUT": return try write(Change(.put, collection, form.record(request, key: key)))
+    case "DELETE": return try write(Change(.delete, collection, key))
+    default: return waits ? get().untilSigned : get()
+    }
+  }
+
+  private func get() -> Step {
+    .read("get-\(collection.name)") { service in
+      guard let record = try service.node.records.get(collection, key) else { throw Refusal(missing) }
+      let tag = try form.tag(record)
+      guard !EntityTag.isKnown(tag, to: request.fields) else { return HTTPResponse(.notModified, ["ETag": tag]) }
+      return .json(try collection.json(record), .ok, ["ETag": tag])
+    }
+  }
+
+  /// What the call found before it wrote. It is asked and answered on one thread.
+  private final class Before: @unchecked Sendable {
+    var exists = false
+  }
+
+  private func write(_ change: Change) throws -> Step {
+    let isPut = change.kind == .put
+    let (size, limit) = (isPut ? try collection.bytes(change.value).count : 0, RegistryService.maximumOperationSize)
+    guard size <= limit else {
+      throw Refusal(.tooLarge, "TOO_LARGE", "The request has \(size) bytes, more than \(limit)")
+    }
+    let (before, ensures) = (Before(), isPut && form.isEntries)
+    let method = "\(ensures ? "ensure" : change.kind.rawValue)-\(collection.name)"
+    let call = RegistryService.Call(named: method, right: right) { batch in
+      let found = try batch.record(of: collection, key: key)
+      before.exists = found != nil
+      var decided = change
+      // What holds here and now must still hold at the place of the write in the common order.
+      if try checkConditions(found), try !form.isEntries || batch.allKnowConditions() {
+        decided.condition = found.map { .unchanged($0) } ?? .absent
+      }
+      guard isPut || found != nil else { throw missing }
+      if ensures, decided.condition == nil,
+        try found.map({ try collection.bytes($0) }) == collection.bytes(change.value)
+      {
+        return
+      }
+      try batch.append([decided])
+    }
+    var answer = WriteAnswer(waits: waits, isAccepted: !form.isEntries)
+    answer.lostRace = "another write of the \(form.name(key)) came first"
+    return answer.step(call) {
+      guard isPut else { return HTTPResponse(.noContent) }
+      let status: HTTPStatus = before.exists ? .ok : .created
+      return .json(try collection.json(change.value), status, ["ETag": try form.tag(change.value)])
+    }
+  }
+
+  /// Checks `If-Match` and `If-None-Match`.
+  ///
+  /// - Returns: whether the request has one of them.
+  private func checkConditions(_ record: Value?) throws -> Bool {
+    let (wanted, unwanted) = (request.fields["If-Match"], request.fields["If-None-Match"])
+    guard wanted != nil || unwanted != nil else { return false }
+    let (tag, name) = (try record.map { try form.tag($0) }, form.name(key))
+    if let wanted, !(tag.map { EntityTag.isNamed($0, in: wanted) } ?? false) {
+      throw RegistryFailure.refused(
+        tag.map { "the \(name) has changed; its tag is now \($0)" } ?? "there is no \(name)",
+        code: "PRECONDITION_FAILED")
+    }
+    if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
+      throw RegistryFailure.refused("the \(name) exists already", code: "PRECONDITION_FAILED")
+    }
+    return true
+  }
+}

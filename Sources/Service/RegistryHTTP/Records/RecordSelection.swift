@@ -1,0 +1,102 @@
+import CompactEncoding
+import JSON
+import Registry
+import SchemaJSON
+
+/// The records that the parameters of a list ask for, and the ways to find them.
+///
+/// The parameters are the members of a ``RecordQuery``. Unlike there, `eq` takes any field, and the index may be left out.
+struct RecordSelection: Sendable {
+  static let comparisons = ["eq", "gt", "gte", "lt", "lte"]
+  static let parameters = ["index"] + comparisons + ["search", "limit", "after", "reverse", "at"]
+
+  /// The queries whose records include all that are wanted, the narrowest first. There is at least one.
+  let queries: [RecordQuery]
+  private let filters: [(path: [String], value: Value)]
+  private let search: TextSearch?
+
+  init(_ given: Parameters, _ form: RecordForm) throws {
+    let (collection, fields) = (form.collection, form.fields)
+    let equal = try Self.members("eq", given, form)
+    filters = try equal.map { path, json in
+      guard let field = fields.first(where: { $0.path.isExactly(path) }) else {
+        throw FormError("eq: there is no field \(path); there are: \(fields.map(\.path).joined(separator: ", "))")
+      }
+      do throws(FormError) {
+        let value = json.isNull ? Value.null : try form.types.stored(json, field.type).value
+        return (path.split(separator: ".").map(String.init), value)
+      } catch {
+        throw error.inside(path)
+      }
+    }
+    search = try given["search"].map { try TextSearch($0) }
+
+    let limit = Int64(min(try given.number("limit") ?? 0, UInt64(RecordQuery.maximumLimit)))
+    var request = JSONObject([("limit", .integer(limit)), ("reverse", .bool(try given.flag("reverse")))])
+    request["index"] = given["index"].map { .string($0) }
+    let chosen = try RecordQuery(.object(request), of: collection).index
+    var bounded: [String] = []
+    for name in Self.comparisons.dropFirst() {
+      let members = try Self.members(name, given, form)
+      if !members.isEmpty { request[name] = .object(JSONObject(members)) }
+      bounded += members.map(\.0)
+    }
+    request["after"] = try form.isEntries ? given["after"].map(EntryPaths.position) : given.object("after")
+
+    var found: [(query: RecordQuery, rank: [Int])] = []
+    var failure: FormError?
+    for index in chosen.map({ [$0] }) ?? [nil] + collection.indexes as [RecordCollection.Index?] {
+      let key = RecordQuery(collection, index: index).key.map(\.path)
+      guard chosen != nil || bounded.allSatisfy({ key.containsExactly($0) }) else { continue }
+      let places = key.map { path in equal.firstIndex { $0.0.isExactly(path) } }.prefix { $0 != nil }.compactMap(\.self)
+      request["index"] = index.map { .string($0.fullName) }
+      request["eq"] = places.isEmpty ? JSON?.none : .object(JSONObject(places.map { equal[$0] }))
+      do throws(FormError) {
+        let rank = [places.count == key.count ? 0 : 1, -places.count, places.first ?? 0, found.count]
+        found.append((try RecordQuery(.object(request), of: collection), rank))
+      } catch {
+        failure = failure ?? error
+      }
+    }
+    guard !found.isEmpty else {
+      throw failure ?? FormError("a range needs a key or an index that has \(bounded.joined(separator: ", "))")
+    }
+    queries = found.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }.map(\.query)
+  }
+
+  /// The fields that a comparison names, as JSON or one by one. A field by itself is one of `eq`.
+  private static func members(_ comparison: String, _ given: Parameters, _ form: RecordForm) throws -> [(String, JSON)]
+  {
+    var members = flat(try given.object(comparison))
+    let fields = form.fields
+    for (name, text) in given.all {
+      let isBare = comparison == "eq" && !parameters.contains(name)
+      guard
+        let field = fields.first(where: {
+          name.isExactly("\(comparison).\($0.path)") || isBare && name.isExactly($0.path)
+        })
+      else { continue }
+      guard !members.contains(where: { $0.0.isExactly(field.path) }) else {
+        throw FormError("\(comparison).\(field.path) is given twice")
+      }
+      members.append((field.path, form.json(text, as: field.type)))
+    }
+    return members
+  }
+
+  /// The members of an object, and those of objects in it under dotted names.
+  private static func flat(_ json: JSON?, prefix: String = "") -> [(String, JSON)] {
+    (json?.object ?? JSONObject()).flatMap { name, member in
+      member.object == nil ? [(prefix + name, member)] : flat(member, prefix: prefix + name + ".")
+    }
+  }
+
+  func wants(_ record: Value) -> Bool {
+    for (path, wanted) in filters {
+      let value = path.reduce(record) { $0[$1] }
+      // An optional field does not store what counts as false.
+      guard value == wanted || !value.isTruthy && !wanted.isTruthy else { return false }
+    }
+    return search?.matches(record) ?? true
+  }
+}
