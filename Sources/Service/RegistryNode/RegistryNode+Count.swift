@@ -1,9 +1,10 @@
 import Autobase
 import Corestore
+package import Definitions
 import HyperDB
 import Hypercore
 import IndexEncoder
-package import Registry
+import Registry
 
 extension RegistryNode {
   /// The number of entries; in another database, that of the records of all collections.

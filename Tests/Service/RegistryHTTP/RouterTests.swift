@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct RouterTests {
   @Test func unknownPathsNameTheKnownOnes() throws {
-    for target in ["/x", "/entry/a", "/calls/", "/index.html"] {
+    for target in ["/x", "/entry/a/b", "/calls/", "/index.html"] {
       let response = try Site().send("GET", target)
       #expect(response.status == .notFound)
       #expect(response.json["error"]?.string?.contains("/entries/NAME/history") == true)
@@ -86,8 +86,8 @@ import Testing
     #expect(drawing.text.hasSuffix("</svg>\n"))
   }
 
-  @Test func statusPassesUnchanged() throws {
-    #expect(try Site().send("GET", "/status").text == "{\"viewLength\":1}\n")
+  @Test func statusHasTheNumberOfRecords() throws {
+    #expect(try Site().send("GET", "/status").text == "{\"viewLength\":1,\"records\":{\"entry\":0}}\n")
   }
 
   /// The policy allows only the script and the style of the page, and nothing from elsewhere.

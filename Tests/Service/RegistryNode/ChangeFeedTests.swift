@@ -55,7 +55,7 @@ import Testing
   }
 
   private final class Observer: NodeObserver, @unchecked Sendable {
-    private let node: RegistryNode
+    let node: RegistryNode
     let figures = NodeFigures()
     init(_ node: RegistryNode) { self.node = node }
     func status() throws -> NodeStatus { try NodeStatus(node, live: nil) }

@@ -43,7 +43,7 @@ struct RecordList: Sendable {
   private func look(_ service: RegistryService) throws -> Look {
     var list = self
     let (view, state) = try list.open(service.node)
-    var scan = try scan ?? RecordScan(query(in: view, state, service), maximumCheckCount: Self.maximumCheckCount)
+    var scan = try self.scan ?? RecordScan(query(in: view, state, service), maximumCheckCount: Self.maximumCheckCount)
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }

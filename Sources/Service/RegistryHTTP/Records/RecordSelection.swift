@@ -45,7 +45,8 @@ struct RecordSelection: Sendable {
 
     var found: [(query: RecordQuery, rank: [Int])] = []
     var failure: FormError?
-    for index in chosen.map({ [$0] }) ?? [nil] + collection.indexes as [RecordCollection.Index?] {
+    let indexes: [RecordCollection.Index?] = chosen == nil ? [nil] + collection.indexes.map(Optional.some) : [chosen]
+    for index in indexes {
       let key = RecordQuery(collection, index: index).key.map(\.path)
       guard chosen != nil || bounded.allSatisfy({ key.containsExactly($0) }) else { continue }
       let places = key.map { path in equal.firstIndex { $0.0.isExactly(path) } }.prefix { $0 != nil }.compactMap(\.self)

@@ -49,6 +49,25 @@ import Testing
     try server.stop()
   }
 
+  @Test(.enabled("no browser is installed") { browser != nil })
+  func collectionsHaveTheColumnsOfTheirSchema() throws {
+    let store = Store()
+    #expect(try store.run("registry-admin", ["init", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
+    let server = try Server(store, ["--http", "127.0.0.1:0"])
+    for (id, customer, count) in [(1, "<i>ann", 1), (2, "bob", 1), (1, "<i>ann", 3)] {
+      let order = #"{"id":\(id),"customer":"\(customer)","item":"tea","count":\(count)}"#
+      #expect(try rpcCall(["--server", server.name, "put-order", order]).status == 0)
+    }
+    let address = "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
+    let (page, messages) = try load(address, #require(Self.browser))
+    for part in [
+      "<title>shop</title>", ">2 records", ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
+    ] { #expect(page.contains(part), "\(part)") }
+    #expect(!page.contains("bob"))
+    #expect(messages == "")
+    try server.stop()
+  }
+
   @Test(.enabled("no browser is installed") { browser != nil }, arguments: [true, false])
   func publicNameShowsModelsOrAsksForAToken(isKnown: Bool) throws {
     let options = isKnown ? ["--http-url", "http://models.example/registry/", "--http-read", "anyone"] : []
