@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
+import JSON
 import Registry
 import Replication
 import TestSupport
@@ -62,6 +63,29 @@ import Testing
     #expect(try driver.counter.isCounting && EntryCount(storedWith: log) == nil)
     while let time = driver.nextDeadline, time < 100 { driver.expire(at: time) }
     #expect(try EntryCount(storedWith: log)?.count == entries.count)
+  }
+
+  @Test func eachCollectionHasItsOwnCount() throws {
+    let description = try Description(JSON(parsing: readFile("\(checkout)/examples/shop.json")), name: "shop.json")
+    let node = try RegistryNode(
+      Corestore.inMemory(), bootstrap: nil, founding: Definition(description, after: nil), programs: nil)
+    let service = RegistryService(node, rights: RegistryRights(unnamedWriters: .all))
+    var counter = EntryCounter()
+    (counter.interval, counter.sliceCount) = (1, 2)
+    let log = try node.viewLog()
+    // The first round is counted in slices, and the second from what the first has stored.
+    for (orders, stock, counts) in [(0..<7, 0..<3, [7, 3]), (7..<8, 0..<0, [8, 3])] {
+      let calls =
+        orders.map { ("put-order", #"{"id":\#($0),"customer":"ann","item":"tea"}"#) }
+        + stock.map { ("put-stock", #"{"item":"\#($0)","count":1}"#) }
+      for reply in service.respond(to: calls.map { .init(caller: drive, method: $0, value: Array($1.utf8)) }) {
+        _ = try reply.get()
+      }
+      #expect(try node.recordCountsAtOnce().map(\.count) == counts)
+      repeat { try counter.step(node) } while counter.isCounting
+      #expect(try ["@shop/order", "@shop/stock"].map { try EntryCount(of: $0, storedWith: log)?.count } == counts)
+    }
+    #expect(try node.entryCount() == 11 && EntryCount(storedWith: log) == nil)
   }
 
   @Test func countOfOtherBlocksIsIgnored() throws {

@@ -85,15 +85,16 @@ extension Page {
     function adopt(found) {
       if (JSON.stringify(found) === JSON.stringify(schema)) return false;
       schema = found;
-      const fullName = (thing) => "@" + thing.namespace + "/" + thing.name;
+      const fullName = (thing) => thing.namespace ? "@" + thing.namespace + "/" + thing.name : thing.name;
       const types = new Map(schema.schema.schema.map((type) => [fullName(type), type]));
       const resolve = (name) => types.get(name)?.alias ? resolve(types.get(name).alias) : types.get(name) || { name };
       const isBytes = (field) => /^(fixed|buffer|raw)/.test(field.kind.name) && !field.kind.namespace;
       collections = schema.database.schema.filter((entry) => !entry.collection).map((entry) => {
         const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry));
         const fields = resolve(entry.schema).fields.map((field) => ({ ...field, kind: resolve(field.type) }));
-        const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - 99 : +isBytes(field);
         const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)];
+        const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
+          : isBytes(field) ? 2 : indexed.includes(field.name) ? 0 : 1;
         const columns = fields.map((field) => ({ ...field, isBytes: isBytes(field) })).sort((a, b) => rank(a) - rank(b));
         return {
           name: entry.name, path: "/@" + [entry.namespace, entry.name].map(encodeURIComponent).join("/"), key: entry.key,
@@ -191,7 +192,9 @@ extension Page {
       if (index === undefined) return make("th", {}, field.name);
       const isChosen = index === (place().get("index") || "");
       const isReversed = isChosen && place().has("reverse");
-      return make("th", { ariaSort: isChosen ? isReversed ? "descending" : "ascending" : null },
+      // For a filter, the node may choose an index that sorts by another field next.
+      const isSure = index || !current.indexes.some(({ key }) => key.length > 1 && place().has(slot(key[0])));
+      return make("th", { ariaSort: isChosen && isSure ? isReversed ? "descending" : "ascending" : null },
         make("a", { href: link({ index, reverse: isChosen && !isReversed ? "true" : "" }) }, field.name));
     }
 

@@ -83,7 +83,8 @@ struct RecordRequests: Sendable {
         code: "PRECONDITION_FAILED")
     }
     if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
-      throw RegistryFailure.refused("the \(name) exists already", code: "PRECONDITION_FAILED")
+      throw RegistryFailure.refused(
+        "there already is \(form.isEntries ? "an" : "the") \(name)", code: "PRECONDITION_FAILED")
     }
     return true
   }

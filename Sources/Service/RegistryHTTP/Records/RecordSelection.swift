@@ -50,6 +50,8 @@ struct RecordSelection: Sendable {
       let key = RecordQuery(collection, index: index).key.map(\.path)
       guard chosen != nil || bounded.allSatisfy({ key.containsExactly($0) }) else { continue }
       let places = key.map { path in equal.firstIndex { $0.0.isExactly(path) } }.prefix { $0 != nil }.compactMap(\.self)
+      // An index that no filter narrows is no better than one that was found before.
+      guard found.isEmpty || !places.isEmpty else { continue }
       request["index"] = index.map { .string($0.fullName) }
       request["eq"] = places.isEmpty ? JSON?.none : .object(JSONObject(places.map { equal[$0] }))
       do throws(FormError) {

@@ -55,7 +55,7 @@ import Testing
     #expect(try store.run("registry-admin", ["init", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
     let server = try Server(store, ["--http", "127.0.0.1:0"])
     for (id, customer, count) in [(1, "<i>ann", 1), (2, "bob", 1), (1, "<i>ann", 3)] {
-      let order = #"{"id":\(id),"customer":"\(customer)","item":"tea","count":\(count)}"#
+      let order = #"{"id":\#(id),"customer":"\#(customer)","item":"tea","count":\#(count)}"#
       #expect(try rpcCall(["--server", server.name, "put-order", order]).status == 0)
     }
     let address = "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
