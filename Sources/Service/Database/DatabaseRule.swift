@@ -141,7 +141,7 @@ package struct DatabaseRule {
       return
     }
     let database = try view.database().transaction()
-    let rest = Bounds(gt: done.isEmpty ? nil : try collection.key(decoding: done))
+    let rest = done.isEmpty ? Bounds<Value>() : Bounds(gt: try collection.key(decoding: done))
     let records = try database.find(collection.fullName, rest, limit: Self.reindexCount).collect()
     for record in records { try database.insert(collection.fullName, record) }
     try database.flush()

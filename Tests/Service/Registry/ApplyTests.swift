@@ -43,7 +43,7 @@ import Testing
     var rule = RegistryApply()
     let ignored: [([UInt8], RegistryApply.Outcome)] = [
       ([], .undecodable), ([0], .undecodable), ([1, 2, 0x61], .undecodable), ([4], .undecodable),
-      ([5], .unknownOperation),
+      ([5], .undecodable), ([9], .unknownOperation),
       ([0xff] + [UInt8](repeating: 0xff, count: 8), .undecodable), ([0xfd, 0, 1, 9], .unknownOperation),
       ([0, 0], .wrongKeyLength), ([0, 31] + [UInt8](repeating: 1, count: 31), .wrongKeyLength),
       ([2, 33] + [UInt8](repeating: 1, count: 33), .wrongKeyLength),
@@ -54,6 +54,24 @@ import Testing
     #expect(rule.counts.values.reduce(0, +) == UInt64(ignored.count))
     #expect(try view.count() == 0)
     #expect(host.indexers == [Fixed32()])
+  }
+
+  /// Nodes of earlier versions read operations with the Swift types. Were one side to accept more, views would part.
+  @Test func theRuleReadsTheSameOperationsAsTheTypes() throws {
+    var random = SeededGenerator(seed: 29)
+    for _ in 0..<40 {
+      let entry = random.entry()
+      for whole in [RegistryOperation.putEntry(entry), .deleteEntry(EntryName(entry.name))].map({ $0.encoded() }) {
+        for position in 1..<whole.count {
+          var changed = whole
+          changed[position] = [0, 1, 3, 0xfd, 0xff, random.bytes(1)[0]].randomElement(using: &random) ?? 0
+          for message in [changed, Array(whole[..<position]), changed + random.bytes(9)] {
+            let read = try? Definition.registry.operation(message)?.encoded()
+            #expect(read == (try? RegistryOperation(decoding: message).encoded()), "\(message)")
+          }
+        }
+      }
+    }
   }
 
   /// The operation that replaces lost indexers is passed to the host. A host that does not support it keeps its

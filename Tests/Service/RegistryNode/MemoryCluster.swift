@@ -77,6 +77,11 @@ final class MemoryCluster {
   /// The registry of the last stopped node.
   private var stopped: Fixed32?
 
+  /// The database that the first node creates; nil for a registry.
+  var definition: Definition?
+  /// The programs of the nodes that start from now on.
+  var programs: (any OperationPrograms)?
+
   init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
   /// Adds a node; the first one creates the registry.
@@ -105,7 +110,7 @@ final class MemoryCluster {
   }
 
   private func start(_ store: Corestore, bootstrap: Fixed32?, name: String = "node") throws -> Member {
-    let node = try RegistryNode(store, bootstrap: bootstrap)
+    let node = try RegistryNode(store, bootstrap: bootstrap, founding: definition, programs: programs)
     var settings = NodeDriver.Settings()
     settings.acknowledging.intervalMilliseconds = 10
     settings.name = NodeName(nearest: name)

@@ -118,10 +118,13 @@ struct DefinitionBuilder {
   private func refuseLosses(_ stage: Description.Stage, _ previous: Definition) throws(DescriptionError) {
     let old = previous.specification
     let entries = (old.database?.entries ?? []).map(\.fullName)
-    let described = Set(exactly: stage.lists.values.joined().map(\.fullName))
-    let stored = Set(exactly: (stage[.collections] + stage[.indexes]).map(\.fullName))
-    let others = old.schema.types.map(\.fullName) + previous.dispatch.routes.map(\.name)
-    if let lost = entries.first(where: { !stored.contains($0) }) ?? others.first(where: { !described.contains($0) }) {
+    let lists: [([String], [Description.Item])] = [
+      (entries, stage[.collections] + stage[.indexes]), (old.schema.types.map(\.fullName), stage[.types]),
+      (previous.dispatch.routes.map(\.name), stage[.operations]),
+    ]
+    for (names, items) in lists {
+      let described = Set(exactly: items.map(\.fullName))
+      guard let lost = names.first(where: { !described.contains($0) }) else { continue }
       throw named(Description.refusal("\(lost) is missing, and nothing can be removed", isEvolution: true))
     }
     for index in stage[.indexes] where index.json["unique"] == true && !entries.contains(index.fullName) {
