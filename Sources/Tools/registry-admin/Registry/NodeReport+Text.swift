@@ -18,6 +18,8 @@ extension NodeReport {
     table.add("RPC server public key", keys.serverText(options))
     if let own = schema.own {
       table.add("schema", own.title)
+    } else if schema.definition == nil {
+      table.add("schema", "not known yet")
     } else {
       table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
     }
