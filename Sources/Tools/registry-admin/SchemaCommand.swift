@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
+import Hypercore
 import JSON
 import Registry
 import RegistryNode
@@ -58,8 +59,12 @@ extension SchemaCommand {
 
     func run() throws {
       let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
-      try SchemaChange(command: self, directory: location.resolve().path, milliseconds: time)
-        .perform(DescriptionFile.read(file))
+      let change = SchemaChange(command: self, directory: try location.resolve().path, milliseconds: time)
+      do { try change.perform(DescriptionFile.read(file)) } catch LogError.blockNotAvailable {
+        throw ToolError(
+          .temporary, "the node does not have all blocks of the database yet",
+          hint: "let it fetch them and run this command again, or run it at another writer")
+      }
     }
   }
 

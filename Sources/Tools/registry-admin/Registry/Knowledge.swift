@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import Hypercore
 import Registry
 import RegistryNode
 import RegistryToolKit
@@ -28,12 +29,12 @@ extension RegistryNode {
   ///
   /// - Parameter refusal: the message for a registry.
   func ownDefinition(refusal: String) throws -> Definition {
-    guard base.info.members > 0 else {
-      throw ToolError(
-        .temporary, "the node has not got the schema from its peers yet",
-        hint: "start it; `registry-admin status` shows what it waits for")
-    }
-    let definition = try records.definition()
+    let unknown = ToolError(
+      .temporary, "the node has not got the schema from its peers yet",
+      hint: "let it run; `registry-admin status` shows what it waits for")
+    guard base.info.members > 0 else { throw unknown }
+    let definition: Definition
+    do { definition = try records.definition() } catch LogError.blockNotAvailable { throw unknown }
     guard definition.isRegistry else { return definition }
     throw ToolError(
       .refused, refusal,

@@ -35,6 +35,8 @@ extension RecoverQuorumCommand {
       let node = try RegistryNode.forTool(store)
       let plan = try decide(node, live)
       if let replacement = plan.replacement, isCarriedOut(plan) {
+        // Only a member that has written can become an indexer, and a plain writer need never have.
+        if node.base.local?.length == 0 { try node.base.appendAck() }
         try node.base.append(replacement.encoded())
         // The operation had no effect. The error undoes it with the transaction, so that no other node ever sees it.
         guard node.base.replacementStart?.key != replacement.system.key else { throw Self.unready }
