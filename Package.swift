@@ -153,7 +153,9 @@ let package = Package(
         "SchemaJSON",
       ]),
     library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
-    library("Service/RegistryCalls", ["Definitions"]),
+    .target(
+      name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/RegistryCalls",
+      resources: [.embedInCode("../../../examples/registry-schema.json")], swiftSettings: settings),
     library(
       "Service/Registry",
       [

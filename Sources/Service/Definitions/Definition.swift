@@ -28,7 +28,7 @@ package final class Definition: Sendable {
   package let version: Int
   /// The namespace.
   package let name: String
-  /// What the user wrote; null for the registry.
+  /// What the user wrote.
   package let description: JSON
   package let specification: Specification
   package let database: DatabaseSchema
@@ -91,7 +91,7 @@ package final class Definition: Sendable {
   }
 
   package static func text(
-    _ files: Specification, name: String, version: Int, description: JSON = .null, programs: [JSON] = []
+    _ files: Specification, name: String, version: Int, description: JSON, programs: [JSON] = []
   ) -> [UInt8] {
     let json: JSON = [
       "format": format, "version": .integer(Int64(version)), "name": .string(name), "description": description,

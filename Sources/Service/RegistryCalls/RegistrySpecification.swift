@@ -5,15 +5,24 @@ public import Hyperdispatch
 public import Hyperschema
 import JSON
 
-/// The three files that define the registry's formats, as text and compiled.
+/// The three files that define the registry's formats, as text and compiled. They are built from its description,
+/// `examples/registry-schema.json`.
 ///
 /// They extend the files of the JavaScript workshop (schema version 1, dispatch version 2, database version 0) without
 /// changing any id, byte or key in them.
 public enum RegistrySpecification {
+  static let description = must { try JSON(parsing: PackageResources.registry_schema_json) }
+  static let files = must { try Description(description, name: "the registry").build(after: nil) }
+
+  /// The text of `schema.json`.
+  public static let schemaText = files.schema.text()
+  /// The text of `dispatch.json`.
+  public static let dispatchText = dispatch.definition.text
+  /// The text of `db.json`.
+  public static let databaseText = database.definition.text
+
   /// The types of the registry.
-  public static let schema: Schema = must {
-    try Schema(schemaFile)
-  }
+  public static let schema: Schema = must { try Schema(files.schema) }
 
   /// The types of the registry, and those that only calls need: logs and databases, and so `schema.json`, never have them.
   public static let callSchema: Schema = must {
@@ -36,7 +45,7 @@ public enum RegistrySpecification {
   /// The field names of an entry, shared by all entries as dynamic values.
   public static let entryLayout = Record.Layout(["name", "driveKey", "type", "description", "owner"])
 
-  /// The texts are constants, so an error in them is a programming error.
+  /// The description is a constant, so an error in it is a programming error.
   static func must<T>(_ body: () throws -> T) -> T {
     do { return try body() } catch { preconditionFailure("the registry's own files do not compile: \(error)") }
   }
@@ -44,10 +53,8 @@ public enum RegistrySpecification {
 
 extension Definition {
   package static let registry = RegistrySpecification.must {
-    let files = try Specification(
-      schema: RegistrySpecification.schema.definition, database: DatabaseDefinition(RegistrySpecification.databaseFile),
-      dispatch: DispatchDefinition(RegistrySpecification.dispatchFile))
-    return try Definition(text: text(files, name: "registry", version: 0))
+    let (files, description) = (RegistrySpecification.files, RegistrySpecification.description)
+    return try Definition(text: text(files, name: "registry", version: 0, description: description))
   }
 
   /// The definition of a new database. The registry's own description gives the registry.
