@@ -66,6 +66,12 @@ extension FuzzTarget {
         try require(try encoding.encode(value) == entry.encoded(), "the schema writes an entry differently")
         return .accepted
       },
+      Shape("operation by definition") { bytes in
+        guard let written = try? Definition.registry.operation(bytes)?.encoded() else { return .refused }
+        try require(
+          try Definition.registry.operation(written)?.encoded() == written, "an operation is not read as it was written")
+        return .accepted
+      },
     ],
     vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb"])
 }
