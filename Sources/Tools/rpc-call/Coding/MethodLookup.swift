@@ -24,7 +24,7 @@ final class MethodLookup {
     (self.settings, self.form, self.rewritesKeys) = (settings, form, rewritesKeys)
     (coding, isPresumed, isOfRegistry) = (presumed, !presumed.hasNamedTypes, presumed.isOfRegistry)
     if !form.isPlain {
-      if settings.servers.isEmpty { definition = .registry } else { try describe(isQuiet: false) }
+      try describe(isQuiet: false)
       guard try adopt() else { throw cannotWrite }
     } else if isPresumed, !isOfRegistry, !hasRequest, hasVerb {
       try describe(isQuiet: false)
@@ -72,7 +72,7 @@ final class MethodLookup {
 
   private func describe(isQuiet: Bool) throws {
     isPresumed = false
-    guard !settings.servers.isEmpty else { return }
+    guard !settings.servers.isEmpty else { return definition = .registry }
     var asking = settings
     if isQuiet { (asking.isQuiet, asking.retryCount) = (true, settings.servers.count - 1) }
     let runner = try CallRunner(asking)
@@ -134,9 +134,10 @@ final class MethodLookup {
   var hints: [String] {
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []
-    if definition != nil { return near + ["\(database) has: \(names.joined(separator: ", "))"] }
-    return near
-      + (settings.servers.isEmpty ? ["only a server can tell the methods of another database: use --server"] : [])
+    if settings.servers.isEmpty {
+      return near + ["only a server can tell the methods of another database: use --server"]
+    }
+    return definition == nil ? near : near + ["\(database) has: \(names.joined(separator: ", "))"]
   }
 
   private func missing(_ status: ExitStatus) -> ToolError {
