@@ -58,7 +58,7 @@ import Testing
       let order = #"{"id":\#(id),"customer":"\#(customer)","item":"tea","count":\#(count)}"#
       #expect(try rpcCall(["--server", server.name, "put-order", order]).status == 0)
     }
-    let address = "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
+    let address = try "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
     let (page, messages) = try load(address, #require(Self.browser))
     for part in [
       "<title>shop</title>", ">2 records", ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
