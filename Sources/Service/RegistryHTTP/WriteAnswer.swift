@@ -8,8 +8,6 @@ import RegistryNode
 struct WriteAnswer {
   /// Whether the client waits until the write is signed, and so decided.
   let waits: Bool
-  /// Whether a write that is not decided has the status 202. Otherwise only the field `Link` tells.
-  var isAccepted = true
   /// What to say when a condition fails that the client has given in a field of the header.
   var lostRace: String?
 
@@ -18,15 +16,13 @@ struct WriteAnswer {
     .ask(call) { result in
       .continuing {
         let reply = try result.refusing()
-        var response = try held()
+        let response = try held()
         guard !reply.isEmpty else { return waits ? Step.answer(response).untilSigned : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
         let link = "<\(path)>; rel=\"status\""
         if waits { return decided(ticket, response, link: link) }
-        if isAccepted { response = .json(ticket.json, .accepted, ["Location": path]) }
-        response.fields["Link"] = link
-        return .answer(response)
+        return .answer(.json(ticket.json, .accepted, ["Location": path, "Link": link]))
       }
     }
   }

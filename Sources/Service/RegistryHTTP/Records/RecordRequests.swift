@@ -49,8 +49,9 @@ struct RecordRequests: Sendable {
       let found = try batch.record(of: collection, key: key)
       before.exists = found != nil
       var decided = change
-      // What holds here and now must still hold at the place of the write in the common order.
-      if try checkConditions(found), try !form.isEntries || batch.allKnowConditions() {
+      // What holds here and now must still hold at the place of the write in the common order. Clients of `/entries`
+      // that do not wait expect a final answer, and logs that every node of a registry can read.
+      if try checkConditions(found), try !form.isEntries || waits && batch.allKnowConditions() {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
       guard isPut || found != nil else { throw missing }
@@ -61,7 +62,7 @@ struct RecordRequests: Sendable {
       }
       try batch.append([decided])
     }
-    var answer = WriteAnswer(waits: waits, isAccepted: !form.isEntries)
+    var answer = WriteAnswer(waits: waits)
     answer.lostRace = "another write of the \(form.name(key)) came first"
     return answer.step(call) {
       guard isPut else { return HTTPResponse(.noContent) }
