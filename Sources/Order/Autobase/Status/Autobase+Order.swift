@@ -15,6 +15,17 @@ extension Autobase {
   /// The places of ``orderHistory(keptBytes:)`` alone, in a fraction of its memory.
   package func orderOutline() throws -> OrderOutline { try OrderOutline(wholeOrder()) }
 
+  /// The places of these writers' nodes after an earlier final state, one that ``indexedLength`` has had.
+  package func orderOutline(of writers: [Fixed32], after length: UInt64) throws -> OrderOutline {
+    let start = try graphStart(at: length, system.info(at: length))
+    return try OrderOutline(order(of: writers, from: start, indexerEpochs(from: length)))
+  }
+
+  /// How many nodes of each log are final.
+  package func indexedLengths() throws -> [Fixed32: UInt64] {
+    Dictionary(uniqueKeysWithValues: try system.allMembers(at: indexedLength).map { ($0.key, $0.member.length) })
+  }
+
   /// The order of only the nodes that are not final yet. Positions count from there.
   ///
   /// - Parameter keptBytes: number of bytes to keep of each value.
