@@ -1,6 +1,6 @@
 import Autobase
 package import ByteCoding
-import Corestore
+package import Corestore
 import Hypercore
 
 /// The names of a registry's nodes as a store knows them, whether its node runs or not.
@@ -12,6 +12,12 @@ package enum StoredNodeNames {
   package static func keep(_ name: NodeName, of node: RegistryNode) throws {
     guard let log = node.base.local, try log.userData(ownKey) != Array(name.description.utf8) else { return }
     try node.store.write(durability: .relaxed) { try log.setUserData(ownKey, Array(name.description.utf8)) }
+  }
+
+  /// The names that a store knows which is open for reading only; none if its registry cannot be opened. In a writable
+  /// store, opening the registry would run it.
+  package static func all(in store: Corestore) -> [Fixed32: String] {
+    (store.isReadOnly ? try? all(of: RegistryNode(store)) : nil) ?? [:]
   }
 
   /// The names by the keys of the nodes' logs. A removed writer has lost its name if a member has taken it.
