@@ -192,7 +192,8 @@ let package = Package(
       "hc-log",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
-        "Replication", "Transport", "Hyperdrive", "RecordStream", "StoreToolKit", "TransportToolKit",
+        "Replication", "Transport", "Hyperbee", "Hyperdrive", "RegistryNode", "RecordStream", "StoreToolKit",
+        "TransportToolKit",
         "ReplicationToolKit",
       ]),
     tool(
@@ -220,6 +221,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
+        "ApplyProgram",
       ]),
     tool(
       "rpc-serve",
@@ -257,10 +259,6 @@ let package = Package(
       name: "HypercoreTestSupport",
       dependencies: ["TestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore"],
       path: "Tests/Support/HypercoreTestSupport", swiftSettings: settings),
-    // A program that answers `ab-linearize`, without its process.
-    .target(
-      name: "ApplyTestSupport", dependencies: ["JSON", "ByteCoding", "HypercoreCrypto", "ApplyProgram"],
-      path: "Tests/Support/ApplyTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
     .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
     // A server that callers can be tried against.
@@ -346,7 +344,7 @@ let package = Package(
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
       "Tools/Shared/ApplyProgram",
-      ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
+      ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
     .testTarget(
       name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
       path: "Tests/Tools/Parts/rpc-call", swiftSettings: settings),
@@ -371,7 +369,7 @@ let package = Package(
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
         "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
-        "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
+        "DHTRPC", "UDX", "HyperDHT",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",

@@ -24,18 +24,23 @@ struct ListCommand: ParsableCommand {
     if let archive {
       for log in try ArchiveLogs(path: archive).logs {
         let tree = log.head.tree
+        let role = LogRole(manifest: log.head.manifest, firstBlock: try? log.block(at: 0))
         lines.append(
-          Line(name: log.head.name, key: log.key, length: tree.length, byteLength: tree.byteLength, fork: tree.fork))
+          Line(
+            name: log.head.name, key: log.key, length: tree.length, byteLength: tree.byteLength, fork: tree.fork,
+            role: role))
       }
     } else {
       let store = try location.open(isReadOnly: true)
       try store.read {
         let names = try LogNames(store)
+        let roles = try LogRole.all(in: store)
         for record in try store.cores() {
           let log = try store.get(key: record.key, isReadOnly: true)
           lines.append(
             Line(
-              name: names[record.key], key: log.key, length: log.length, byteLength: log.byteLength, fork: log.fork))
+              name: names[record.key], key: log.key, length: log.length, byteLength: log.byteLength, fork: log.fork,
+              role: roles[log.key] ?? LogRole(.unknown)))
         }
       }
     }
@@ -48,15 +53,17 @@ struct ListCommand: ParsableCommand {
     var length: UInt64
     var byteLength: UInt64
     var fork: UInt64
+    var role: LogRole
   }
 
   private func write(_ lines: [Line]) throws {
     let output = Output.standard()
-    var table = Table(("NAME", .left), ("KEY", .left), ("LENGTH", .right), ("SIZE", .right))
+    var table = Table(("NAME", .left), ("KEY", .left), ("LENGTH", .right), ("SIZE", .right), ("ROLE", .left))
     for line in lines {
       guard options.json else {
         table.add(
-          line.name ?? "-", options.text(line.key), "\(line.length)", SizeArgument.text(line.byteLength))
+          line.name ?? "-", options.text(line.key), "\(line.length)", SizeArgument.text(line.byteLength),
+          line.role.text { String(options.text($0).prefix(8)) })
         continue
       }
       var object = JSONObject()
@@ -65,6 +72,10 @@ struct ListCommand: ParsableCommand {
       object["length"] = .integer(Int64(line.length))
       object["byteLength"] = .integer(Int64(line.byteLength))
       object["fork"] = .integer(Int64(line.fork))
+      object["role"] = .string(line.role.kind.rawValue)
+      if line.role.isFormer { object["former"] = true }
+      if let name = line.role.name { object[line.role.kind == .view ? "view" : "nodeName"] = .string(name) }
+      if let drive = line.role.drive { object["drive"] = .string(options.text(drive)) }
       try output.line(.object(object))
     }
     try table.write(to: output)

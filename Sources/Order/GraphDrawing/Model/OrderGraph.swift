@@ -49,6 +49,8 @@ public struct OrderGraph: Sendable, Hashable {
     public var edges: [Edge]
     /// The indexers' nodes that it votes for.
     public var votesFor: [Checkout]
+    /// What the value means, if the caller knows; drawings show it in place of the bytes.
+    package var meaning: String?
 
     /// Whether the indexers decided on this node, so that it and everything it has seen became final.
     public var isDecided: Bool { yields != nil }
@@ -121,6 +123,12 @@ extension OrderGraph {
 }
 
 extension OrderGraph.Row {
+  /// The beginning of the value for people; nil in an ack.
+  func preview(limit: Int, isASCII: Bool = false) -> String? {
+    if let meaning { return DisplayText.cut(DisplayText.code(meaning, isASCII: isASCII), to: limit, isASCII: isASCII) }
+    return valueLength.map { DisplayText.preview(value ?? [], length: $0, limit: limit, isASCII: isASCII) }
+  }
+
   /// A row of an order without votes, where no position is ever final.
   package init(node: Checkout, index: Int, batch: UInt64, value: [UInt8]?, valueLength: Int?, references: [Checkout]) {
     self.init(

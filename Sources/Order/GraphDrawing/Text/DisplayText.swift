@@ -27,6 +27,11 @@ public enum DisplayText {
     text.unicodeScalars.reduce(into: "") { $0 += escape($1, isASCII: isASCII) }
   }
 
+  /// Escapes a text whose quotation marks and backslashes already have a meaning, such as JSON.
+  package static func code(_ text: String, isASCII: Bool = false) -> String {
+    text.unicodeScalars.reduce(into: "") { $0 += $1 == "\"" || $1 == "\\" ? String($1) : escape($1, isASCII: isASCII) }
+  }
+
   /// The number of terminal columns that a text takes.
   public static func width(_ text: String) -> Int { text.unicodeScalars.reduce(0) { $0 + width($1) } }
 

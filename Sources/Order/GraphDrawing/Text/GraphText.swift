@@ -73,10 +73,7 @@ public struct GraphText {
     if !row.votesFor.isEmpty { line.add("  votes") }
     for vote in row.votesFor where !line.isFull { line.add(" " + names(vote)) }
     if style.showsValues, !line.isFull {
-      let value = row.valueLength.map {
-        DisplayText.preview(row.value ?? [], length: $0, limit: style.width, isASCII: style.isASCII)
-      }
-      line.add("  " + (value ?? "ack"))
+      line.add("  " + (row.preview(limit: style.width, isASCII: style.isASCII) ?? "ack"))
     }
     return line.text()
   }

@@ -53,9 +53,7 @@ public struct GraphDot {
 
   private func node(_ row: OrderGraph.Row) -> String {
     var label = "\(names(row.node))\\n\(row.index)"
-    if showsValues, let length = row.valueLength {
-      label += "\\n" + Self.quoted(DisplayText.preview(row.value ?? [], length: length, limit: 30))
-    }
+    if showsValues, let value = row.preview(limit: 30) { label += "\\n" + Self.quoted(value) }
     var attributes = ["label=\"\(label)\""]
     var styles: [String] = []
     if row.isIndexed { styles.append("filled") }

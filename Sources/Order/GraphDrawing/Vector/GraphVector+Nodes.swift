@@ -45,8 +45,7 @@ extension GraphVector {
     if row.isMerge { facts.append("merge") }
     let more = facts.joined(separator: ", ")
     if !more.isEmpty { text += "<tspan class=\"more\" dx=\"8\">\(Self.text(more))</tspan>" }
-    if showsValues, let length = row.valueLength {
-      let value = DisplayText.preview(row.value ?? [], length: length, limit: 48)
+    if showsValues, let value = row.preview(limit: 48) {
       text += "<tspan class=\"value\" dx=\"8\">\(Self.text(value))</tspan>"
     }
     return text
@@ -57,8 +56,7 @@ extension GraphVector {
     var parts = ["\(names.full(row.node.key)):\(row.node.length)"]
     let finality = graph.knowsFinal ? (row.isIndexed ? ", final" : ", for now") : ""
     parts.append("place \(row.index)\(finality)")
-    parts.append(
-      row.valueLength.map { "value " + DisplayText.preview(row.value ?? [], length: $0, limit: 200) } ?? "ack")
+    parts.append(row.preview(limit: 200).map { "value " + $0 } ?? "ack")
     if let length = row.valueLength, length > 0, row.value?.isEmpty != true { parts.append("\(length) bytes") }
     if row.batch > 1 { parts.append("\(row.batch - 1) more in its batch") }
     let heads = row.edges.filter { !$0.isImplied }.map(\.node)

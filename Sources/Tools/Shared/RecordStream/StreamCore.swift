@@ -22,6 +22,12 @@ public struct StreamCore: StreamRecordBody {
   public var signature: [UInt8]?
   public var extra = JSONObject()
 
+  /// The name of the node that writes the log.
+  package var nodeName: String? {
+    get { extra["nodeName"]?.string }
+    set { if let newValue { extra["nodeName"] = .string(newValue) } }
+  }
+
   public init(core: Fixed32, length: UInt64, fork: UInt64 = 0) {
     self.core = core
     self.length = length

@@ -3,6 +3,7 @@ import Autobase
 import AutobaseClassic
 import ByteCoding
 import GraphDrawing
+import JSON
 import ToolKit
 
 struct ExplainCommand: ParsableCommand {
@@ -21,19 +22,23 @@ struct ExplainCommand: ParsableCommand {
 
   func run() throws {
     switch try input.order(keptBytes: 0) {
-    case .history(let history, let isKnown, let writers):
+    case .history(let history, let isKnown, let labels):
+      let writers = labels.names
       let names = writers.drawn(Array(history.writers), hex: options.hex)
       let nodes = try node.map { try writers.entry($0, among: Array(history.writers)) }
       try write(nodes) { node, output in
         guard let explanation = history.explain(node) else { throw history.noPlace(node, names) }
         guard !options.json else {
-          return try output.line(ExplanationRecord(options: options, isKnown: isKnown).json(explanation))
+          return try output.line(
+            labelled(ExplanationRecord(options: options, isKnown: isKnown).json(explanation), node, labels))
         }
-        try ExplanationText(names: names, options: options, isKnown: isKnown).write(explanation, to: output)
+        try ExplanationText(names: names, options: options, isKnown: isKnown)
+          .write(explanation, try labels.operation(node), to: output)
       }
     case .causal(let logs, let base, let clock):
       let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
       let nodes = try node.map { try logs.names.entry($0, among: base.inputs.map(\.key)) }
+      let labels = EntryLabels(logs) { _ in nil }
       try logs.naming {
         let history = try logs.read { try CausalHistory(base, from: clock, keptBytes: 0, isEnough: areFound(nodes)) }
         try write(nodes) { node, output in
@@ -41,12 +46,19 @@ struct ExplainCommand: ParsableCommand {
             throw ToolError(.negative, "\(names(node)) is not in the order")
           }
           guard !options.json else {
-            return try output.line(CausalExplanationRecord(options: options).json(explanation))
+            return try output.line(labelled(CausalExplanationRecord(options: options).json(explanation), node, labels))
           }
-          try CausalExplanationText(names: names, options: options).write(explanation, to: output)
+          try CausalExplanationText(names: names, options: options).write(
+            explanation, try labels.operation(node), to: output)
         }
       }
     }
+  }
+
+  private func labelled(_ record: JSON, _ node: Checkout, _ labels: EntryLabels) throws -> JSON {
+    var object = record.object ?? JSONObject()
+    try labels.add(to: &object, of: node)
+    return .object(object)
   }
 
   private func write(_ nodes: [Checkout], _ body: (Checkout, Output) throws -> Void) throws {

@@ -59,11 +59,12 @@ struct GraphCommand: ParsableCommand {
     // For people, the beginning of a value is enough; programs get the whole value.
     let keptBytes = values ? (format == .ndjson ? .max : 256) : 0
     switch try input.order(keptBytes: keptBytes) {
-    case .history(let history, let isKnown, let writers):
+    case .history(let history, let isKnown, let labels):
+      let writers = labels.names
       let names = writers.drawn(Array(history.writers), hex: options.hex)
       let window = try window(writers, Array(history.writers), format)
       if let node = window.around, history.position(node) == nil { throw history.noPlace(node, names) }
-      try draw(OrderGraph(history, window.selection(history, names)), names, format, isKnown: isKnown)
+      try draw(OrderGraph(history, window.selection(history, names)), names, labels, format, isKnown: isKnown)
       try LeftOver.report(history.gaps)
     case .causal(let logs, let base, let clock):
       let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
@@ -75,7 +76,7 @@ struct GraphCommand: ParsableCommand {
           return OrderGraph(history, try window.selection(history, names))
         }
       }
-      try draw(graph, names, format)
+      try draw(graph, names, EntryLabels(logs) { _ in nil }, format)
     }
   }
 
@@ -86,7 +87,13 @@ struct GraphCommand: ParsableCommand {
       limit: limit ?? (fold ? 40 : format == .ndjson ? nil : 200), isFolded: fold)
   }
 
-  private func draw(_ graph: OrderGraph, _ names: NodeNames, _ format: Format, isKnown: Bool = true) throws {
+  private func draw(
+    _ graph: OrderGraph, _ names: NodeNames, _ labels: EntryLabels, _ format: Format, isKnown: Bool = true
+  ) throws {
+    var graph = graph
+    for row in graph.rows.indices where values && format != .ndjson {
+      graph.rows[row].meaning = try labels.operation(graph.rows[row].node)?.text
+    }
     let output = Output.standard()
     let write = { (line: String) in try output.line(line) }
     switch format {
@@ -98,7 +105,8 @@ struct GraphCommand: ParsableCommand {
     case .dot: try GraphDot(graph, names, showsValues: values).write(write)
     case .svg: try GraphVector(graph, names, title: "Order of nodes", showsValues: values).write(write)
     case .ndjson:
-      try GraphRecords(graph: graph, options: options, showsValues: values, isKnown: isKnown).write(to: output)
+      try GraphRecords(graph: graph, labels: labels, options: options, showsValues: values, isKnown: isKnown).write(
+        to: output)
     }
     try output.flush()
   }

@@ -6,6 +6,7 @@ import ToolKit
 /// Writes a graph for programs: one object for each node or fold.
 struct GraphRecords {
   let graph: OrderGraph
+  let labels: EntryLabels
   let options: OutputOptions
   let showsValues: Bool
   let isKnown: Bool
@@ -19,7 +20,7 @@ struct GraphRecords {
     }
   }
 
-  private func object(_ row: OrderGraph.Row) -> JSONObject {
+  private func object(_ row: OrderGraph.Row) throws -> JSONObject {
     let record = ExplanationRecord(options: options)
     var object = JSONObject([("type", "graph-node"), ("node", record.node(row.node))])
     object["index"] = .integer(Int64(row.index))
@@ -35,6 +36,7 @@ struct GraphRecords {
     object["votesFor"] = .array(row.votesFor.map(record.node))
     if !isKnown { object["indexersKnown"] = false }
     if showsValues { object["value"] = row.value.map { .string(Hex.encode($0)) } ?? .null }
+    try labels.add(to: &object, of: row.node, withOperation: showsValues)
     return object
   }
 

@@ -3,13 +3,14 @@ import AutobaseClassic
 import ByteCoding
 import Hypercore
 
-/// Finds the indexers of the base to which the given oplogs belong. Oplogs do not list them, but there are three ways:
+/// Finds the indexers of the base to which the given oplogs belong. Oplogs do not list them, but there are four ways:
 ///
 /// * A new base has one indexer, its bootstrap writer, whose first node has no references. As long as all writers name
 ///   the same system core, the indexers have not changed.
 /// * The system view lists the indexers. Its log may be available under the key that the writers name.
 /// * The operations of a registry add and remove indexers. If applying them again leads to the system core that the
 ///   writers name, the result is right; otherwise, the base is not a registry.
+/// * A base that begins with a schema is a database, which has the same operations on members.
 ///
 /// If none of these works, the indexers are unknown, and no position may be called final.
 struct IndexerSearch {
@@ -24,6 +25,11 @@ struct IndexerSearch {
     // The copy may lack blocks.
     if let epochs = try (try? logs.system(newest, of: bootstrap)?.epochs()) ?? replay(bootstrap, newest) {
       return .known(epochs)
+    }
+    if OperationNames.beginsWithSchema(logs.inputs) {
+      let members = try MemberBase(bootstrap: bootstrap)
+      try members.advance(logs)
+      return .known(try members.base.indexerEpochs())
     }
     let encryptionCore = logs.encryption == nil ? nil : logs.manifest(newest)?.linked?.first
     return .unknown(missing: [newest] + [encryptionCore].compactMap(\.self))
@@ -43,7 +49,8 @@ struct IndexerSearch {
   /// Applies the nodes as those of a registry, until all changes of members are final.
   private func replay(_ bootstrap: Fixed32, _ newest: Fixed32) throws -> [IndexerEpoch]? {
     let count = operationCount()
-    guard count > 0 else { return nil }
+    // The operations of another database may need programs.
+    guard count > 0, !OperationNames.beginsWithSchema(logs.inputs) else { return nil }
     let application = MemberOperations()
     do {
       var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)

@@ -13,15 +13,13 @@ final class MemberOperations: Application {
     try registry.apply(nodes, host)
   }
 
-  /// Whether a value is a registry operation that adds or removes a writer.
+  /// Whether a value is a database's operation that adds or removes a writer.
   static func contains(_ value: [UInt8]) -> Bool {
     // The first number rules out most values without decoding them.
-    guard value.first == 0 || value.first == 2, let operation = try? RegistryOperation(decoding: value) else {
-      return false
-    }
-    switch operation {
-    case .addWriter(let writer), .removeWriter(let writer): return writer.key != nil
-    case .putEntry, .deleteEntry: return false
+    guard let id = value.first, DatabaseOperation.Common(rawValue: UInt64(id)) != nil else { return false }
+    switch try? Definition.registry.operation(value) {
+    case .addWriter(let key), .addPlainWriter(let key), .removeWriter(let key): return Fixed32(key) != nil
+    default: return false
     }
   }
 }

@@ -13,6 +13,8 @@ struct SystemKeys {
     lists[writer, default: []].append(key)
   }
 
+  func count(namedBy writer: Fixed32) -> Int { lists[writer]?.count ?? 0 }
+
   var all: Set<Fixed32> { Set(lists.values.joined()) }
 
   /// The core that no writer has replaced by another; nil unless there is exactly one.

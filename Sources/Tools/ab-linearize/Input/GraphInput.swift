@@ -59,7 +59,7 @@ struct GraphInput: ParsableArguments {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
         }
         indexers.warn()
-        return .history(order, isKnown: !indexers.isUnknown, names: logs.names)
+        return .history(order, isKnown: !indexers.isUnknown, labels: EntryLabels(logs, place: order.position))
       }
       let base = ClassicAutobase(inputs: logs.inputs)
       try logs.read { try inputs.applyFreezes(to: base, logs) }
@@ -80,7 +80,9 @@ struct GraphInput: ParsableArguments {
 
   private func baseHistory(_ store: Corestore, _ keptBytes: Int) throws -> DrawnOrder {
     try store.read {
-      .history(try sources.base.open(store).drawnHistory(keptBytes), isKnown: true, names: try WriterNames(store))
+      let base = try sources.base.open(store)
+      let labels = EntryLabels(try WriterNames(store)) { (try OpenLogs(sources, in: store), OperationNames(base)) }
+      return .history(try base.drawnHistory(keptBytes), isKnown: true, labels: labels)
     }
   }
 
@@ -146,8 +148,8 @@ struct GraphInput: ParsableArguments {
 }
 
 enum DrawnOrder {
-  /// The order by votes, whether the indexers are known, and the names of logs.
-  case history(OrderHistory, isKnown: Bool, names: WriterNames)
+  /// The order by votes, whether the indexers are known, and the labels of its log entries.
+  case history(OrderHistory, isKnown: Bool, labels: EntryLabels)
   /// The order of the causal stream, which starts at a clock or else at the newest nodes.
   case causal(OpenLogs, ClassicAutobase, CausalClock?)
 }

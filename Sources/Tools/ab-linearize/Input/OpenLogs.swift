@@ -5,6 +5,7 @@ import Corestore
 import Hypercore
 import HypercoreArchive
 import RecordStream
+import RegistryNode
 import StoreToolKit
 import ToolKit
 
@@ -15,7 +16,7 @@ final class OpenLogs {
   private let sources: LogSources
   private let named: [LogReference]
   private var storedNames: LogNames?
-  private lazy var nodeNames = store.flatMap { try? WriterNames($0).nodes } ?? [:]
+  private var storedNodeNames: [Fixed32: String]?
   /// The encryption of the writers' logs; nil when they are not encrypted.
   private(set) var encryption: OplogEncryption?
   private var copiedBase: CopiedBase?
@@ -75,7 +76,23 @@ final class OpenLogs {
     }
   }
 
-  var names: WriterNames { WriterNames(log: exactName, nodes: nodeNames) }
+  /// The logs of the pipe; nil when they come from a store.
+  var piped: PipedLogs? {
+    if case .given(_, let piped) = origin { piped } else { nil }
+  }
+
+  var names: WriterNames {
+    if let store, storedNodeNames == nil { storedNodeNames = StoredNodeNames.all(in: store) }
+    return WriterNames(log: exactName, nodes: piped?.nodeNames ?? storedNodeNames ?? [:])
+  }
+
+  /// The record that comes before the blocks of a log.
+  func record(_ key: Fixed32, length: UInt64, fork: UInt64) -> StreamCore {
+    var core = StreamCore(core: key, length: length, fork: fork)
+    core.manifest = manifest(key)?.encoded()
+    core.nodeName = names.nodes[key]
+    return core
+  }
 
   enum News {
     /// New data may be available.
@@ -109,6 +126,7 @@ final class OpenLogs {
   func add(_ log: any CausalLog) -> Bool {
     guard !inputs.contains(where: { $0.key == log.key }) else { return false }
     inputs.append(log)
+    storedNodeNames = nil
     return true
   }
 
@@ -243,9 +261,7 @@ final class OpenLogs {
       }
     }
     for (key, blocks, cipher) in readers {
-      var core = StreamCore(core: key, length: blocks.length, fork: blocks.fork)
-      core.manifest = blocks.manifest?.encoded()
-      try open(core)
+      try open(record(key, length: blocks.length, fork: blocks.fork))
       do {
         try blocks.forEach(0..<blocks.length) { seq, block in
           let value = try cipher?.decrypt(block, at: seq) ?? block

@@ -4,6 +4,7 @@ import Glibc
 import Hypercore
 import HypercoreCrypto
 import RecordStream
+import RegistryNode
 import ToolKit
 
 /// Logs received as records of `hc-stream(5)`. Records of different logs may be mixed, but each log must be in sequence
@@ -14,6 +15,9 @@ final class PipedLogs {
   private var stream: StreamReader?
   /// The names from core records.
   private(set) var names: [Fixed32: String] = [:]
+  private(set) var nodeNames: [Fixed32: String] = [:]
+  /// The lengths from core records.
+  private var announced: [Fixed32: UInt64] = [:]
   /// The manifests from core records.
   private(set) var manifests: [Fixed32: Manifest] = [:]
   private var places: [Fixed32: Int] = [:]
@@ -42,6 +46,17 @@ final class PipedLogs {
     return true
   }
 
+  /// Whether nothing arrives for this time.
+  func isQuiet(forMilliseconds time: Int32) -> Bool {
+    var items = [0, Signals.terminationDescriptor].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+    return stream != nil && !isReady && poll(&items, 2, time) == 0
+  }
+
+  /// The first missing log entry of a log that is shorter than its core record says.
+  var awaited: Checkout? {
+    logs.first { $0.length < announced[$0.key] ?? 0 }.map { Checkout(key: $0.key, length: $0.length + 1) }
+  }
+
   func log(_ key: Fixed32) -> KeyedMemoryLog? { place(key).map { logs[$0] } }
 
   /// The index of a log. Most records follow one of the same log, so that log is checked first.
@@ -55,14 +70,17 @@ final class PipedLogs {
     switch record {
     case .core(let core):
       _ = enter(core.core)
+      announced[core.core] = core.length
+      if let name = core.nodeName { nodeNames[core.core] = NodeName(nearest: name).description }
       if let name = core.name { names[core.core] = name }
       if let manifest = core.manifest.flatMap({ try? Manifest(decoding: $0) }) { manifests[core.core] = manifest }
     case .block(let block): _ = try add(block.value, at: block.seq, of: block.core)
     // Only the block is signed by the writer; the other members may have been edited.
     case .node(let node): _ = try add(node.block, at: node.seq, of: node.core)
     case .truncate(let truncate):
-      guard let log = truncate.core.flatMap(log), truncate.length < log.length else { return }
-      try log.truncate(to: truncate.length)
+      guard let log = truncate.core.flatMap(log) else { return }
+      announced[log.key] = nil
+      if truncate.length < log.length { try log.truncate(to: truncate.length) }
     case .view, .append, .end, .other: break
     }
   }

@@ -7,8 +7,8 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 
-/// What writers are called, in drawings and in arguments: by the name of their log, by the name of their node in a
-/// registry, or by the beginning of their key.
+/// What writers are called, in drawings and in arguments: by the name of their node in a registry, by the name of their
+/// log, or by the beginning of their key.
 struct WriterNames {
   /// The name of a log in its store or stream, which may contain any character.
   var log: (Fixed32) -> String? = { _ in nil }
@@ -20,7 +20,7 @@ struct WriterNames {
     var labels: [Fixed32: String] = [:]
     for key in keys where !hex {
       // An argument would lead to another writer, or to none, if the node shared its name.
-      labels[key] = log(key) ?? nodes[key].flatMap { name in named(name, among: keys) == [key] ? name : nil }
+      labels[key] = nodes[key].flatMap { name in named(name, among: keys) == [key] ? name : nil } ?? log(key)
     }
     return NodeNames(keys, labels: labels) { hex ? $0.description : KeyIdentifier.encode($0) }
   }
@@ -82,8 +82,6 @@ extension WriterNames {
   /// The names that a store knows.
   init(_ store: Corestore) throws {
     let logs = try LogNames(store)
-    // Logs can be ordered beside a registry that cannot be opened. In a writable store, opening it would run it.
-    let nodes = store.isReadOnly ? try? StoredNodeNames.all(of: RegistryNode(store)) : nil
-    self.init(log: { logs[$0] }, nodes: nodes ?? [:])
+    self.init(log: { logs[$0] }, nodes: StoredNodeNames.all(in: store))
   }
 }

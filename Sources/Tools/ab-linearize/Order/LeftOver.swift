@@ -14,7 +14,7 @@ enum LeftOver {
     if !gaps.isEmpty || !unfinished.isEmpty { throw NegativeAnswer() }
   }
 
-  private static func text(_ gap: NodeOrder.Gap) -> String {
+  static func text(_ gap: NodeOrder.Gap) -> String {
     let node = text(gap.node)
     if let missing = gap.missing { return "\(node) waits for \(text(missing)), which is not in the input" }
     if let unstored = gap.unstored {

@@ -1,7 +1,5 @@
 import ArgumentParser
 import Autobase
-import ByteCoding
-import HypercoreCrypto
 import RecordStream
 import StoreToolKit
 import ToolKit
@@ -22,6 +20,12 @@ struct OrderCommand: ParsableCommand {
   @Flag(name: .customLong("text"), help: "Write lines for people instead of records.")
   var text = false
 
+  @Flag(name: .customLong("decode"), help: "Add to each record its operation, and the name of the node that wrote it.")
+  var decode = false
+
+  @Flag(name: .customLong("live"), help: "Go on as the logs grow, and write how the order changes.")
+  var live = false
+
   @Flag(name: .customLong("hex"), help: "With --text: write keys in hex instead of z-base-32.")
   var hex = false
 
@@ -30,14 +34,23 @@ struct OrderCommand: ParsableCommand {
 
   func validate() throws {
     if text, stream.frames { throw ValidationError("only one of --text and --frames can be given") }
+    if live, !indexer.isEmpty { throw ValidationError("--live finds the indexers itself, and takes no --indexer") }
+    if live, !sources.archive.isEmpty {
+      throw ValidationError("an archive does not grow: --live is for a store or a pipe")
+    }
   }
 
   func run() throws {
     Heap.growsInLargeSteps()
+    if live {
+      let logs = try OpenLogs(sources, log, isLive: true)
+      var output = OrderOutput(try form(), logs)
+      return try LiveOrder(logs).run(&output)
+    }
     let opened = log.isEmpty && indexer.isEmpty ? try sources.openBase() : nil
     if let opened, opened.isKept {
       let stored = try StoredOrder(sources, in: opened.store)
-      try write(stored)
+      try write(stored, stored.logs, stored.operations)
       return try LeftOver.report(stored.gaps)
     }
     let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
@@ -47,15 +60,21 @@ struct OrderCommand: ParsableCommand {
       try epochs.count == 1
       ? NodeOrder(input.logs, indexers: epochs[0].indexers) : NodeOrder(OrderHistory(input.logs, epochs: epochs))
     indexers.warn()
-    try write(CollectedOrder(order: order, input: input), isUnknown: indexers.isUnknown)
+    try write(CollectedOrder(order: order, input: input), logs, OperationNames(), isUnknown: indexers.isUnknown)
     try LeftOver.report(order.gaps, unfinished: input.unfinished)
   }
 
   /// - Parameter isUnknown: whether the indexers are unknown, so that no position may be called final.
-  private func write(_ order: any OrderedRecords, isUnknown: Bool = false) throws {
+  private func write(
+    _ order: any OrderedRecords, _ logs: OpenLogs, _ operations: OperationNames, isUnknown: Bool = false
+  ) throws {
     Heap.keepToTheEnd(order)
-    let output = OrderOutput(
-      order: order, isUnknown: isUnknown, keyText: hex ? { $0.description } : { KeyIdentifier.encode($0) })
-    try text ? output.writeText() : output.writeRecords(stream)
+    var output = OrderOutput(try form(), logs, operations, isUnknown: isUnknown)
+    try output.write(order)
+    try output.end()
+  }
+
+  private func form() throws -> OrderOutput.Form {
+    text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode)
   }
 }

@@ -21,7 +21,8 @@ struct StoredOrder: OrderedRecords {
   private static let stepCount = 1024
   private static let stepByteCount = 4 << 20
 
-  private let logs: OpenLogs
+  let logs: OpenLogs
+  let operations: OperationNames
   private let outline: OrderOutline
   private let sources: [Fixed32: Source]
   let passed: [StreamRecord]
@@ -33,7 +34,7 @@ struct StoredOrder: OrderedRecords {
   init(_ options: LogSources, in store: Corestore) throws {
     let logs = try OpenLogs(options, in: store)
     self.logs = logs
-    (outline, sources, passed) = try store.read {
+    (outline, sources, passed, operations) = try store.read {
       let base = try options.base.open(store)
       let outline = try base.orderOutline()
       base.warnOfLateStart(at: outline.systemLength)
@@ -43,12 +44,8 @@ struct StoredOrder: OrderedRecords {
         guard let log = try inputs[key] ?? logs.log(key) else { continue }
         sources[key] = Source(log: log, fork: log.fork)
       }
-      let cores = logs.inputs.map { log in
-        var core = StreamCore(core: log.key, length: log.length, fork: log.fork)
-        core.manifest = logs.manifest(log.key)?.encoded()
-        return StreamRecord.core(core)
-      }
-      return (outline, sources, cores)
+      let cores = logs.inputs.map { StreamRecord.core(logs.record($0.key, length: $0.length, fork: $0.fork)) }
+      return (outline, sources, cores, OperationNames(base))
     }
   }
 

@@ -22,8 +22,13 @@ final class BlockSource: BlockOrigin {
 
   /// Selects a range of blocks in the current state of the log.
   ///
-  /// - Parameter name: the name of the log in the store.
-  init(_ log: Hypercore, as text: String, in store: Corestore, range: BlockRange, name: String?, follows: Bool) throws {
+  /// - Parameters:
+  ///   - name: the name of the log in the store.
+  ///   - nodeName: the name of the node that writes it.
+  init(
+    _ log: Hypercore, as text: String, in store: Corestore, range: BlockRange, name: String?, nodeName: String?,
+    follows: Bool
+  ) throws {
     self.log = log
     self.text = text
     self.store = store
@@ -38,6 +43,7 @@ final class BlockSource: BlockOrigin {
     fork = head.fork
     var record = StreamCore(core: log.key, length: head.length, fork: head.fork)
     record.name = name
+    record.nodeName = nodeName
     record.byteLength = head.byteLength
     record.manifest = log.manifest?.encoded()
     record.treeHash = head.rootHash

@@ -2,7 +2,9 @@ import ArgumentParser
 import ByteCoding
 import Corestore
 import Hypercore
+import HypercoreCrypto
 import RecordStream
+import RegistryNode
 import StoreToolKit
 import ToolKit
 
@@ -29,6 +31,11 @@ struct CatCommand: ParsableCommand {
   @Flag(name: [.customShort("f"), .customLong("follow")], help: "Also write blocks that are appended later.")
   var follow = false
 
+  @Flag(
+    name: .customLong("writers"),
+    help: "Write the logs of all writers of the base that a log belongs to (default: the registry).")
+  var writers = false
+
   @Option(
     name: [.customShort("r"), .customLong("range")], parsing: .unconditional,
     help: ArgumentHelp("Only these blocks: 3..7, 3.., ..7, -10.., or one.", valueName: "range"))
@@ -47,7 +54,9 @@ struct CatCommand: ParsableCommand {
 
   func validate() throws {
     if archive != nil, follow { throw ValidationError("an archive does not grow: --follow is for a store") }
-    if log.isEmpty, archive == nil { throw ValidationError("a log is needed") }
+    if log.isEmpty, archive == nil, !writers { throw ValidationError("a log is needed") }
+    if writers, archive != nil { throw ValidationError("--writers is for a store") }
+    if writers, log.count > 1 { throw ValidationError("--writers takes one log of the base, or none") }
     if [records.null, records.lengthPrefixed, raw, isStream].count(where: { $0 }) > 1 {
       throw ValidationError("only one of --null, --length-prefixed, --raw and --json or --frames can be given")
     }
@@ -64,22 +73,25 @@ struct CatCommand: ParsableCommand {
     // Only records of hc-stream(5) have an end record to write.
     let termination = follow && isStream ? try Signals.catchEndOfStream() : -1
     // Read all heads in one transaction, so that references between the logs are complete.
-    let sources = try store.read {
-      let names = isStream ? try LogNames(store) : nil
-      return try log.map { reference in
-        let found = try reference.find(in: store)
-        found.warnOfConflict(as: reference.text)
-        return try BlockSource(
-          found, as: reference.text, in: store, range: selected, name: names?[found.key], follows: follow)
+    var base = writers ? try BaseWriters(of: logOfBase(in: store), in: store) : nil
+    var sources = try store.read {
+      try self.sources(base?.next().map { ($0, nil) } ?? log.map { (try $0.find(in: store), $0.text) }, selected, store)
+    }
+    guard let watcher else {
+      for source in sources {
+        try writer.open(source.record)
+        try source.copy(to: writer)
       }
+      return try writer.end()
     }
-    for source in sources {
-      try writer.open(source.record)
-      try source.copy(to: writer)
-    }
-    guard let watcher else { return try writer.end() }
+    // The stream has no end, so a reader learns from these records when it has caught up.
+    for source in sources { try writer.open(source.record) }
+    for source in sources { try source.copy(to: writer) }
     try writer.flush()
     while Signals.termination == nil {
+      let joined = try store.read { try self.sources(base?.next().map { ($0, nil) } ?? [], .all, store) }
+      for source in joined { try writer.open(source.record) }
+      sources += joined
       for source in sources {
         if let length = try source.update() { try writer.truncate(source, to: length) }
         try source.copy(to: writer)
@@ -90,6 +102,29 @@ struct CatCommand: ParsableCommand {
     }
     try writer.end()
     try Signals.passOnTermination()
+  }
+
+  private func logOfBase(in store: Corestore) throws -> Hypercore {
+    if let named = log.first { return try named.find(in: store) }
+    guard let key = try RegistryNode.baseKey(in: store) else {
+      throw ToolError(
+        .negative, "the store holds no registry", hint: "name a log of another base, or give the key of the base")
+    }
+    return try store.get(key: key, isReadOnly: true)
+  }
+
+  /// - Parameter logs: each with the text by which the user named it.
+  private func sources(_ logs: [(Hypercore, String?)], _ range: BlockRange, _ store: Corestore) throws -> [BlockSource]
+  {
+    guard !logs.isEmpty else { return [] }
+    let names = isStream ? try LogNames(store) : nil
+    let nodes = try isStream && logs.contains { try $0.0.baseKey() != nil } ? StoredNodeNames.all(in: store) : [:]
+    return try logs.map { log, given in
+      let text = given ?? KeyIdentifier.encode(log.key)
+      log.warnOfConflict(as: text)
+      return try BlockSource(
+        log, as: text, in: store, range: range, name: names?[log.key], nodeName: nodes[log.key], follows: follow)
+    }
   }
 
   private func run(archive: String) throws {

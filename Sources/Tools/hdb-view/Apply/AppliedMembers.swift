@@ -29,6 +29,11 @@ struct AppliedMembers: Hashable {
     if known.contains(key) { indexers.insert(key) } else { pending.insert(key) }
   }
 
+  mutating func addPlainWriter(_ key: Fixed32) {
+    members.insert(key)
+    indexers.remove(key)
+  }
+
   mutating func remove(_ key: Fixed32) {
     members.remove(key)
     indexers.remove(key)
@@ -63,6 +68,7 @@ final class MembershipHost: RegistryHost {
   init(_ membership: AppliedMembers) { self.membership = membership }
 
   func addIndexer(_ key: Fixed32) { membership.addIndexer(key) }
+  func addPlainWriter(_ key: Fixed32) { membership.addPlainWriter(key) }
   func removeWriter(_ key: Fixed32) { membership.remove(key) }
   func isRemovable(_ key: Fixed32) -> Bool { membership.isRemovable(key) }
 }

@@ -1,4 +1,5 @@
 import CompactEncoding
+import Hypercore
 import HypercoreCrypto
 import RecordStream
 
@@ -25,7 +26,13 @@ struct AppliedState: Hashable {
     digest = hasher.finalize32()
   }
 
-  var key: [UInt8] { (0..<8).map { UInt8(truncatingIfNeeded: nodes >> (56 - 8 * UInt64($0))) } }
+  var key: [UInt8] { nodes.sortableBytes }
+
+  /// The stored states after so many nodes, in their order.
+  static func all(of log: Hypercore, in range: Range<UInt64> = 0..<1 << 56) throws -> [AppliedState] {
+    try log.locals(from: range.lowerBound.sortableBytes, to: range.upperBound.sortableBytes)
+      .compactMap { try AppliedState(key: $0.key, value: $0.value) }
+  }
 
   init() {}
 
@@ -35,6 +42,11 @@ struct AppliedState: Hashable {
     self = try AppliedState(decoding: value)
     nodes = key.reduce(0) { $0 << 8 | UInt64($1) }
   }
+}
+
+extension UInt64 {
+  /// Eight bytes that sort as the number does.
+  var sortableBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
 }
 
 extension AppliedState: CompactEncodable, CompactDecodable {

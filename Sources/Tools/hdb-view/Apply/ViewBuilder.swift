@@ -12,8 +12,8 @@ import ToolKit
 ///
 /// Applies the rule as a base does: one atomic batch at a time, and each operation as a transaction of the database.
 /// Incoming nodes are first compared with those already applied. Equal nodes change nothing; where the order differs,
-/// the log is truncated to the last common position. A state is stored at every commit, and after every batch whose
-/// position is not final. If another program has removed blocks of the log, it is rebuilt from the first node.
+/// the log is truncated to the last common position. A state is stored at every commit, and around every batch whose
+/// position is not final, until a live order says that it is. If another program has removed blocks of the log, it is rebuilt from the first node.
 final class ViewBuilder {
   /// The limits of a commit: the number of nodes, and the bytes of their blocks.
   private static let nodesPerCommit = 1000
@@ -21,9 +21,11 @@ final class ViewBuilder {
 
   private let store: Corestore
   private let log: Hypercore
-  private let view: RegistryView
+  private let logName: String
+  private var view: RegistryView
+  private let programs: any OperationPrograms
   private(set) var rule = RegistryApply()
-  /// The state of the log after the last commit.
+  /// The state from which the next commit continues.
   private(set) var state = AppliedState()
   /// Later states of the log, while incoming nodes are compared with them.
   private var ahead: ArraySlice<AppliedState>
@@ -35,22 +37,35 @@ final class ViewBuilder {
   private var position: UInt64?
   /// Whether blocks of the log were removed, so that it must be rebuilt.
   private var isBroken = false
+  /// Whether the log goes on after ``state``. The commit that replaces that end removes it, so that readers never miss
+  /// records that only have another place.
+  private var hasOldEnd = false
+  /// The ``AppliedMark`` as this program has last seen it.
+  private var mark: [UInt8]?
+  /// Names of nodes for the next commit.
+  private var names: [Fixed32: String] = [:]
+  /// The position of the last state that ``settle(indexedLength:)`` has kept.
+  private var lastKept: UInt64 = 0
 
   /// - Parameter name: the name or key that the user gave.
   /// - Throws: ``ToolError`` when this tool did not make the log.
-  init(_ log: Hypercore, as name: String, in store: Corestore) throws {
+  init(_ log: Hypercore, as name: String, in store: Corestore, programs: any OperationPrograms) throws {
     self.store = store
     self.log = log
+    self.programs = programs
+    logName = name
     view = RegistryView(log)
-    (ahead, isBroken) = try store.read {
-      let states = try log.locals().compactMap { try AppliedState(key: $0.key, value: $0.value) }
+    (ahead, isBroken, mark) = try store.read {
+      let states = try AppliedState.all(of: log)
       let made = states.last?.viewLength ?? 0
-      let mark = try log.local(AppliedMark.key).map { try AppliedMark(decoding: $0) }
+      let stored = try log.local(AppliedMark.key)
+      let mark = try stored.map { try AppliedMark(decoding: $0) }
       let isForeign = try mark.map { try $0.digest == states.last?.digest && $0.treeHash != log.treeHash() } ?? false
       guard log.length <= made, log.length < made || !isForeign else { throw Self.foreign(name, log.length, made) }
       let isBroken = try log.length < made || !log.has(0..<made)
-      return (isBroken ? [] : states[...], isBroken)
+      return (isBroken ? [] : states[...], isBroken, stored)
     }
+    hasOldEnd = isBroken
     guard isBroken else { return }
     Messages.warning(
       "another program truncated or cleared blocks of \(name): rebuilding it from the first log entry")
@@ -66,6 +81,9 @@ final class ViewBuilder {
   }
 
   var hasBegun: Bool { position != nil }
+
+  /// Takes the names of nodes, by the keys of their logs.
+  func name(_ nodes: [Fixed32: String]) { names.merge(nodes) { $1 } }
 
   func add(_ node: StreamNode) throws {
     if position == nil { try start(at: node.index ?? 0) }
@@ -89,14 +107,27 @@ final class ViewBuilder {
   func truncate(to length: UInt64) throws {
     try finish()
     guard length < state.nodes else { return }
-    let states = try log.locals().compactMap { try AppliedState(key: $0.key, value: $0.value) }
-    guard let target = length == 0 ? AppliedState() : states.last(where: { $0.nodes == length }) else {
+    guard let target = try length == 0 ? AppliedState() : AppliedState.all(of: log, in: length..<length + 1).first
+    else {
       throw ToolError(
         .integrity, "the order has changed from log entry \(length) on, although these log entries were final",
         hint: "apply the whole order to a new log")
     }
-    try change { try goBack(to: target) }
-    position = length
+    (state, hasOldEnd, position) = (target, true, length)
+    lastKept = min(lastKept, length)
+  }
+
+  /// Ends an update of a live order, and drops the states that no change of the order can return to. A few stay, for
+  /// the comparison in the next run.
+  func settle(indexedLength: UInt64) throws {
+    try finish()
+    var dropped: [AppliedState] = []
+    let end = min(indexedLength, state.nodes)
+    for old in try AppliedState.all(of: log, in: min(lastKept + 1, end)..<end) {
+      if old.nodes - lastKept < Self.nodesPerCommit { dropped.append(old) } else { lastKept = old.nodes }
+    }
+    guard !dropped.isEmpty else { return }
+    try store.write(durability: .relaxed) { for old in dropped { try log.setLocal(old.key, nil) } }
   }
 
   /// Applies the remaining nodes at the end of the order, and removes what the log contains beyond them.
@@ -147,52 +178,77 @@ final class ViewBuilder {
 
   /// From this position on, the order differs from the log: truncates the log and applies the new nodes.
   private func leave() throws {
-    try change { try goBack(to: state) }
-    ahead = []
+    (ahead, hasOldEnd) = ([], true)
     try commit()
   }
 
   /// Changes the log and the state together, or neither.
   private func change(_ body: () throws -> Void) throws {
     let before = state
-    do { try store.write(body) } catch {
+    do {
+      mark = try store.write {
+        guard try log.local(AppliedMark.key) == mark else {
+          throw ToolError(
+            .refused, "another `hdb-view apply` has changed \(logName) meanwhile", hint: "--log names another log")
+        }
+        try body()
+        let new = try AppliedMark(digest: state.digest, treeHash: log.treeHash()).encoded()
+        try log.setLocal(AppliedMark.key, new)
+        return new
+      }
+    } catch {
       state = before
       throw error
     }
   }
 
-  private func goBack(to target: AppliedState) throws {
-    for (key, value) in try log.locals() {
-      if let other = try AppliedState(key: key, value: value), other.nodes > target.nodes { try log.setLocal(key, nil) }
-    }
-    if log.length > target.viewLength { try log.truncate(to: target.viewLength) }
-    state = target
+  private func removeOldEnd() throws {
+    for old in try AppliedState.all(of: log, in: state.nodes + 1..<1 << 56) { try log.setLocal(old.key, nil) }
+    try AppliedWriters(log: log).truncate(to: state.viewLength)
+    if log.length > state.viewLength { try log.truncate(to: state.viewLength) }
+    // The new order may be that of another database.
+    if log.length == 0 { view = RegistryView(log) }
   }
 
   // MARK: Applying
 
   private func commit() throws {
-    guard let end = try waiting.lastIndex(where: { try message(of: $0).batch <= 1 }) else { return }
+    let count = try waiting.lastIndex { try message(of: $0).batch <= 1 }.map { $0 + 1 } ?? 0
+    guard count > 0 || hasOldEnd else { return }
     try change {
-      if isBroken { try goBack(to: AppliedState()) }
-      let host = MembershipHost(state.membership)
-      var batch: [[UInt8]] = []
-      for node in waiting[...end] {
-        let message = try message(of: node)
-        state.add(node)
-        if host.membership.link(node.core), let value = message.value { batch.append(value) }
-        if message.batch > 1 { continue }
-        for value in batch { try rule.apply(value, to: view, host: host) }
-        batch.removeAll(keepingCapacity: true)
-        if node.indexed == false { try store(host.membership) }
-      }
-      try store(host.membership)
-      try log.setLocal(AppliedMark.key, AppliedMark(digest: state.digest, treeHash: log.treeHash()).encoded())
+      if hasOldEnd { try removeOldEnd() }
+      try apply(waiting[..<count])
+      for (writer, name) in names { try AppliedWriters(log: log).note(name, of: writer) }
     }
-    isBroken = false
-    applied += UInt64(end + 1)
-    waiting.removeSubrange(...end)
+    (isBroken, hasOldEnd, names) = (false, false, [:])
+    applied += UInt64(count)
+    waiting.removeFirst(count)
     waitingBytes = waiting.reduce(0) { $0 + $1.block.count }
+  }
+
+  /// Applies whole atomic batches.
+  private func apply(_ nodes: ArraySlice<StreamNode>) throws {
+    let (host, writers) = (MembershipHost(state.membership), AppliedWriters(log: log))
+    var lastWriter = try writers.writer(ofBlock: log.length)
+    var batch: [(value: [UInt8], origin: DatabaseRule.Origin)] = []
+    for (node, next) in zip(nodes, nodes.dropFirst().map(\.indexed) + [false]) {
+      let message = try message(of: node)
+      state.add(node)
+      if host.membership.link(node.core), let value = message.value {
+        let ticket = Ticket(writer: node.core, length: node.seq + 1)
+        batch.append((value, DatabaseRule.Origin(ticket, isFirst: state.nodes == 1 && node.seq == 0)))
+      }
+      if message.batch > 1 { continue }
+      let start = log.length
+      for (value, origin) in batch { try rule.apply(value, from: origin, to: view, host: host, programs: programs) }
+      batch.removeAll(keepingCapacity: true)
+      if log.length > start, node.core != lastWriter {
+        try writers.note(node.core, fromBlock: start)
+        lastWriter = node.core
+      }
+      // The order can change at the next place, or the commit ends here.
+      if next == false || node.indexed == false { try store(host.membership) }
+    }
   }
 
   private func store(_ membership: AppliedMembers) throws {

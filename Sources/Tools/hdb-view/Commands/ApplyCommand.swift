@@ -4,12 +4,13 @@ import Corestore
 import Hypercore
 import RecordStream
 import Registry
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
 struct ApplyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "apply", abstract: "Build the registry's view from ordered log entries.",
+    commandName: "apply", abstract: "Build the view of a database from ordered log entries.",
     discussion: "Reads the log entries that `ab-linearize order` writes, and applies their operations to a log.")
 
   @OptionGroup var location: StoreLocation
@@ -20,14 +21,21 @@ struct ApplyCommand: ParsableCommand {
     name: .customLong("log"), help: ArgumentHelp("The log of the view, created if missing.", valueName: "name"))
   var log = RegistryView.name
 
+  @Flag(name: .customLong("answer"), help: "Be the program of `ab-linearize follow --apply`, see ab-apply(5).")
+  var answer = false
+
   @Argument(help: "The file with the records; - or none means standard input.", completion: .file())
   var file = "-"
 
   func validate() throws {
     if log.isEmpty { throw ValidationError("--log takes a name") }
+    if answer, file != "-" || log != RegistryView.name || options.json || stream.frames {
+      throw ValidationError("--answer writes no log, and takes no file, --log, --json or --frames")
+    }
   }
 
   func run() throws {
+    if answer { return try RuleProgram(programs: programs()).run() }
     var reader = try StreamReader(path: file)
     let store = try location.open(create: true)
     var builder: ViewBuilder?
@@ -47,6 +55,7 @@ struct ApplyCommand: ParsableCommand {
   /// - Parameter builder: set as soon as there is something to apply.
   private func apply(_ reader: inout StreamReader, in store: Corestore, _ builder: inout ViewBuilder?) throws {
     var progress = Progress("applied")
+    var names: [Fixed32: String] = [:]
     while true {
       if let builder, !reader.isReady { try builder.pause() }
       guard let record = try reader.next() else { break }
@@ -54,12 +63,15 @@ struct ApplyCommand: ParsableCommand {
       case .node(let node):
         let opened = try builder ?? open(in: store)
         builder = opened
+        if !names.isEmpty { opened.name(exchange(&names, with: [:])) }
         try opened.add(node)
         progress.advance()
       case .truncate(let truncation) where truncation.core == nil && truncation.view == nil:
         let opened = try builder ?? open(in: store)
         builder = opened
         try opened.truncate(to: truncation.length)
+      case .core(let core): names[core.core] = core.nodeName
+      case .other: if let order = StreamOrder(record) { try builder?.settle(indexedLength: order.indexedLength) }
       case .block:
         throw ToolError(
           .usage, "the records are blocks, not ordered log entries", hint: "`ab-linearize order --stdin` orders them")
@@ -75,8 +87,10 @@ struct ApplyCommand: ParsableCommand {
     let target =
       try reference.key == nil ? reference.existing(in: store) ?? folder.get(name: name) : reference.find(in: store)
     guard target.isWritable else { throw SessionError.notWritable }
-    return try ViewBuilder(target, as: log, in: store)
+    return try ViewBuilder(target, as: log, in: store, programs: programs())
   }
+
+  private func programs() throws -> StorePrograms { StorePrograms(folder: try location.resolve().path + "/programs") }
 
   private func report(_ builder: ViewBuilder, in store: Corestore) throws {
     let (key, head) = try builder.head()

@@ -20,16 +20,17 @@ struct CountCommand: ParsableCommand {
   var terms: [String] = []
 
   func run() throws {
-    let specification = try view.specification()
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let reading = try opened.reading(at: version.at)
+    let specification = reading.specification
     let (entry, terms) = try filter.target(terms, in: specification)
     let range = try bounds.bounds(entry, terms)
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
     let count = try opened.read {
-      let database = try state.database(specification, at: state.length(version.at, specification))
+      try reading.checkIsComplete(entry)
+      let database = reading.database
       if filter.isExact {
         return try range == Bounds()
-          ? state.count(entry.name, of: database) : database.count(entry.name, range)
+          ? reading.state.count(entry.name, of: database) : database.count(entry.name, range)
       }
       var records = try database.find(entry.name, range)
       var count = 0

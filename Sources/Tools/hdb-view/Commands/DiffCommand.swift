@@ -17,9 +17,9 @@ struct DiffCommand: ParsableCommand {
   var after: LengthArgument?
 
   func run() throws {
-    let specification = try view.specification()
     let opened = try OpenView(location, view, isPast: before.isNumber && after?.isNumber == true)
     let state = try opened.current()
+    let specification = try opened.read { try opened.specification(of: state) }
     let writer = ChangeWriter(specification, options)
     var differences = try opened.read {
       let (left, right) = (try state.length(before, specification), try state.length(after, specification))

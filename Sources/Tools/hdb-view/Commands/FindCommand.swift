@@ -26,15 +26,16 @@ struct FindCommand: ParsableCommand {
   }
 
   func run() throws {
-    let specification = try view.specification()
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let reading = try opened.reading(at: version.at)
+    let specification = reading.specification
     let (entry, terms) = try filter.target(terms, in: specification)
     let range = try bounds.bounds(entry, terms)
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
     let writer = RecordWriter(entry, specification, options)
     var records = try opened.read {
-      try state.database(specification, at: state.length(version.at, specification))
-        .find(entry.name, range, reverse: order.reverse, limit: filter.isExact ? order.limit : nil)
+      try reading.checkIsComplete(entry)
+      return try reading.database.find(
+        entry.name, range, reverse: order.reverse, limit: filter.isExact ? order.limit : nil)
     }
     var left = order.limit ?? .max
     try opened.forEach({ left > 0 ? try records.next(passing: filter) : nil }) {

@@ -30,14 +30,13 @@ struct GetCommand: ParsableCommand {
   }
 
   func run() throws {
-    let specification = try view.specification()
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let reading = try opened.reading(at: version.at)
+    let specification = reading.specification
     let entry = try specification.collection(named: collection)
     let queries = try queries(entry)
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
     let found = try opened.read { () -> Value? in
-      let database = try state.database(specification, at: state.length(version.at, specification))
-      for query in queries { if let record = try database.get(entry.name, query) { return record } }
+      for query in queries { if let record = try reading.database.get(entry.name, query) { return record } }
       return nil
     }
     opened.end()

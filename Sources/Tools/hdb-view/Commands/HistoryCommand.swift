@@ -31,36 +31,35 @@ struct HistoryCommand: ParsableCommand {
   var name: String?
 
   func run() throws {
-    let specification = try view.specification()
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let reading = try opened.reading(at: version.at)
+    let specification = reading.specification
     let entry = try collection.map { try specification.collection(named: $0) }
     var key = try name.map { name in
-      try PrimaryKey(name, entry ?? specification.onlyCollection())
+      try PrimaryKey(name, entry ?? specification.collection(named: nil))
     }
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
     let writer = ChangeWriter(specification, options)
     let (database, blocks) = try opened.read {
-      let length = try state.length(version.at, specification)
+      let (length, database) = (reading.length, reading.database)
       guard let blocks = range.resolve(length: length) else {
         throw ToolError(.negative, "there is no such block: the view has \(counted(length, "block"))")
       }
-      let database = state.database(specification, at: length)
       try key?.settle(in: database)
       return (database, blocks)
     }
     func forEachChange(
-      from start: UInt64, reverse: Bool, limit: Int, _ body: (ChangeIterator.Change) throws -> Void
+      from start: UInt64, reverse: Bool, limit: Int, _ body: (AuthoredChange) throws -> Void
     ) throws {
       var changes = try opened.read {
         try database.changes(Bounds(gte: Int64(start), lt: Int64(blocks.upperBound)), reverse: reverse)
       }
       var left = limit
-      func next() throws -> ChangeIterator.Change? {
+      func next() throws -> AuthoredChange? {
         while left > 0, let change = try changes.next() {
           if let entry, !change.collection.isExactly(entry.name) { continue }
           if let key, !key.matches(change) { continue }
           left -= 1
-          return change
+          return try AuthoredChange(change, in: reading.state)
         }
         return nil
       }
@@ -69,7 +68,9 @@ struct HistoryCommand: ParsableCommand {
     var start = blocks.lowerBound
     if let tail {
       start = blocks.upperBound
-      try forEachChange(from: blocks.lowerBound, reverse: true, limit: Int(clamping: tail)) { start = $0.sequence }
+      try forEachChange(from: blocks.lowerBound, reverse: true, limit: Int(clamping: tail)) {
+        start = $0.change.sequence
+      }
     }
     try forEachChange(from: start, reverse: order.reverse, limit: order.limit ?? .max) { try writer.write($0) }
     try writer.flush()

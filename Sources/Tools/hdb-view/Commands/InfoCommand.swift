@@ -3,6 +3,7 @@ import CompactEncoding
 import HyperDB
 import Hypercore
 import JSON
+import Registry
 import ToolKit
 
 struct InfoCommand: ParsableCommand {
@@ -16,13 +17,12 @@ struct InfoCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   func run() throws {
-    let specification = try view.specification()
     let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
-    let (length, hash, entries) = try opened.read {
-      let length = try state.length(version.at, specification)
-      let database = state.database(specification, at: length)
-      return (length, try state.treeHash(at: length), try entryCount(state, database, specification))
+    let reading = try opened.reading(at: version.at, readsRecords: false)
+    let specification = reading.specification
+    let (state, length) = (reading.state, reading.length)
+    let (hash, entries) = try opened.read {
+      (try state.treeHash(at: length), try entryCount(state, reading.database, specification))
     }
     let output = Output.standard()
     if options.json {
@@ -34,6 +34,10 @@ struct InfoCommand: ParsableCommand {
       object["treeHash"] = .string(hash.description)
       object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
       object["version"] = .integer(Int64(specification.database.definition.version))
+      if let own = specification.definition {
+        object["schemaName"] = .string(own.name)
+        object["schemaVersion"] = .integer(Int64(own.version))
+      }
       try output.line(.object(object))
     } else {
       var table = Table()
@@ -42,8 +46,14 @@ struct InfoCommand: ParsableCommand {
       table.add("length", "\(length)")
       table.add("signed length", "\(min(length, state.signedLength))")
       table.add("tree hash", hash.description)
-      table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
-      table.add("definition", "version \(specification.database.definition.version)")
+      let own = specification.definition
+      table.add(
+        own == nil ? "entries" : "records", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
+      if let own {
+        table.add("schema", "\(own.name), version \(own.version)")
+      } else {
+        table.add("definition", "version \(specification.database.definition.version)")
+      }
       try table.write(to: output)
     }
     try output.flush()

@@ -31,15 +31,15 @@ struct ScanCommand: ParsableCommand {
 
   func run() throws {
     if raw { return try scanRaw() }
-    let specification = try view.specification()
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let reading = try opened.reading(at: version.at)
+    let specification = reading.specification
     let entry = try collection.map { try specification.entry(named: $0) } ?? specification.onlyCollection()
     let range = try bounds.bounds(entry, [])
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
-    let state = try opened.current()
     let writer = RecordWriter(entry, specification, options)
     var records = try opened.read {
-      try state.database(specification, at: state.length(version.at, specification))
-        .find(entry.name, range, reverse: order.reverse, limit: order.limit)
+      try reading.checkIsComplete(entry)
+      return try reading.database.find(entry.name, range, reverse: order.reverse, limit: order.limit)
     }
     try opened.forEach({ try records.next() }) { try writer.write($0) }
     try writer.end()
@@ -54,7 +54,8 @@ struct ScanCommand: ParsableCommand {
     let output = Output.standard()
     var entries = try opened.read {
       // In a tree of another database, keys may only look like those of the registry's indexes.
-      let specification = view.view == nil || view.spec != nil ? try view.specification() : nil
+      let needsCheck = version.at?.isNumber == true && (view.view == nil || view.spec != nil)
+      let specification = needsCheck ? try opened.specification(of: state) : nil
       let length = try state.length(version.at, specification)
       return try Hyperbee(state.log).at(length).range(range, reverse: order.reverse, limit: order.limit)
     }

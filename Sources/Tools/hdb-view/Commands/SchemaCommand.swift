@@ -1,27 +1,27 @@
 import ArgumentParser
+import Glibc
 import HyperDB
 import Hyperdispatch
 import Hyperschema
 import JSON
+import Registry
 import ToolKit
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema", abstract: "Check a definition, and print its collections, indexes and operations.")
 
-  @Option(
-    name: .customLong("spec"),
-    help: ArgumentHelp("The folder with schema.json and db.json (default: the registry's).", valueName: "dir"),
-    completion: .directory)
-  var spec: String?
-
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var view: ViewOptions
+  @OptionGroup var peers: PeerOptions
+  @OptionGroup var version: VersionOptions
   @OptionGroup var options: OutputOptions
 
   @Argument(help: "Print this file as it is: schema, db or dispatch.")
   var file: FileArgument?
 
   func run() throws {
-    let specification = try spec.map { try Specification(directory: $0) } ?? Specification.registry
+    let specification = try specification()
     let output = Output.standard()
     if let file {
       guard let text = specification.texts[file.file] else {
@@ -33,6 +33,7 @@ struct SchemaCommand: ParsableCommand {
       for file in DefinitionFile.allCases {
         if let text = specification.texts[file] { object[file.name] = try? JSON(parsingExactly: Array(text.utf8)) }
       }
+      if let own = specification.definition { object["description"] = own.description }
       try output.line(.object(object))
     } else {
       try summary(specification, output)
@@ -40,7 +41,24 @@ struct SchemaCommand: ParsableCommand {
     try output.flush()
   }
 
+  private func specification() throws -> Specification {
+    if let folder = view.spec { return try Specification(directory: folder) }
+    let opened: OpenView
+    do { opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true) } catch let error
+      as ToolError
+      where !location.isNamed && view.view == nil && peers.peers.isEmpty && (error.status == .negative || !hasStore)
+    {
+      // The registry's definition needs no store.
+      return .registry
+    }
+    defer { opened.end() }
+    return try opened.reading(at: version.at).specification
+  }
+
+  private var hasStore: Bool { (try? location.resolve().path).map { access($0 + "/store.db", F_OK) == 0 } == true }
+
   private func summary(_ specification: Specification, _ output: Output) throws {
+    if let own = specification.definition { try output.line("database \(own.name), version \(own.version)") }
     let definition = specification.database.definition
     try output.line(
       "schema version \(specification.types.schema.version), database version \(definition.version)"

@@ -24,24 +24,28 @@ struct WatchCommand: ParsableCommand {
   }
 
   func run() throws {
-    let specification = try view.specification()
     // Made before the first read, so that no commit in between is missed.
     let watcher = StoreWatcher(directory: try location.resolve().path)
     let clock = ContinuousClock()
     let deadline = timeout.map { clock.now + .milliseconds($0.milliseconds) }
     let opened = try OpenView(location, view)
-    let writer = ChangeWriter(specification, options)
-    var known = try KnownLengths(opened.current(), from: version.at, specification, opened)
+    let first = try opened.reading(at: version.at)
+    var known = try opened.read { try KnownLengths(first.state, from: first.length) }
     var left = count ?? Int.max
     while true {
       let state = try opened.current()
-      let change = try opened.read { try known.take(state) }
+      let (change, specification) = try opened.read {
+        let change = try known.take(state)
+        // Any new block may hold another definition.
+        return (change, change.start < state.length ? try opened.specification(of: state) : first.specification)
+      }
+      let writer = ChangeWriter(specification, options)
       if change.isTruncation { try writer.truncate(to: change.start) }
       var changes = try opened.read {
         try state.database(specification, at: state.length).changes(
           Bounds(gte: Int64(change.start)), limit: left == Int.max ? nil : left)
       }
-      try opened.forEach({ try changes.next() }) { change in
+      try opened.forEach({ try changes.next().map { try AuthoredChange($0, in: state) } }) { change in
         left -= 1
         try writer.write(change)
       }

@@ -8,14 +8,9 @@ struct KnownLengths {
   private var known: [(length: UInt64, hash: Fixed32)] = []
 
   /// Changes after the length `start` will be printed.
-  init(
-    _ state: ViewState, from start: LengthArgument?, _ specification: Specification, _ opened: OpenView
-  ) throws {
-    try opened.read {
-      let length = try state.length(start, specification)
-      for length in Set([min(length, state.signedLength), length]).sorted() {
-        known.append((length, try state.treeHash(at: length)))
-      }
+  init(_ state: ViewState, from start: UInt64) throws {
+    for length in Set([min(start, state.signedLength), start]).sorted() {
+      known.append((length, try state.treeHash(at: length)))
     }
   }
 

@@ -1,7 +1,6 @@
 import Autobase
 import CompactEncoding
 import Corestore
-import HyperDB
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
@@ -18,6 +17,8 @@ import TransportToolKit
 final class OpenView {
   private let source: Source
   private let encryption: EncryptionOptions
+  /// The definition of `--spec`.
+  private let given: Specification?
   /// Tells whether a stored view has ended; nil when that does not matter.
   private var present: PresentViews?
 
@@ -31,6 +32,7 @@ final class OpenView {
   /// - Parameter isPast: whether only states at given lengths are read, which a view that has ended has as well.
   init(_ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions? = nil, isPast: Bool = false) throws {
     encryption = options.encryption
+    given = try options.spec.map { try Specification(directory: $0) }
     if let peers, let view = try Self.connect(location, options, peers, isPast: isPast) {
       source = .peers(view)
       return
@@ -154,6 +156,39 @@ final class OpenView {
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
   }
 
+  /// The database at the length that `--at` selects.
+  ///
+  /// - Parameter readsRecords: false if the command is of use without the definition.
+  func reading(at argument: LengthArgument?, readsRecords: Bool = true) throws -> Reading {
+    let state = try current()
+    return try read {
+      let newest = try specification(of: state, readsRecords: readsRecords)
+      let length = try state.length(argument, newest)
+      let isNewest = length == state.length || newest.definition == nil
+      return Reading(state, at: length, try isNewest ? newest : specification(of: state, at: length))
+    }
+  }
+
+  /// The definition of `--spec`, or else the one in the view. Call it while reading.
+  ///
+  /// - Parameter length: nil for the newest one, which reads all earlier records.
+  func specification(of state: ViewState, at length: UInt64? = nil, readsRecords: Bool = true) throws -> Specification {
+    if let given { return given }
+    let view = DatabaseView(state.log, initial: .registry)
+    do { return Specification(try length.map { try view.definition(at: $0) } ?? view.definition()) } catch let error
+      as LogError
+    {
+      // The first definition is the first record, and its key begins like that of every note.
+      let first = try? Hyperbee(state.log).get(sequence: 1).key
+      guard readsRecords, first == nil || first?.first == 0xfb else { return .registry }
+      // A node gets the blocks soon. A copy may have only those that a reader of a registry once needed.
+      guard first == nil, case .log = source else { throw error }
+      Messages.warning(
+        "the blocks that would hold a schema are not stored here: reading the view as that of a registry")
+      return .registry
+    }
+  }
+
   func current() throws -> ViewState {
     try read {
       switch source {
@@ -161,110 +196,31 @@ final class OpenView {
         try node.base.reload()
         let view = try node.base.view(RegistryView.name)
         let core = try node.store.get(key: view.key, isReadOnly: true)
-        return try ViewState(name: RegistryView.name, core, log: view.snapshot())
+        var state = try ViewState(name: RegistryView.name, core, log: view.snapshot())
+        state.writers = try writers(of: node)
+        return state
       case .log(let reference, let name, let store):
         let core = try reference.find(in: store)
         try present?.check(core)
-        return try ViewState(name: name, core, log: nil, cipher: encryption.cipher(core.manifest))
+        var state = try ViewState(name: name, core, log: nil, cipher: encryption.cipher(core.manifest))
+        if try core.local(AppliedMark.key) != nil {
+          state.writers = AppliedWriters(log: core)
+        } else if let node = present?.node, try node.base.view(RegistryView.name).key == core.key {
+          state.writers = try writers(of: node)
+        }
+        return state
       case .peers(let view): return try ViewState(view, cipher: encryption.cipher(view.manifest()))
       }
     }
   }
 
-  /// Prints what was fetched from peers, if --verbose was given.
-  func end() { if case .peers(let view) = source { view.tell() } }
-}
-
-struct ViewState {
-  let name: String?
-  let key: Fixed32
-  let log: any ReadableLog
-  let signedLength: UInt64
-  private let hash: (UInt64) throws -> Fixed32
-  /// The number of entries of a registry that its node has stored with the view.
-  private let counted: EntryCount?
-
-  /// The state that peers have. All of it is signed.
-  init(_ view: SparseView, cipher: (any BlockEncryption)?) throws {
-    name = nil
-    key = view.key
-    let log = try view.log()
-    self.log = cipher == nil ? log : DecryptedLog(log, cipher)
-    signedLength = log.length
-    hash = { try view.treeHash(at: $0) }
-    counted = nil
-    try checkFormat()
-  }
-
-  /// - Parameters:
-  ///   - log: the blocks, unless they are read as they are stored.
-  ///   - cipher: decrypts the blocks; nil when they are not encrypted.
-  init(name: String?, _ core: Hypercore, log: (any ReadableLog)?, cipher: (any BlockEncryption)? = nil) throws {
-    self.name = name
-    key = core.key
-    signedLength = core.length
-    // Blocks that are not signed yet are in a draft.
-    let session = try core.draftNames().contains("batch") ? core.session(named: "batch") : core
-    let tip = try session.snapshotSession()
-    self.log = log ?? (cipher == nil ? tip : DecryptedLog(tip, cipher))
-    hash = { try tip.treeHash(at: $0) }
-    counted = try EntryCount(storedWith: core)
-    try checkFormat()
-  }
-
-  private func checkFormat() throws {
-    guard log.length > 0, try !Hyperbee.isHyperbee(log) else { return }
-    throw ToolError(
-      .incompatible, "the log holds no database",
-      hints: [
-        "`hc-log cat` shows what it holds",
-        "a view of an encrypted base needs --encryption-key FILE and --base KEY, both with the right key",
-      ])
-  }
-
-  var length: UInt64 { log.length }
-
-  /// The hash of the roots of the Merkle tree over the first `length` blocks.
-  func treeHash(at length: UInt64) throws -> Fixed32 { try hash(length) }
-
-  /// The length that an option selects.
-  ///
-  /// - Parameter specification: used to check that a transaction ends there; nil to skip this check.
-  func length(_ argument: LengthArgument?, _ specification: Specification?) throws -> UInt64 {
-    switch argument {
-    case nil: return length
-    case .signed?: return signedLength
-    case .number(let number)?:
-      guard number <= length else {
-        throw ToolError(.negative, "the view has \(ToolKit.counted(length, "block")), not \(number)")
-      }
-      guard let specification, try !isBoundary(number, specification) else { return number }
-      throw ToolError(
-        .usage, "length \(number) lies inside a transaction", hint: try boundaryHint(number, specification))
+  private func writers(of node: RegistryNode) throws -> SystemWriters? {
+    guard node.base.encryptionKey == nil, try node.store.has(key: node.base.systemKey) else { return nil }
+    return SystemWriters(system: try node.store.get(key: node.base.systemKey, isReadOnly: true).tip()) {
+      (try? StoredNodeNames.all(of: node)) ?? [:]
     }
   }
 
-  func database(_ specification: Specification, at length: UInt64) -> HyperDB {
-    HyperDB(Hyperbee(log).at(length), specification.database)
-  }
-
-  /// The number of records of a collection, or of keys of an index.
-  func count(_ name: String, of database: HyperDB) throws -> Int {
-    try name.isExactly(EntryCount.collection)
-      ? EntryCount.count(database, from: counted) : database.count(name)
-  }
-
-  /// Whether a transaction ended at this length. Index keys are written before their record, so the last block of a
-  /// transaction never belongs to an index.
-  private func isBoundary(_ length: UInt64, _ specification: Specification) throws -> Bool {
-    if length <= 1 || length == self.length { return true }
-    return try specification.isRecord(Hyperbee(log).get(sequence: length - 1).key)
-  }
-
-  private func boundaryHint(_ length: UInt64, _ specification: Specification) throws -> String {
-    var (lower, upper) = (length - 1, length + 1)
-    while try !isBoundary(lower, specification) { lower -= 1 }
-    while try !isBoundary(upper, specification) { upper += 1 }
-    return "the nearest lengths are \(lower) and \(upper)"
-  }
+  /// Prints what was fetched from peers, if --verbose was given.
+  func end() { if case .peers(let view) = source { view.tell() } }
 }

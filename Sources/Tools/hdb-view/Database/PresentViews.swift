@@ -8,7 +8,8 @@ import RegistryNode
 /// Finds the present keys of the views of the bases that a store keeps.
 final class PresentViews {
   private let store: Corestore
-  private var node: RegistryNode?
+  /// The registry of the store, once one of its views was checked.
+  private(set) var node: RegistryNode?
 
   init(_ store: Corestore) { self.store = store }
 

@@ -2,6 +2,7 @@ import CompactEncoding
 import HyperDB
 import Hyperdispatch
 import Hyperschema
+import IndexEncoder
 import JSON
 import Registry
 import ToolKit
@@ -12,6 +13,8 @@ struct Specification {
   let types: FieldTypes
   let database: DatabaseSchema
   let dispatch: DispatchDefinition?
+  /// Nil unless it was found in the view.
+  private(set) var definition: Definition?
 
   static var registry: Specification {
     Specification(
@@ -20,6 +23,20 @@ struct Specification {
         .dispatch: RegistrySpecification.dispatchText,
       ], types: FieldTypes(RegistrySpecification.schema), database: RegistrySpecification.database,
       dispatch: RegistrySpecification.dispatch.definition)
+  }
+
+  init(_ definition: Definition) {
+    guard !definition.isRegistry else {
+      self = .registry
+      return
+    }
+    let dispatch = definition.dispatch.definition
+    self.init(
+      texts: [
+        .schema: definition.specification.schema.text(), .database: definition.database.definition.text,
+        .dispatch: dispatch.text,
+      ], types: FieldTypes(definition.types.schema), database: definition.database, dispatch: dispatch)
+    self.definition = definition
   }
 
   private init(
@@ -85,17 +102,26 @@ struct Specification {
 // MARK: Names
 
 extension Specification {
+  /// Whether a key in the bee does not belong to an index. It may belong to a record, or be unknown to this definition.
+  func isRecord(_ key: [UInt8]) -> Bool {
+    var reader = IndexKeyReader(key)
+    guard let id = try? reader.uint() else { return true }
+    return !database.definition.entries.contains { $0.id == id && $0.index != nil }
+  }
+
   var collections: [SpecificationEntry] { entries.filter { $0.definition.collection != nil } }
 
   var entries: [SpecificationEntry] {
     database.definition.entries.map { SpecificationEntry($0, self) }
   }
 
-  /// Finds a collection or index by its name, with or without the namespace.
+  /// Finds a collection or index by its name, with or without the namespace. An index may also go without the name of its
+  /// collection, as in calls: `by-type` for `entry-by-type`.
   func entry(named name: String) throws -> SpecificationEntry {
     let entries = entries
     if let exact = entries.first(where: { $0.name.isExactly(name) }) { return exact }
-    let found = entries.filter { $0.definition.name.isExactly(name) }
+    var found = entries.filter { $0.definition.name.isExactly(name) }
+    if found.isEmpty { found = entries.filter { $0.definition.name.isExactly("\($0.collection.name)-\(name)") } }
     if found.count == 1 { return found[0] }
     let names = (found.isEmpty ? entries : found).map(\.name).joined(separator: ", ")
     throw ToolError(
@@ -106,18 +132,19 @@ extension Specification {
 
   /// Finds a collection by name; without a name, the only one.
   func collection(named name: String?) throws -> SpecificationEntry {
-    guard let name else { return try onlyCollection() }
+    guard let name else { return try onlyCollection(option: " with --collection") }
     let entry = try entry(named: name)
     if entry.definition.collection != nil { return entry }
     throw ToolError(.usage, "\(entry.name) is an index, not a collection", hint: "`hdb-view find` searches indexes")
   }
 
-  func onlyCollection() throws -> SpecificationEntry {
+  /// - Parameter option: how the user names one, for the message.
+  func onlyCollection(option: String = "") throws -> SpecificationEntry {
     let collections = collections
     if collections.count == 1 { return collections[0] }
     if collections.isEmpty { throw ToolError(.usage, "the definition has no collection") }
     throw ToolError(
-      .usage, "there are several collections: name one",
+      .usage, "there are several collections: name one\(option)",
       hint: "there are \(collections.map(\.name).joined(separator: ", "))")
   }
 }

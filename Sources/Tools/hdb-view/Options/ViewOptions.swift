@@ -9,15 +9,11 @@ struct ViewOptions: ParsableArguments {
 
   @Option(
     name: .customLong("spec"),
-    help: ArgumentHelp("The folder with schema.json and db.json (default: the registry's).", valueName: "dir"),
+    help: ArgumentHelp("The folder with schema.json and db.json (default: the schema in the view).", valueName: "dir"),
     completion: .directory)
   var spec: String?
 
   @OptionGroup var encryption: EncryptionOptions
-
-  func specification() throws -> Specification {
-    try spec.map { try Specification(directory: $0) } ?? Specification.registry
-  }
 }
 
 struct VersionOptions: ParsableArguments {

@@ -3,7 +3,21 @@ import HyperDB
 import JSON
 import ToolKit
 
-/// Writes changes of records, one per line: the block, `put` or `del`, and the record.
+/// A change, with its writer as far as that is known.
+struct AuthoredChange {
+  let change: ChangeIterator.Change
+  let writer: Fixed32?
+  let nodeName: String?
+
+  init(_ change: ChangeIterator.Change, in state: ViewState) throws {
+    self.change = change
+    let writer = try state.writers?.writer(ofBlock: change.sequence)
+    self.writer = writer
+    nodeName = try writer.flatMap { try state.writers?.name(of: $0) }
+  }
+}
+
+/// Writes changes of records, one per line: the block, `put` or `del`, the record, and the node that wrote it.
 final class ChangeWriter {
   private let specification: Specification
   private let options: OutputOptions
@@ -16,17 +30,22 @@ final class ChangeWriter {
     entries = Dictionary(specification.collections.map { (ExactText($0.name), $0) }) { first, _ in first }
   }
 
-  func write(_ change: ChangeIterator.Change) throws {
+  func write(_ authored: AuthoredChange) throws {
+    let change = authored.change
     let kind = change.kind == .insert ? "put" : "del"
     guard let entry = entries[change.collection] else { return }
     let value = specification.types.json(change.value, entry.structure, options)
     if options.json {
-      return try output.line([
-        "seq": .integer(Int64(change.sequence)), "op": .string(kind), "collection": .string(change.collection),
-        "value": value,
+      var object = JSONObject([
+        ("seq", .integer(Int64(change.sequence))), ("op", .string(kind)), ("collection", .string(change.collection)),
+        ("value", value),
       ])
+      if let writer = authored.writer { object["writer"] = .string(options.text(writer)) }
+      if let name = authored.nodeName { object["nodeName"] = .string(name) }
+      return try output.line(.object(object))
     }
-    try output.line("\(change.sequence) \(kind) \(prefix(change.collection))\(text(value, entry))", hangingBy: 4)
+    let by = authored.writer.map { " (by \(authored.nodeName.map(SafeText.line) ?? options.text($0)))" } ?? ""
+    try output.line("\(change.sequence) \(kind) \(prefix(change.collection))\(text(value, entry))\(by)", hangingBy: 4)
   }
 
   /// Reports that the changes after `length` are no longer valid, because the order of the newest operations has

@@ -1,5 +1,4 @@
 import ApplyProgram
-import ApplyTestSupport
 import CompactEncoding
 import Glibc
 import HypercoreCrypto

@@ -1,4 +1,3 @@
-import ApplyTestSupport
 import CompactEncoding
 import HypercoreCrypto
 import JSON

@@ -47,6 +47,7 @@ public final class ProgramApplication: ForesightedApplication {
 
   private struct Question {
     var run: UInt64
+    var founder: Fixed32
     var batches: [[AppliedNode]]
     var views: [ApplyView]
     var isResuming: Bool
@@ -73,6 +74,8 @@ public final class ProgramApplication: ForesightedApplication {
   private var upcoming: [[AppliedNode]] = []
   private var upcomingIndex = 0
   private var question: Question?
+  /// A block of a view that the program asked for and that is not stored, after a fast-forward.
+  private var unread: UInt64?
   public private(set) var askedNodeCount: UInt64 = 0
 
   public init(_ program: any ApplyAnswering) {
@@ -102,7 +105,7 @@ public final class ProgramApplication: ForesightedApplication {
         if count >= openCount { attempts += 1 }
         openCount = count
         if attempts > Self.attemptLimit { throw pending }
-        try ask()
+        do { try ask() } catch LogError.blockNotAvailable(let index, _) { unread = index }
       }
     }
   }
@@ -135,11 +138,13 @@ public final class ProgramApplication: ForesightedApplication {
     if upcomingIndex < upcoming.count, upcoming[upcomingIndex] == nodes { upcomingIndex += 1 }
     let run = try find(views, nodes)
     guard used < run.answers.count else {
+      // The base fetches, and waits for, the blocks that are missing when it reads them itself.
+      if let index = unread.take() { for view in views where index < view.length { _ = try view.block(at: index) } }
       // The node of an unknown writer is mostly refused, which undoes its changes. So do not ask about later nodes yet.
       let follow = nodes.contains { $0.isOptimistic } ? [] : upcoming[upcomingIndex...]
       let isKnown = knowledge == .run(run.id) || run.answers.isEmpty && knowledge == .state(run.start)
       question = try Question(
-        run: run.id, batches: [nodes] + follow,
+        run: run.id, founder: host.key, batches: [nodes] + follow,
         views: views.map { ApplyView(name: $0.name, below: try $0.snapshot()) }, isResuming: !isKnown)
       throw ApplyPending()
     }
@@ -184,6 +189,9 @@ public final class ProgramApplication: ForesightedApplication {
       case .interrupt(let reason): try host.interrupt(reason)
       }
     }
+    if let replacement = result.replacement {
+      _ = try host.fork(indexers: replacement.indexers, from: replacement.system)
+    }
   }
 
   // MARK: Asking
@@ -192,7 +200,9 @@ public final class ProgramApplication: ForesightedApplication {
     guard let question else { preconditionFailure("a question is noted before it is thrown") }
     self.question = nil
     let nodes = question.batches.flatMap { batch in
-      batch.enumerated().map { index, node in ApplyNode(node, index: index, count: batch.count) }
+      batch.enumerated().map { index, node in
+        ApplyNode(node, index: index, count: batch.count, founder: question.founder)
+      }
     }
     askedNodeCount += UInt64(nodes.count)
     knowledge = .nothing
@@ -214,12 +224,13 @@ public final class ProgramApplication: ForesightedApplication {
 }
 
 extension ApplyNode {
-  init(_ node: AppliedNode, index: Int, count: Int) {
+  init(_ node: AppliedNode, index: Int, count: Int, founder: Fixed32) {
     self.init(
       position: Checkout(key: node.from, length: node.length), value: node.value, batchIndex: UInt64(index),
       batchRest: UInt64(count - 1 - index),
       base: Base(
         heads: node.heads.map { Checkout(key: $0.key, length: $0.length) }, isIndexed: node.isIndexed,
         isOptimistic: node.isOptimistic))
+    base?.isOfFounder = node.from == founder
   }
 }

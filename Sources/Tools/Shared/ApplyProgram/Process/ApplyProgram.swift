@@ -36,7 +36,8 @@ import ByteCoding
 public final class ApplyProgram: ApplyAnswering {
   /// The command, as it is passed to the shell.
   public let command: String
-  private let exchange: ProgramExchange
+  private let timeoutMilliseconds: Int64
+  private var exchange: ProgramExchange
   private var session: ApplySession
 
   /// Starts a command with `sh -c`, and waits for its hello.
@@ -48,8 +49,13 @@ public final class ApplyProgram: ApplyAnswering {
     _ command: String, mode: ApplyMode, views: [String] = [], timeoutMilliseconds: Int64 = defaultTimeoutMilliseconds
   ) throws(ApplyProgramError) {
     self.command = command
+    self.timeoutMilliseconds = timeoutMilliseconds
     session = ApplySession(mode: mode, views: views)
     exchange = try ProgramExchange(command, timeoutMilliseconds: timeoutMilliseconds)
+    try greet()
+  }
+
+  private func greet() throws(ApplyProgramError) {
     try exchange.send(session.begin(), wait: session.wait)
     _ = try next()
     try checkSilence()
@@ -67,6 +73,13 @@ public final class ApplyProgram: ApplyAnswering {
     var results: [ApplyResult] = []
     results.reserveCapacity(nodes.count)
     var isResuming = isResuming
+    // The program still waits for a block that could not be read. The protocol cannot take a batch back.
+    if session.wait != nil {
+      session = ApplySession(mode: session.mode, views: session.views)
+      exchange = try ProgramExchange(command, timeoutMilliseconds: timeoutMilliseconds)
+      try greet()
+      isResuming = true
+    }
     while results.count < nodes.count {
       let batch = nextBatch(nodes, from: results.count)
       try exchange.send(
@@ -77,7 +90,7 @@ public final class ApplyProgram: ApplyAnswering {
       results += answered
       // An atomic batch may span several lines, and must be answered completely.
       let isComplete = batch.last?.batchRest == 0
-      if isComplete, answered.contains(where: { $0.calls.contains { $0.changesMembers } }) { break }
+      if isComplete, answered.contains(where: { $0.changesMembers }) { break }
     }
     return results
   }

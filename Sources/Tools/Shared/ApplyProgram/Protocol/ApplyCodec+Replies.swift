@@ -43,7 +43,13 @@ extension ApplyCodec {
       if let append = members["append"], !append.isNull { result.appends = try appends(append) }
       if let calls = members["calls"], !calls.isNull {
         guard let list = calls.array else { throw .member("calls", expected: "an array") }
-        for call in list { result.calls.append(try Self.call(call)) }
+        for call in list {
+          if let object = call.object, object["call"]?.string == ApplyReplacement.call {
+            result.replacement = try Self.replacement(object)
+          } else {
+            result.calls.append(try Self.call(call))
+          }
+        }
       }
       results.append(result)
     }
@@ -78,6 +84,12 @@ extension ApplyCodec {
     return found
   }
 
+  private static func replacement(_ object: JSONObject) throws(ApplyProtocolError) -> ApplyReplacement {
+    ApplyReplacement(
+      indexers: try object.required("indexers", "an array of keys") { ApplyMember.list($0, of: ApplyMember.key) },
+      system: try object.required("system", "a position", ApplyMember.position))
+  }
+
   private static func call(_ value: JSON) throws(ApplyProtocolError) -> ApplyCall {
     guard let object = value.object else { throw .member("calls", expected: "an array of objects") }
     func key() throws(ApplyProtocolError) -> Fixed32 { try object.required("core", ApplyMember.key, ApplyMember.key) }
@@ -91,7 +103,7 @@ extension ApplyCodec {
     case "interrupt": return .interrupt(try object.optional("reason", "a string") { $0.string } ?? "no reason given")
     default:
       throw .member(
-        "call", expected: "add-writer, remove-writer, ack-writer, prefer-fast-forward or interrupt")
+        "call", expected: "add-writer, remove-writer, replace-indexers, ack-writer, prefer-fast-forward or interrupt")
     }
   }
 }

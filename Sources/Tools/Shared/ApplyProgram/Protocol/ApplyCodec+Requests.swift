@@ -49,6 +49,7 @@ extension ApplyCodec {
     if let base = node.base {
       object["indexed"] = .bool(base.isIndexed)
       if base.isOptimistic { object["optimistic"] = true }
+      if base.isOfFounder { object["founder"] = true }
       object["heads"] = ApplyMember.json(base.heads)
     }
     if let classic = node.classic {

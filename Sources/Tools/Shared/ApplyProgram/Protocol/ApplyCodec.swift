@@ -50,14 +50,18 @@ package enum ApplyMember {
 
   package static func key(_ value: JSON) -> Fixed32? { value.string.flatMap { try? KeyIdentifier.decode($0) } }
 
-  package static func names(_ value: JSON) -> [String]? {
+  package static func names(_ value: JSON) -> [String]? { list(value, of: \.string) }
+
+  static func position(_ value: JSON) -> Checkout? {
+    guard let core = value["core"].flatMap(key), let length = value["length"]?.unsigned else { return nil }
+    return Checkout(key: core, length: length)
+  }
+
+  /// Nil unless the value is an array, and `item` can read all its elements.
+  static func list<T>(_ value: JSON, of item: (JSON) -> T?) -> [T]? {
     guard let items = value.array else { return nil }
-    var names: [String] = []
-    for item in items {
-      guard let name = item.string else { return nil }
-      names.append(name)
-    }
-    return names
+    let found = items.compactMap(item)
+    return found.count == items.count ? found : nil
   }
 
   package static func json(_ position: Checkout) -> JSON {

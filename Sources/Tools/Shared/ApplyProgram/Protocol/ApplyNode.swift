@@ -10,6 +10,8 @@ public struct ApplyNode: Sendable, Hashable {
     public var isIndexed: Bool
     /// Whether its writer was not a member.
     public var isOptimistic: Bool
+    /// Whether its log has the key of the base.
+    package var isOfFounder = false
 
     /// What a base says of a node.
     public init(heads: [Checkout], isIndexed: Bool, isOptimistic: Bool = false) {

@@ -9,6 +9,10 @@ extension ApplyResult {
       parts.append("\(append.view) += [\(blocks)\(append.blocks.count > 4 ? ", …" : "")]")
     }
     for call in calls { parts.append(Self.text(call)) }
+    if let replacement {
+      parts.append(
+        ([ApplyReplacement.call] + replacement.indexers.map { KeyIdentifier.encode($0) }).joined(separator: " "))
+    }
     return parts.isEmpty ? "nothing" : parts.joined(separator: " and ")
   }
 

@@ -1,4 +1,5 @@
 public import ByteCoding
+package import HypercoreCrypto
 
 /// The changes that a program makes for one node.
 public struct ApplyResult: Sendable, Hashable {
@@ -15,12 +16,27 @@ public struct ApplyResult: Sendable, Hashable {
   /// The blocks to append, in the order in which the program named the views.
   public var appends: [Append]
   public var calls: [ApplyCall]
+  /// Carried out after the other calls.
+  package var replacement: ApplyReplacement?
+
+  /// Whether the result can change which nodes follow.
+  var changesMembers: Bool { replacement != nil || calls.contains { $0.changesMembers } }
 
   /// Makes a result; by default without any change.
   public init(appends: [Append] = [], calls: [ApplyCall] = []) {
     self.appends = appends
     self.calls = calls
   }
+}
+
+/// The host call that replaces the indexers without their votes, from a final state of the system core on.
+package struct ApplyReplacement: Sendable, Hashable {
+  static let call = "replace-indexers"
+
+  let indexers: [Fixed32]
+  let system: Checkout
+
+  package init(indexers: [Fixed32], system: Checkout) { (self.indexers, self.system) = (indexers, system) }
 }
 
 /// A host call: a change that a program makes to the base itself.

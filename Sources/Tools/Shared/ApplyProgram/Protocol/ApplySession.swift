@@ -90,7 +90,9 @@ public struct ApplySession: Sendable {
       case .answer(let answer):
         if let other = answer.id, other != id { throw .wrongBatch(other, expected: id) }
         guard answer.results.count == nodeCount else { throw .resultCount(answer.results.count, expected: nodeCount) }
-        if mode == .classic, answer.results.contains(where: { !$0.calls.isEmpty }) { throw .callInClassicView }
+        if mode == .classic, answer.results.contains(where: { !$0.calls.isEmpty || $0.replacement != nil }) {
+          throw .callInClassicView
+        }
         state = .idle
         return .answered(answer.results)
       case .get(let get):

@@ -1,4 +1,3 @@
-public import ApplyProgram
 import ByteCoding
 import HypercoreCrypto
 import JSON
@@ -9,7 +8,7 @@ extension ApplyCodec {
   /// Decodes a request.
   ///
   /// - Parameter line: the line without its line feed.
-  public func request(_ line: [UInt8]) throws(ApplyProtocolError) -> ApplyRequest {
+  package func request(_ line: [UInt8]) throws(ApplyProtocolError) -> ApplyRequest {
     let (type, object) = try ApplyMember.object(line)
     switch type {
     case "hello":
@@ -68,6 +67,7 @@ extension ApplyCodec {
       node.base = ApplyNode.Base(
         heads: heads, isIndexed: try object.required("indexed", ApplyMember.flag) { $0.bool },
         isOptimistic: try object.optional("optimistic", ApplyMember.flag) { $0.bool } ?? false)
+      node.base?.isOfFounder = try object.optional("founder", ApplyMember.flag) { $0.bool } ?? false
     }
     if let clock = try object.optional("clock", list, Checkout.list) {
       node.classic = ApplyNode.Classic(
@@ -80,7 +80,7 @@ extension ApplyCodec {
 
 extension ApplyCodec {
   /// Encodes a reply as a line, with its line feed.
-  public func line(_ reply: ApplyReply) -> [UInt8] {
+  package func line(_ reply: ApplyReply) -> [UInt8] {
     var output: [UInt8] = []
     json(reply).writeLine(to: &output)
     return output
@@ -117,7 +117,14 @@ extension ApplyCodec {
       for append in result.appends { appends[append.view] = .array(append.blocks.map { json($0) }) }
       object["append"] = .object(appends)
     }
-    if !result.calls.isEmpty { object["calls"] = .array(result.calls.map { Self.json($0) }) }
+    var calls = result.calls.map { Self.json($0) }
+    if let replacement = result.replacement {
+      calls.append([
+        "call": .string(ApplyReplacement.call), "system": ApplyMember.json(replacement.system),
+        "indexers": .array(replacement.indexers.map { .string(KeyIdentifier.encode($0)) }),
+      ])
+    }
+    if !calls.isEmpty { object["calls"] = .array(calls) }
     return .object(object)
   }
 
@@ -143,13 +150,7 @@ extension ApplyCodec {
 
 extension Checkout {
   fileprivate static func list(_ value: JSON) -> [Checkout]? {
-    guard let items = value.array else { return nil }
-    var positions: [Checkout] = []
-    for item in items {
-      guard let core = item["core"].flatMap(ApplyMember.key), let length = item["length"]?.unsigned else { return nil }
-      positions.append(Checkout(key: core, length: length))
-    }
-    return positions
+    ApplyMember.list(value, of: ApplyMember.position)
   }
 }
 

@@ -1,0 +1,83 @@
+import Autobase
+import AutobaseClassic
+import ByteCoding
+import Hypercore
+import HypercoreCrypto
+import Registry
+import StoreToolKit
+import ToolKit
+
+/// The base of a database, built again in memory with only the operations that change its members. The order depends on
+/// nothing else, so it needs neither records nor programs.
+///
+/// Without views, its system cores have other keys than those of the members, but the same lengths.
+final class MemberBase {
+  let base: Autobase
+  private let storage = MemoryBaseStorage(local: KeyPair(seed: Fixed32()))
+  private let rule = Rule()
+
+  init(bootstrap: Fixed32) throws {
+    base = try Autobase(storage, rule, key: bootstrap, isReadOnly: true, options: .init(fastForwards: false))
+    rule.base = base
+  }
+
+  /// Whether the indexers have changed although no operation of a database says so. The founder would have written
+  /// the first such operation.
+  var hasOtherRule: Bool { rule.systemKeys.count(namedBy: base.key) > 1 && !rule.hasChangedMembers }
+
+  /// Orders the blocks that the logs have gained, up to the first one of each that is not stored.
+  func advance(_ logs: OpenLogs) throws {
+    for log in logs.inputs {
+      let copy = storage.writerLog(log.key)
+      guard copy.length < log.length else { continue }
+      do {
+        for seq in copy.length..<log.length {
+          let block = try log.block(at: seq)
+          do { rule.systemKeys.note(try OplogMessage(decoding: block), of: log.key) } catch {
+            throw UnreadMessage(log: logs.text(log.key), seq: seq, error, isDecrypted: logs.encryption != nil)
+          }
+          copy.append(replicated: [block])
+        }
+      } catch LogError.blockNotAvailable {}
+      // Nothing is signed here, so any manifest will do.
+      copy.manifest = Manifest(publicKey: log.key)
+      try base.hintWriter(log.key)
+    }
+    try base.advance()
+  }
+
+  private final class Rule: Application {
+    let viewNames: [String] = []
+    weak var base: Autobase?
+    var systemKeys = SystemKeys()
+    private(set) var hasChangedMembers = false
+    /// The members' system cores whose indexers were replaced.
+    private var replaced: Set<Fixed32> = []
+    /// The operations on members do not write to it.
+    private let view = DatabaseView(MemoryLog(), initial: .registry)
+
+    func apply(_ nodes: [AppliedNode], _ host: ApplyHost) throws {
+      for node in nodes {
+        if MemberOperations.contains(node.value) {
+          hasChangedMembers = true
+          try DatabaseRule().apply(node.value, from: nil, to: view, host: host)
+        } else if node.value.first == UInt8(IndexerReplacement.id),
+          let found = try? IndexerReplacement(decoding: node.value)
+        {
+          try replace(found, host)
+        }
+      }
+    }
+
+    /// A replacement counts only on the system core that it names. That is the present one if writers use it, it was
+    /// not replaced before, and the length is not that of an earlier core.
+    private func replace(_ replacement: IndexerReplacement, _ host: ApplyHost) throws {
+      let system = replacement.system
+      guard let base, systemKeys.all.contains(system.key), !replaced.contains(system.key),
+        system.length >= (try base.storage.view(key: base.systemKey)?.manifest.prologue?.length ?? 0),
+        try host.fork(indexers: replacement.indexers, from: Checkout(key: base.systemKey, length: system.length))
+      else { return }
+      replaced.insert(system.key)
+    }
+  }
+}

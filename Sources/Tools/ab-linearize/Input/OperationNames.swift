@@ -1,0 +1,85 @@
+import Autobase
+import AutobaseClassic
+import ByteCoding
+import Hypercore
+import JSON
+import Registry
+
+/// A value as the operation of a database.
+struct ShownOperation {
+  let name: String
+  let request: JSON
+
+  var text: String { "\(name) \(request.text())" }
+  var json: JSON { ["name": .string(name), "request": request] }
+}
+
+/// Decodes the values of a base as operations, by the definition in its view or in its log entries. A later definition
+/// reads all earlier operations.
+struct OperationNames {
+  /// Nil for a base that is no database.
+  private let initial: Definition?
+  /// The definitions that log entries have set, with their places in the order.
+  private var later: [(place: UInt64, definition: Definition)] = []
+
+  /// Logs alone do not tell whether they belong to a registry, but values of other programs hardly look like its own.
+  init() { initial = .registry }
+
+  /// For a base that a store keeps.
+  init(_ base: Autobase) {
+    // After a fast-forward, the block with the definition may be missing.
+    initial = (try? base.view(RegistryView.name)).map {
+      (try? DatabaseView($0, initial: .registry).definition()) ?? .registry
+    }
+  }
+
+  func callAsFunction(_ value: [UInt8]?) -> ShownOperation? {
+    guard let value, let shown = (later.last?.definition ?? initial)?.shown(value) else { return nil }
+    return ShownOperation(name: shown.name, request: shown.request)
+  }
+
+  /// Takes the value at a place in the order. Forgets those that were noted at this place and later ones.
+  mutating func note(_ value: [UInt8]?, at place: UInt64) {
+    while let last = later.last, last.place >= place { later.removeLast() }
+    guard let present = later.last?.definition ?? initial, let (parent, text) = Self.schema(in: value),
+      present.isRegistry ? place == 0 : parent == present.hash, let definition = try? Definition(text: text)
+    else { return }
+    later.append((place, definition))
+  }
+
+  /// Takes the definitions in logs whose values are not read in order.
+  ///
+  /// - Parameter place: that of a log entry; nil if it is not known.
+  mutating func note(_ logs: [any CausalLog], place: (Checkout) -> Int?) {
+    guard initial?.isRegistry == true, Self.beginsWithSchema(logs) else { return }
+    var found: [(place: Int, value: [UInt8])] = []
+    for log in logs {
+      for length in 1..<log.length + 1 {
+        guard let message = log.message(length), let value = message.value, Self.schema(in: value) != nil else {
+          continue
+        }
+        found.append((message.heads.isEmpty ? 0 : place(Checkout(key: log.key, length: length)) ?? .max, value))
+      }
+    }
+    for (rank, item) in found.sorted(by: { $0.place < $1.place }).enumerated() { note(item.value, at: UInt64(rank)) }
+  }
+
+  /// Whether the first log entry of a base is among the logs, and defines a database.
+  static func beginsWithSchema(_ logs: [any CausalLog]) -> Bool {
+    logs.contains { log in log.message(1).map { $0.heads.isEmpty && schema(in: $0.value) != nil } == true }
+  }
+
+  private static func schema(in value: [UInt8]?) -> (parent: Fixed32, text: [UInt8])? {
+    guard let value, value.first == UInt8(DatabaseOperation.Common.setSchema.rawValue),
+      case .setSchema(let parent, let text)? = try? Definition.registry.operation(value)
+    else { return nil }
+    return (parent, text)
+  }
+}
+
+extension CausalLog {
+  /// The log entry with this length; nil if it is not here, or not that of a writer.
+  func message(_ length: UInt64) -> OplogMessage? {
+    length > 0 && length <= self.length ? try? OplogMessage(decoding: block(at: length - 1)) : nil
+  }
+}

@@ -1,0 +1,112 @@
+import Autobase
+import CompactEncoding
+import HyperDB
+import Hyperbee
+import Hypercore
+import Registry
+import ToolKit
+
+/// A view at one moment.
+struct ViewState {
+  let name: String?
+  let key: Fixed32
+  let log: any ReadableLog
+  let signedLength: UInt64
+  /// Nil where nothing tells who has made the changes.
+  var writers: (any ChangeWriters)?
+  private let hash: (UInt64) throws -> Fixed32
+  /// The number of entries of a registry that its node has stored with the view.
+  private let counted: EntryCount?
+
+  /// The state that peers have. All of it is signed.
+  init(_ view: SparseView, cipher: (any BlockEncryption)?) throws {
+    name = nil
+    key = view.key
+    let log = try view.log()
+    self.log = cipher == nil ? log : DecryptedLog(log, cipher)
+    signedLength = log.length
+    hash = { try view.treeHash(at: $0) }
+    counted = nil
+    try checkFormat()
+  }
+
+  /// - Parameters:
+  ///   - log: the blocks, unless they are read as they are stored.
+  ///   - cipher: decrypts the blocks; nil when they are not encrypted.
+  init(name: String?, _ core: Hypercore, log: (any ReadableLog)?, cipher: (any BlockEncryption)? = nil) throws {
+    self.name = name
+    key = core.key
+    signedLength = core.length
+    let tip = try core.tip()
+    self.log = log ?? (cipher == nil ? tip : DecryptedLog(tip, cipher))
+    hash = { try tip.treeHash(at: $0) }
+    counted = try EntryCount(storedWith: core)
+    try checkFormat()
+  }
+
+  private func checkFormat() throws {
+    guard log.length > 0, try !Hyperbee.isHyperbee(log) else { return }
+    throw ToolError(
+      .incompatible, "the log holds no database",
+      hints: [
+        "`hc-log cat` shows what it holds",
+        "a view of an encrypted base needs --encryption-key FILE and --base KEY, both with the right key",
+      ])
+  }
+
+  var length: UInt64 { log.length }
+
+  /// The hash of the roots of the Merkle tree over the first `length` blocks.
+  func treeHash(at length: UInt64) throws -> Fixed32 { try hash(length) }
+
+  /// The length that an option selects.
+  ///
+  /// - Parameter specification: used to check that a transaction ends there; nil to skip this check.
+  func length(_ argument: LengthArgument?, _ specification: Specification?) throws -> UInt64 {
+    switch argument {
+    case nil: return length
+    case .signed?: return signedLength
+    case .number(let number)?:
+      guard number <= length else {
+        throw ToolError(.negative, "the view has \(ToolKit.counted(length, "block")), not \(number)")
+      }
+      guard let specification, try !isBoundary(number, specification) else { return number }
+      throw ToolError(
+        .usage, "length \(number) lies inside a transaction", hint: try boundaryHint(number, specification))
+    }
+  }
+
+  func database(_ specification: Specification, at length: UInt64) -> HyperDB {
+    HyperDB(Hyperbee(log).at(length), specification.database)
+  }
+
+  /// The number of records of a collection, or of keys of an index.
+  func count(_ name: String, of database: HyperDB) throws -> Int {
+    try name.isExactly(EntryCount.collection)
+      ? EntryCount.count(database, from: counted) : database.count(name)
+  }
+
+  /// Whether a transaction ended at this length. Index keys are written before their record, so the last block of a
+  /// transaction never belongs to an index. But it may have several records.
+  private func isBoundary(_ length: UInt64, _ specification: Specification) throws -> Bool {
+    if length <= 1 || length == self.length { return true }
+    let bee = Hyperbee(log)
+    guard try specification.isRecord(bee.get(sequence: length - 1).key) else { return false }
+    // A copy may have only the blocks that an earlier state needs.
+    do { return try bee.endsBatch(at: length) } catch LogError.blockNotAvailable { return true }
+  }
+
+  private func boundaryHint(_ length: UInt64, _ specification: Specification) throws -> String {
+    var (lower, upper) = (length - 1, length + 1)
+    while try !isBoundary(lower, specification) { lower -= 1 }
+    while try !isBoundary(upper, specification) { upper += 1 }
+    return "the nearest lengths are \(lower) and \(upper)"
+  }
+}
+
+extension Hypercore {
+  /// The log as it is now, with the blocks that are not signed yet: those are in a draft.
+  func tip() throws -> Hypercore {
+    try (draftNames().contains("batch") ? session(named: "batch") : self).snapshotSession()
+  }
+}
