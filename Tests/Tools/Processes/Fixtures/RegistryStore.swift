@@ -13,12 +13,12 @@ final class RegistryStore {
   let node: RegistryNode
 
   /// - Parameter other: a registry to join; nil for a new one.
-  init(seed: UInt8 = 1, of other: RegistryStore? = nil) throws {
+  init(seed: UInt8 = 1, of other: RegistryStore? = nil, founding: Definition? = nil) throws {
     store = Store()
     let opened = try Corestore(
       directory: store.path, options: StoreOptions(durability: .normal),
       primaryKey: Fixed32([UInt8](repeating: seed, count: 32)))
-    node = try RegistryNode(opened, bootstrap: other?.node.base.key)
+    node = try RegistryNode(opened, bootstrap: other?.node.base.key, founding: founding, programs: nil)
   }
 
   /// Opens the node of an existing store.
