@@ -174,6 +174,11 @@ final class OpenView {
   /// - Parameter length: nil for the newest one, which reads all earlier records.
   func specification(of state: ViewState, at length: UInt64? = nil, readsRecords: Bool = true) throws -> Specification {
     if let given { return given }
+    if state.length == 0, !hasBegun {
+      var assumed = Specification.registry
+      assumed.isAssumed = true
+      return assumed
+    }
     let view = DatabaseView(state.log, initial: .registry)
     do { return Specification(try length.map { try view.definition(at: $0) } ?? view.definition()) } catch let error
       as LogError
@@ -188,6 +193,9 @@ final class OpenView {
       return .registry
     }
   }
+
+  /// False for a node that has not applied the first log entry of its base.
+  private var hasBegun: Bool { if case .registry(let node) = source { node.base.info.members > 0 } else { true } }
 
   func current() throws -> ViewState {
     try read {

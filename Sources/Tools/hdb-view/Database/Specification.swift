@@ -15,6 +15,8 @@ struct Specification {
   let dispatch: DispatchDefinition?
   /// Nil unless it was found in the view.
   private(set) var definition: Definition?
+  /// Whether it stands in for the definition of a view that has no blocks yet.
+  var isAssumed = false
 
   static var registry: Specification {
     Specification(
@@ -127,7 +129,9 @@ extension Specification {
     throw ToolError(
       .usage,
       found.isEmpty ? "no collection or index is called \(name)" : "\(name) is ambiguous",
-      hint: "there are \(names)")
+      hint: isAssumed
+        ? "the view is still empty, so it is read as that of a registry; another schema comes with its first blocks"
+        : "there are \(names)")
   }
 
   /// Finds a collection by name; without a name, the only one.
