@@ -95,9 +95,11 @@ extension Page {
         const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)];
         const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
           : isBytes(field) ? 2 : indexed.includes(field.name) ? 0 : 1;
-        const columns = fields.map((field) => ({ ...field, isBytes: isBytes(field) })).sort((a, b) => rank(a) - rank(b));
+        const columns = fields.map((field) => ({ ...field, isBytes: isBytes(field) })).sort((a, b) =>
+          rank(a) - rank(b));
         return {
-          name: entry.name, path: "/@" + [entry.namespace, entry.name].map(encodeURIComponent).join("/"), key: entry.key,
+          name: entry.name, path: "/@" + [entry.namespace, entry.name].map(encodeURIComponent).join("/"),
+            key: entry.key,
           indexes, columns, filters: columns.filter((field) => indexed.includes(field.name)),
           ...(schema.version === 0 ? models : { title: entry.name, noun: "record", sections: async () => [] }),
         };
@@ -209,7 +211,8 @@ extension Page {
         const cells = current.columns.map((field, number) => make("td",
           { className: field.isBytes ? "key" : "", dir: "auto" }, number ? text(record, field).slice(0, 200) : anchor));
         const onclick = (event) => { if (event.target !== anchor && getSelection().isCollapsed) anchor.click(); };
-        return make("tr", { className: fresh.has(record) ? "fresh" : "", ariaCurrent: name === open, onclick }, ...cells);
+        return make("tr", { className: fresh.has(record) ? "fresh" : "", ariaCurrent: name === open, onclick },
+          ...cells);
       }));
       if (focused !== undefined) focusRow(focused, { preventScroll: true });
       $("table").hidden = !shown.length;
@@ -266,7 +269,8 @@ extension Page {
       // A browser would take the keys . and .. in a path for folders.
       const segment = (part) => (/^\.{1,2}$/.test(part) ? "=" : "") + encodeURIComponent(part);
       const path = [collection.path, ...key.map(segment)].join("/");
-      const [record, past] = await Promise.all([path, path + "/history"].map((path) => get(path).catch((error) => error)));
+      const [record, past] = await Promise.all([path, path + "/history"].map((path) => get(path).catch((error) =>
+        error)));
       const sections = record instanceof Error ? [] : await collection.sections(record);
       // Drawing the same again would drop the focus and the selection.
       const state = JSON.stringify([record, past.changes, sections.map((part) => part.textContent), location.hash]);
@@ -275,7 +279,8 @@ extension Page {
       const back = make("a", { href: link({ entry: "" }) }, "Close");
       const parts = [make("div", { className: "bar" }, make("h2", { dir: "auto" }, key.join(" / ")), back)];
       if (record instanceof Error) {
-        parts.push(note(record.code === "NO_SUCH_RECORD" ? "There is no such " + current.noun + " now." : record.message));
+
+               parts.push(note(record.code === "NO_SUCH_RECORD" ? "There is no such " + current.noun + " now." : record.message));
       } else {
         const all = Object.fromEntries([...inputs().map((input) => [input.name, ""]), ["entry", ""]]);
         parts.push(table(current.columns.map((field) => {
