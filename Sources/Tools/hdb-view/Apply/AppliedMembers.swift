@@ -1,4 +1,5 @@
 import CompactEncoding
+import HypercoreCrypto
 import Registry
 
 /// The writers of the base at a position in its order, as far as the view depends on them: operations of removed and
@@ -39,6 +40,13 @@ struct AppliedMembers: Hashable {
     indexers.remove(key)
   }
 
+  /// An order does not show which state of the system a replacement names, so it counts if its indexers could be ones.
+  mutating func replaceIndexers(by keys: [Fixed32]) -> Bool {
+    guard !keys.isEmpty, members.intersection(known).isSuperset(of: keys) else { return false }
+    (indexers, pending) = (Set(keys), [])
+    return true
+  }
+
   func isRemovable(_ key: Fixed32) -> Bool { indexers != [key] }
 }
 
@@ -69,6 +77,7 @@ final class MembershipHost: RegistryHost {
 
   func addIndexer(_ key: Fixed32) { membership.addIndexer(key) }
   func addPlainWriter(_ key: Fixed32) { membership.addPlainWriter(key) }
+  func replaceIndexers(by keys: [Fixed32], from system: Checkout) -> Bool { membership.replaceIndexers(by: keys) }
   func removeWriter(_ key: Fixed32) { membership.remove(key) }
   func isRemovable(_ key: Fixed32) -> Bool { membership.isRemovable(key) }
 }

@@ -144,6 +144,8 @@ private final class Story {
     let system = ann.node.base.systemKey
     try ann.node.base.append([try #require(try ann.node.replacement(without: [c])).encoded()])
     #expect(ann.node.base.systemKey != system)
+    // It is the last indexer now, and stays.
+    try append(.removeWriter(ann.node.base.key.bytes), at: ann)
     try check()
     try write(ann)
     try check()
