@@ -30,15 +30,20 @@ extension Hyperbee {
 
   /// Whether an append ended at a length. Within a batch, a block shows only a part of the tree, or none.
   ///
-  /// Such a part stays as it is until the batch ends, and becomes the child of a later node. A root never does: the next
+  /// Such a part stays as it is until the batch ends, and becomes the child of another node. A root never does: the next
   /// batch writes its keys again.
   package func endsBatch(at length: UInt64) throws -> Bool {
     guard length > 1, length < log.length else { return length <= log.length }
     func block(_ sequence: UInt64) throws -> Block { try Block(decoding: log.block(at: sequence), sequence: sequence) }
     func sequences(_ node: BTreeNode) -> [UInt64] { (0..<node.keys.count).map { node.keys.sequence($0) } }
     return try log.reading {
-      guard let top = try block(length - 1).level(at: 0) else { return false }
+      let last = try block(length - 1).levels()
+      guard let top = last.first else { return false }
       let (address, own) = (NodeAddress(sequence: length - 1, offset: 0), sequences(top))
+      // A node that later became the root has its final keys.
+      if last.contains(where: { $0.children.contains(address) }) || own.contains(where: { $0 >= length }) {
+        return false
+      }
       guard !own.isEmpty else { return true }
       var keys: [[UInt8]]?
       for sequence in length..<log.length {
