@@ -1,4 +1,5 @@
 import CompactEncoding
+import HypercoreCrypto
 import Registry
 
 /// The writers of the base at a position in its order, as far as the view depends on them: operations of removed and
@@ -29,9 +30,21 @@ struct AppliedMembers: Hashable {
     if known.contains(key) { indexers.insert(key) } else { pending.insert(key) }
   }
 
+  mutating func addPlainWriter(_ key: Fixed32) {
+    members.insert(key)
+    indexers.remove(key)
+  }
+
   mutating func remove(_ key: Fixed32) {
     members.remove(key)
     indexers.remove(key)
+  }
+
+  /// An order does not show which state of the system a replacement names, so it counts if its indexers could be ones.
+  mutating func replaceIndexers(by keys: [Fixed32]) -> Bool {
+    guard !keys.isEmpty, members.intersection(known).isSuperset(of: keys) else { return false }
+    (indexers, pending) = (Set(keys), [])
+    return true
   }
 
   func isRemovable(_ key: Fixed32) -> Bool { indexers != [key] }
@@ -63,6 +76,8 @@ final class MembershipHost: RegistryHost {
   init(_ membership: AppliedMembers) { self.membership = membership }
 
   func addIndexer(_ key: Fixed32) { membership.addIndexer(key) }
+  func addPlainWriter(_ key: Fixed32) { membership.addPlainWriter(key) }
+  func replaceIndexers(by keys: [Fixed32], from system: Checkout) -> Bool { membership.replaceIndexers(by: keys) }
   func removeWriter(_ key: Fixed32) { membership.remove(key) }
   func isRemovable(_ key: Fixed32) -> Bool { membership.isRemovable(key) }
 }
