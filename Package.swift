@@ -188,12 +188,19 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
+    library(
+      "Tools/Shared/NodeToolKit",
+      [
+        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "ProtomuxRPC",
+        "Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "StoreToolKit", "RegistryToolKit",
+        "TransportToolKit", logging, argumentParser,
+      ]),
     tool(
       "hc-log",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
         "Replication", "Transport", "Hyperdrive", "RecordStream", "StoreToolKit", "TransportToolKit",
-        "ReplicationToolKit",
+        "ReplicationToolKit", "RegistryNode", "NodeToolKit",
       ]),
     tool(
       "hc-drive",
@@ -213,6 +220,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "AutobaseClassic",
         "HypercoreArchive", "GraphDrawing", "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "ApplyProgram",
+        "NodeToolKit",
       ]),
     tool(
       "hdb-view",
@@ -226,7 +234,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
-        "RegistryToolKit", "TransportToolKit", logging, deque,
+        "RegistryToolKit", "TransportToolKit", "NodeToolKit", logging, deque,
       ]),
     tool(
       "rpc-call",

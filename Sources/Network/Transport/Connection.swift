@@ -253,7 +253,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   /// system asked.
   var hasEnded: Bool { isGone.load(ordering: .acquiring) || eventLoop.inEventLoop && link.hasEnded }
 
-  private func updateReading() {
+  func updateReading() {
     guard closeReason == nil else { return }
     let pause = mux.isCongested || session?.isOverloaded == true
     guard pause != isPaused else { return }

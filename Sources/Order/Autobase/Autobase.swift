@@ -190,6 +190,9 @@ public final class Autobase {
   var currentStamp: UInt64?
   /// While a call is running, views record the blocks that they could not read.
   var activity = Activity.none { didSet { for view in allViews { view.isWorking = activity != .none } } }
+  /// Whether another process orders what other writers append. ``advance()`` then only reads its results, unless it is
+  /// part of a transaction that writes.
+  package var isPassive = false
   /// Why the base is stuck: `apply` stopped it, or the last write to the store failed.
   var failure: AutobaseObstacle?
 

@@ -1,9 +1,9 @@
 public import Autobase
-package import ByteCoding
+public import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
-import Registry
+public import Registry
 public import Replication
 
 /// Runs a node as a member of a cluster: connects the base, the replication of its logs, and time.
@@ -20,6 +20,9 @@ public import Replication
 /// Everything that arrives at one moment, and all that follows from it, is committed in one transaction: new log
 /// entries, the database with them, and the node's vote. The commit waits for the disk only if the node has written
 /// something itself, since it can fetch all else again. So what the node writes is on disk before any peer hears of it.
+///
+/// The work is done by an ``OrderPart`` and a ``PeerPart``. The driver of a ``NodeStage`` has only one of them, or none
+/// for calls, and what they tell each other travels in ``StageNotes``.
 ///
 /// When the store fails, the driver reports it and tries again after a while. While another process writes to the
 /// store, the driver does not block: it tries again soon.
@@ -51,6 +54,10 @@ public final class NodeDriver {
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
   package var onRejection: ((Fixed32) -> Void)?
+  /// Called when ``received(at:)`` has work to do.
+  public var onStored: (() -> Void)?
+  /// Runs each step that may apply log entries, as often as it needs to: a program answers between the attempts.
+  package var perform: ((() throws -> Void) throws -> Void)?
   /// Why the node cannot continue, or why calls could not write; nil when all is well.
   public private(set) var problem: RegistryFailure?
   /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
@@ -62,60 +69,42 @@ public final class NodeDriver {
   private(set) var lockedOutTime: UInt64?
 
   let settings: Settings
-  private let acknowledger: Acknowledger
-  private var catchingUp = CatchingUp()
-  var counter = EntryCounter()
-  private var countTime: UInt64?
+  let order: OrderPart?
+  let peers: PeerPart?
+  let notes: StageNotes?
+  private(set) var standstill = Standstill()
+  /// The last needs that the stage for peers has heard of.
+  private var needs: Needs?
   private var retryTime: UInt64?
   /// The store's generation when ``follow(at:)`` last took it in. Commits of other processes increase it.
   private var followedGeneration: UInt64?
-  private var seen: SeenMembers
-  var wanted: [WantedCore] = []
-  var topic: WakeupTopic?
-  var fetching: Set<FetchedBlock> = []
-  /// Logs that peers were refused. Each is reported once.
-  var refused: Set<Fixed32> = []
-  var writeTimes = WriteTimes()
-  private(set) var standstill = Standstill()
-  private(set) var foreignPeers = ForeignPeers()
-  /// Logs of peers without cards, until they are stored as confirmed.
-  var answers: Set<Fixed32> = []
-  /// Announcements of writers, until the base has processed them.
-  var heard: [Fixed32: Autobase.Hint] = [:]
   /// Whether blocks of other writers were stored since the base was last brought up to date.
   private var hasStored = false
-  /// Called when ``received(at:)`` has work to do.
-  public var onStored: (() -> Void)?
-
-  /// State that changes seldom. Changes are reported as events.
-  private struct SeenMembers: Equatable {
-    var isIndexer: Bool
-    var isWriter: Bool
-    var viewKey: Fixed32?
-    /// Members that are not removed.
-    var count: UInt64
-
-    init(_ node: RegistryNode) {
-      isIndexer = node.base.isIndexer
-      isWriter = node.base.isWritable
-      count = node.base.info.members
-      viewKey = try? node.base.view(RegistryView.name).key
-    }
-  }
 
   /// Creates a driver. It does nothing before ``start(at:)``.
   ///
   /// - Parameter generator: the source of random delays.
-  public init(
+  public convenience init(
     _ node: RegistryNode, replicator: StoreReplicator, settings: Settings = Settings(),
     generator: any RandomNumberGenerator
+  ) {
+    self.init(node, replicator: replicator, settings: settings, generator: generator, notes: nil)
+  }
+
+  /// - Parameter notes: those of the stage to run; nil for the whole node.
+  package init(
+    _ node: RegistryNode, replicator: StoreReplicator, settings: Settings, generator: any RandomNumberGenerator,
+    notes: StageNotes?
   ) {
     self.node = node
     self.replicator = replicator
     self.settings = settings
-    cards = Self.cards(of: node, settings)
-    acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
-    seen = SeenMembers(node)
+    self.notes = notes
+    let keeper = CardKeeper(node, settings)
+    cards = keeper.exchange
+    let stages = notes.map { [$0.stage] } ?? NodeStage.allCases
+    order = stages.contains(.order) ? OrderPart(node, settings: settings, generator: generator) : nil
+    peers = stages.contains(.peers) ? PeerPart(node, replicator: replicator, cards: keeper, settings: settings) : nil
   }
 
   // MARK: What happens
@@ -128,22 +117,21 @@ public final class NodeDriver {
   }
 
   public func start(at now: UInt64) {
-    replicator.onArrival = { [unowned self] in didStore() }
-    replicator.admits = { [unowned self] _, discoveryKey in shares(discoveryKey) }
-    replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
-    replicator.onPeer = { [unowned self] stream, _, change in
-      if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection?(key) }
-      guard change == .opened else { return }
-      foreignPeers.opened(on: stream)
-      // A new peer may know of a longer log, which shows how far behind this node is.
-      didStore()
+    order?.onEvent = { [unowned self] in onEvent?($0) }
+    order?.news = { [unowned self] in
+      peers?.news(withOwnLog: node.base.isRecovering) ?? notes?.read(.peers)?.news ?? PeerNews()
     }
-    for card in cards.introduce() { onEvent?(.introduced(card)) }
-    joinTopic()
+    peers?.onEvent = { [unowned self] in onEvent?($0) }
+    peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
+    peers?.onRejection = { [unowned self] in onRejection?($0) }
+    peers?.onNews = { [unowned self] in didStore() }
+    // A stage stores what arrives at once, since nothing follows from it in the same process.
+    if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
+    if let peers { peers.start() } else { for card in cards.introduce() { onEvent?(.introduced(card)) } }
     advance(at: now)
   }
 
-  func didStore() {
+  private func didStore() {
     guard !hasStored else { return }
     hasStored = true
     onStored?()
@@ -153,33 +141,10 @@ public final class NodeDriver {
   public func received(at now: UInt64) {
     guard hasStored else { return }
     hasStored = false
-    acknowledger.bump(now: now)
-    attempt(at: now) {
-      try awaitTurn()
-      if replicator.hasArrivals, storeAndVote(now) {
-        heard = [:]
-      } else {
-        replicator.flush()
-        try takeOrPass(now)
-      }
-      try fastForward(now)
-      try confirmLocalLength(now)
-    }
-  }
-
-  /// Stores new log entries, orders and applies them, and votes if a vote is due, in one transaction.
-  ///
-  /// - Returns: false if that failed, for example since a block of a view is missing. Nothing is stored then, and the
-  ///   caller continues in separate steps.
-  private func storeAndVote(_ now: UInt64) -> Bool {
-    do {
-      try replicator.storeArrivals {
-        try takeNews()
-        try acknowledger.update(now: now)
-        if isVoteDue(now) { try acknowledger.run(now: now) }
-      }
-      return true
-    } catch {
+    order?.bump(at: now)
+    advance(at: now) { [self] work in
+      if replicator.hasArrivals, (try? replicator.storeArrivals(with: work)) != nil { return true }
+      replicator.flush()
       return false
     }
   }
@@ -192,11 +157,17 @@ public final class NodeDriver {
   public func follow(at now: UInt64) {
     if let displacement { return note(displacement) }
     let context = node.store.context
-    if context.isCurrent, context.generation == followedGeneration, !hasStoreFailed { return }
+    let isKnown = context.isCurrent && context.generation == followedGeneration && !hasStoreFailed
+    // A stage is also woken for the notes of the others.
+    if isKnown, notes == nil { return }
     // Note the generation before advancing, so that a commit made meanwhile is left for the next call.
     try? context.read {}
     followedGeneration = context.generation
-    advance(at: now)
+    if notes != nil, !isKnown { order?.bump(at: now) }
+    guard notes != nil, perform == nil else { return advance(at: now) }
+    advance(at: now) { [node] work in
+      (try? node.base.isBehind()) == true && (try? node.store.write(durability: .relaxed, work)) != nil
+    }
   }
 
   /// The failure to report when the store's files were moved, replaced or removed; nil otherwise.
@@ -210,99 +181,37 @@ public final class NodeDriver {
 
   /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
   public var nextDeadline: UInt64? {
-    let base = node.base
-    let vote = acknowledger.nextDeadline.map { max($0, catchingUp.nextLook) }
-    let own = [vote, base.fastForwardDeadline, base.recoveryDeadline, countTime].compactMap { $0 }.min()
+    let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
     // After a failure, the base does nothing before the retry.
     return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline].compactMap { $0 }.min()
   }
 
   public func expire(at now: UInt64) {
     if let time = replicator.nextDeadline, time <= now { replicator.expire(at: now) }
-    exchangeCards(now)
+    for event in peers?.cards.expire(at: now) ?? [] { onEvent?(event) }
     if let time = retryTime, time <= now { return advance(at: now) }
-    guard retryTime == nil else { return }
-    let base = node.base
-    if [base.fastForwardDeadline, base.recoveryDeadline, countTime].contains(where: { $0 ?? .max <= now }) {
-      advance(at: now)
-    }
-    guard retryTime == nil, isVoteDue(now) else { return }
+    guard retryTime == nil, let order else { return }
+    if order.advanceTime ?? .max <= now { advance(at: now) }
+    guard retryTime == nil, order.isVoteDue(now) else { return }
     attempt(at: now) {
       try awaitTurn()
-      try take()
-      try acknowledger.run(now: now)
+      try order.vote(at: now)
     }
   }
 
-  private func isVoteDue(_ now: UInt64) -> Bool {
-    guard let time = acknowledger.nextDeadline, max(time, catchingUp.nextLook) <= now else { return false }
-    return !catchingUp.postpones(missing: node.base.missingNodeCount, now: now)
-  }
+  // MARK: Steps
 
-  // MARK: The base
-
-  private func advance(at now: UInt64) {
+  private func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) {
     attempt(at: now) {
-      try awaitTurn()
-      try takeOrPass(now)
-      try fastForward(now)
-      try confirmLocalLength(now)
+      if let order {
+        try awaitTurn()
+        try order.advance(at: now, together: together)
+        peers?.dropHints()
+      } else if peers == nil {
+        // Callers may wait for what the other stages have done.
+        try node.base.refresh()
+      }
     }
-  }
-
-  /// If the end of the node's log may be lost, allows writing again once peers have confirmed where the log ends.
-  private func confirmLocalLength(_ now: UInt64) throws {
-    guard node.base.isRecovering, let local = node.localKey,
-      let core = replicator.core(discoveryKey(of: local))
-    else { return }
-    let peers = core.status.peers.filter(\.isOpen).map { peer in
-      Autobase.LocalPeer(length: peer.length, isSynced: peer.hasSynced)
-    }
-    try node.base.confirmLocalLength(peers, now: now)
-  }
-
-  /// Orders and applies new log entries. If blocks or manifests for that are missing, jumps to a signed state that needs
-  /// none of them: peers that did so themselves do not have them either. A jump that has begun also holds back other
-  /// downloads until it ends.
-  private func takeOrPass(_ now: UInt64) throws {
-    do { try take() } catch {
-      let isMissing =
-        switch error {
-        case LogError.blockNotAvailable, AutobaseError.manifestUnknown: true
-        default: false
-        }
-      guard isMissing, try fastForward(now) else { throw error }
-    }
-  }
-
-  /// Jumps to a state that a quorum has signed, when it is far ahead of what is applied here.
-  ///
-  /// - Returns: whether it did.
-  @discardableResult
-  private func fastForward(_ now: UInt64) throws -> Bool {
-    let base = node.base
-    if let system = wanted.first(where: { $0.role == .view("_system") })?.key,
-      let core = replicator.core(discoveryKey(of: system))
-    {
-      let length = core.status.remoteLength
-      if length > base.length { base.noteRemoteLength(of: system, length) }
-    }
-    let before = base.length
-    guard try base.fastForward(now: now) else { return false }
-    onEvent?(.fastForward(from: before, to: base.length))
-    return true
-  }
-
-  /// Orders and applies new log entries in a separate transaction: when blocks of views are missing, the base returns
-  /// to its previous state. The commit waits for the disk only if it contains entries of this node.
-  private func take() throws {
-    try takeNews()
-    heard = [:]
-  }
-
-  private func takeNews() throws {
-    if !heard.isEmpty { try node.base.hint(heard.values.sorted { $0.key < $1.key }) }
-    try node.base.advance()
   }
 
   /// Another process is writing to the store.
@@ -314,13 +223,14 @@ public final class NodeDriver {
   /// Fails, instead of blocking, while another process is writing to the store.
   private func awaitTurn() throws(NotOurTurn) { if !isOurTurn { throw NotOurTurn() } }
 
-  /// Runs `body`, then informs peers, the application and the timer of the results.
+  /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
   private func attempt(at now: UInt64, _ body: () throws -> Void) {
-    do {
+    func step() throws {
       try body()
-      try acknowledger.update(now: now)
-      try counter.step(node)
-      countTime = counter.isCounting ? now + settings.turnMilliseconds : nil
+      try order?.settle(at: now)
+    }
+    do {
+      if let perform { try perform(step) } else { try step() }
       // A node with nothing to write would not notice otherwise that the store's files are gone.
       note(displacement)
       (retryTime, lockedOutTime) = (nil, nil)
@@ -330,8 +240,10 @@ public final class NodeDriver {
       lockedOutTime = nil
       retryTime = now + settings.retryMilliseconds
     } catch is NotOurTurn {
-      lockedOutTime = lockedOutTime ?? now
-      retryTime = now + settings.turnMilliseconds
+      let since = lockedOutTime ?? now
+      lockedOutTime = since
+      // The stages take turns all the time, each for about a millisecond.
+      retryTime = now + (notes != nil && now < since + settings.turnMilliseconds ? 1 : settings.turnMilliseconds)
     } catch let error as StoreError where error.category == .temporary {
       // Another process began to write at the same moment.
       retryTime = now + settings.turnMilliseconds
@@ -350,33 +262,85 @@ public final class NodeDriver {
   }
 
   /// Reports a failure once, and once more when it is over.
-  func note(_ failure: RegistryFailure?) {
+  private func note(_ failure: RegistryFailure?) {
     let before = problem
     guard failure != before, failure != nil || !haveCallsFailed else { return }
     problem = failure
     if let event = failure.map({ .failed($0) }) ?? before.map({ NodeEvent.recovered($0) }) { onEvent?(event) }
   }
 
+  // MARK: Between the parts
+
+  /// Passes the needs of the base to the part for peers, in this process or in another.
   private func tell(at now: UInt64) {
-    writeTimes.note(node.base.local?.length ?? 0, at: now)
-    if let view = try? node.base.view(RegistryView.name) {
-      standstill.note(length: view.length, signedLength: view.signedLength, now: now)
+    noteView(at: now)
+    let own = order?.report()
+    if let peers {
+      peers.cards.noteWrites(at: now)
+      do {
+        if try !peers.serve(own ?? notedNeeds()) { retryTime = retryTime ?? now + settings.turnMilliseconds }
+      } catch {
+        retryTime = now + settings.retryMilliseconds
+        note(RegistryFailure(error))
+      }
     }
-    if !replicate() { retryTime = retryTime ?? now + settings.turnMilliseconds }
-    fetchMissing()
-    lookUp()
-    do { try replicator.logsChanged() } catch {
-      retryTime = now + settings.retryMilliseconds
-      note(RegistryFailure(error))
+    guard let notes else { return }
+    var mine = StageNote(needs: own)
+    if let peers {
+      mine.news = peers.news(withOwnLog: (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
+      mine.connectionCount = replicator.streams.count
+    } else {
+      mine.waits = stageWaits(at: now)
+      mine.needs = own ?? Needs(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
     }
-    let membership = SeenMembers(node)
-    let before = seen
-    guard membership != before else { return }
-    seen = membership
-    // Nodes of other programs open the log of a new writer only after it is offered to them.
-    if membership.isWriter != before.isWriter || membership.count != before.count { replicator.offerAgain() }
-    if membership.isWriter != before.isWriter { onEvent?(membership.isWriter ? .becameWriter : .ceasedToBeWriter) }
-    if membership.viewKey != before.viewKey { onEvent?(.viewMoved) }
-    if membership.isIndexer != before.isIndexer { onEvent?(membership.isIndexer ? .becameIndexer : .ceasedToBeIndexer) }
+    notes.write(mine)
   }
+
+  func noteView(at now: UInt64) {
+    guard let view = try? node.base.view(RegistryView.name) else { return }
+    standstill.note(length: view.length, signedLength: view.signedLength, now: now)
+  }
+
+  /// What the other stages need. Until the one that orders has said so, the logs of the stored state.
+  private func notedNeeds() -> Needs {
+    let base = node.base
+    var all = notes?.read(.order)?.needs ?? needs ?? Needs(cores: (try? base.reading { base.wantedCores }) ?? [])
+    needs = all
+    all.blocks += notes?.read(.calls)?.needs?.blocks ?? []
+    return all
+  }
+
+  // MARK: What peers have told
+
+  /// Whether the node is fetching blocks of views that the base could not read.
+  public var isFetching: Bool { peers?.fetching.isEmpty == false }
+
+  /// The last card of the node that writes a log; nil when it never sent one, like the nodes of other programs.
+  public func card(of writer: Fixed32) -> NodeCard? {
+    peers == nil ? try? node.card(of: writer) : cards.table[writer]?.card
+  }
+
+  /// This node, the members of the registry, and other nodes that are not silent, in the order of their keys.
+  public func nodes(at now: UInt64) -> [LiveStatus.Node] { peers?.cards.nodes(at: now) ?? [] }
+
+  /// The members that may not know an operation; see ``RegistryNode/membersInDoubt(about:card:)``.
+  public func membersInDoubt(about operation: RegistryOperation) throws -> MembersInDoubt? {
+    try node.membersInDoubt(about: operation) { [self] in card(of: $0) }
+  }
+
+  /// Notes that a trusted peer without a card named the log that it writes. Only versions of our program from before
+  /// cards do so, and these know four operations.
+  public func answered(_ writer: Fixed32) { peers?.cards.answered(writer) }
+
+  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
+  package func isForeign(_ server: Fixed32) -> Bool { peers?.isForeign(server) == true }
+
+  /// The key of the view that peers are offered.
+  package var offeredViewKey: Fixed32? { peers?.key(ofView: RegistryView.name) }
+
+  /// How many connections the stage for peers has, if this is another stage.
+  package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
+
+  /// The drives of the store that an entry of the registry names.
+  package func drivesOfEntries() throws -> Set<Fixed32> { try Sharing(node: node, settings: settings).drivesOfEntries() }
 }

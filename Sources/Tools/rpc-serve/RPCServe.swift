@@ -119,6 +119,9 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("json"), help: "Write messages as JSON, one object per line.")
   var json = false
 
+  @Flag(name: .customLong("calls-only"), help: "Be the stage of the store's node that answers calls, and no more.")
+  var callsOnly = false
+
   @Flag(name: .customLong("check"), help: "Only check the options, without opening the store or a socket.")
   var checksOnly = false
 
@@ -137,6 +140,7 @@ struct RPCServe: ToolCommand {
     if !(0...1_000_000 ~= acknowledgeThreshold) {
       throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
     }
+    if callsOnly { try validateStage() }
     if keyFile != nil {
       if http.listen != nil { throw ValidationError("only one of --http and --key-file can be given") }
       if !peers.isEmpty { throw ValidationError("only one of --peer and --key-file can be given") }
@@ -150,11 +154,22 @@ struct RPCServe: ToolCommand {
     }
   }
 
+  private func validateStage() throws {
+    if keyFile != nil { throw ValidationError("only one of --calls-only and --key-file can be given") }
+    let foreign: [(isGiven: Bool, option: String, stage: NodeStage)] = [
+      (!peers.isEmpty, "--peer", .peers), (dht.isOnCommandLine, "--dht", .peers), (name != nil, "--name", .peers),
+      (!shared.isEmpty, "--share", .peers), (listen.contains { $0.address == .dht }, "--listen dht", .peers),
+      (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
+      (acknowledgeThreshold != 4, "--ack-threshold", .order),
+    ]
+    guard let (_, option, stage) = foreign.first(where: \.isGiven) else { return }
+    throw ValidationError("\(option) belongs to another stage than --calls-only: give it to `\(stage.command)`")
+  }
+
   func run() throws {
-    let nodes = try dht.nodes()
+    let nodes = try callsOnly ? [] : dht.nodes()
     let rights = try rights(nodes)
-    if nodes.isEmpty, listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
-    if nodes.isEmpty, let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
+    try Daemon.check(listen, peers: peers, nodes: nodes)
     try http.check()
     if checksOnly { return }
     for address in addresses { try address.checkPlace() }
@@ -162,43 +177,46 @@ struct RPCServe: ToolCommand {
     let connectionCount = maximumConnections + (web == nil ? 0 : HTTPServerSettings().connectionCount)
     try Descriptors.prepare(connections: connectionCount, withStore: keyFile == nil)
     let reporter = Reporter(isVerbose: verbose, isJSON: json)
-    let termination = try Signals.catchTermination()
-    Signals.outliveTerminal()
-    let statusRequests = try StatusSignal.catchRequests()
+    var daemon = try Daemon(reporter)
     let path = keyFile == nil ? try location.resolve().path : nil
     let registry = try path.map { path in
       let store = try location.openNode()
       var settings = driverSettings
       settings.sharedLogs = try SharedLogs(shared, in: store)
-      return try NodeHost(store, directory: path, rights: rights, settings: settings, reporter: reporter)
+      return try NodeHost(
+        store, directory: path, stage: callsOnly ? .calls : nil, rights: rights, settings: settings, reporter: reporter)
     }
     let time = timeout.milliseconds
     let keyPair = try registry?.keyPair ?? KeyFile.load(keyFile ?? "")
     let service = NodeService(
       registry: registry, handlers: try handlers(reporter), rights: rights, commandTimeout: .milliseconds(time))
-    var daemon = Daemon(service: service, reporter: reporter, termination: termination, statusRequests: statusRequests)
-    daemon.givesWay = listen.isEmpty
-    daemon.registry = registry?.node.base.key
+    daemon.addresses = usesStandardAddress ? nil : addresses
+    (daemon.peers, daemon.nodes) = (peers.map(\.peer), nodes)
+    (daemon.maximumConnectionCount, daemon.drainMilliseconds) = (maximumConnections, time)
+    if let web {
+      daemon.sideServer = { loop, logger in
+        let server = try service.listen(web, on: loop, logger: logger)
+        return Daemon.SideServer(address: HTTPAddress.text(server.address)) { await server.drain(timeoutMilliseconds: $0) }
+      }
+    }
     defer { service.stop() }
-    try daemon.run(
-      addresses: addresses, keyPair: keyPair, maximumConnectionCount: maximumConnections, drainMilliseconds: time,
-      storeDirectory: path, peers: peers.map(\.peer), nodes: nodes, http: web
-    ) { readiness.announce() }
+    try daemon.run(service, keyPair: keyPair) { readiness.announce() }
   }
 
   private var driverSettings: NodeDriver.Settings {
-    var settings = NodeDriver.Settings()
+    var settings = NodeDriver.Settings.forTool
     settings.acknowledging.intervalMilliseconds = UInt64(acknowledgeInterval.milliseconds)
     settings.acknowledging.threshold = UInt64(acknowledgeThreshold)
-    settings.cards = .scaled
     settings.sharesDrives = sharesDrives
-    settings.name = name ?? .host
-    settings.software = "hypertools \(Version.current)"
+    if let name { settings.name = name }
     return settings
   }
 
+  /// A stage leaves that address to the stage for peers.
+  private var usesStandardAddress: Bool { listen.isEmpty && !callsOnly }
+
   private var addresses: [TransportAddress] {
-    listen.isEmpty ? [ListenAddress.standard.address] : listen.map(\.address).filter { $0 != .dht }
+    usesStandardAddress ? [ListenAddress.standard.address] : listen.map(\.address).filter { $0 != .dht }
   }
 
   /// The rights of callers. By default, callers on this machine may write. If other machines can reach the server,

@@ -52,14 +52,15 @@ import Testing
     #expect(try EntryCount(storedWith: log) == nil)
     let driver = NodeDriver(
       node, replicator: StoreReplicator(store: node.store), generator: SeededGenerator(seed: 1))
-    (driver.counter.interval, driver.counter.sliceCount) = (1, 2)
+    let order = try #require(driver.order)
+    (order.counter.interval, order.counter.sliceCount) = (1, 2)
     let proof = try log.proof(for: ProofRequest(block: .init(index: 2, nodes: 0)))
     try log.clear(2..<3)
     driver.start(at: 0)
-    #expect(!driver.counter.isCounting)
+    #expect(!order.counter.isCounting)
     try log.apply(proof)
     driver.committed(at: 0)
-    #expect(try driver.counter.isCounting && EntryCount(storedWith: log) == nil)
+    #expect(try order.counter.isCounting && EntryCount(storedWith: log) == nil)
     while let time = driver.nextDeadline, time < 100 { driver.expire(at: time) }
     #expect(try EntryCount(storedWith: log)?.count == entries.count)
   }

@@ -20,7 +20,8 @@ extension Corestore {
     let count = hypertools_attribute(path, Self.attribute(log), &bytes, bytes.count)
     let words = String(decoding: bytes.prefix(max(count, 0)), as: UTF8.self).split(separator: " ").map { UInt64($0) }
     guard words.count == 2, let fork = words[0], let length = words[1] else { return false }
-    return (log.fork, log.length) < (fork, length)
+    // Read the log again: another process may have appended and noted since it was opened.
+    return ((try? read { (log.fork, log.length) }) ?? (log.fork, log.length)) < (fork, length)
   }
 
   private var databasePath: String? { (context.storage as? SQLiteStorage)?.database.path }

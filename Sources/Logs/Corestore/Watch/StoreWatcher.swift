@@ -26,6 +26,9 @@ public final class StoreWatcher {
     watch()
   }
 
+  /// Wakes all watchers of a store without a commit.
+  package static func wakeAll(in directory: String) { ChangeNotifier(directory: directory).notify() }
+
   /// Starts to watch the file once the first writer has created it.
   private func watch() {
     guard !isWatching, fileDescriptor >= 0 else { return }

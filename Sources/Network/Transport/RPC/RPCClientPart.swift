@@ -14,6 +14,10 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
   /// Whether the connection serves only these calls, and closes with their channel.
   private let ownsConnection: Bool
   var onClose: (@Sendable (TransportError) -> Void)?
+  /// Whether replies must stay unread for now.
+  var holdsBack: (() -> Bool)?
+
+  var isOverloaded: Bool { holdsBack?() == true }
 
   init(_ connection: Connection, identifier: [UInt8], secret: Fixed32?, ownsConnection: Bool) {
     self.secret = secret
@@ -27,20 +31,31 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
     endpoint = (try? connection.mux.open(key, handshake: handshake)).map { RPCEndpoint(channel: $0) }
   }
 
+  /// - Returns: the id of the call; nil when it has failed at once.
+  @discardableResult
   func call(
     _ method: String, _ value: [UInt8], timeoutMilliseconds: UInt64?, on connection: Connection,
     _ completion: @escaping Completion
-  ) {
-    guard connection.closeReason == nil, !isClosing else { return completion(.failure(.closed)) }
-    do {
-      let id = try endpoint?.call(
-        method, value, timeoutMilliseconds: timeoutMilliseconds, now: connection.now, on: &connection.mux)
-      guard let id else { return completion(.failure(.closed)) }
+  ) -> UInt64? {
+    do throws(RPCError) {
+      guard connection.closeReason == nil, !isClosing,
+        let id = try endpoint?.call(
+          method, value, timeoutMilliseconds: timeoutMilliseconds, now: connection.now, on: &connection.mux)
+      else { throw .closed }
       completions[id] = completion
       connection.setNeedsFlush()
+      return id
     } catch {
       completion(.failure(error))
+      return nil
     }
+  }
+
+  /// Tells the server not to carry out a call that it has not begun.
+  func giveUp(_ id: UInt64, on connection: Connection) {
+    guard let channel = endpoint?.channel else { return }
+    try? connection.mux.send(type: GivingUp.type, on: channel) { $0.uint(id) }
+    connection.setNeedsFlush()
   }
 
   func notify(_ method: String, _ value: [UInt8], on connection: Connection) {
@@ -92,10 +107,8 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
   var nextDeadline: UInt64? { endpoint?.nextDeadline }
 
   func expire(at now: UInt64, on connection: Connection) {
-    guard let channel = endpoint?.channel, let events = endpoint?.expire(at: now, on: &connection.mux) else { return }
-    for case .finished(let id, _) in events {
-      try? connection.mux.send(type: GivingUp.type, on: channel) { $0.uint(id) }
-    }
+    guard let events = endpoint?.expire(at: now, on: &connection.mux) else { return }
+    for case .finished(let id, _) in events { giveUp(id, on: connection) }
     finish(events)
     closeIfDone(connection)
   }

@@ -10,6 +10,8 @@ public struct RPCServerSettings: Sendable {
   public var capabilitySecret: Fixed32?
   /// How many calls of one connection may wait for a deferred outcome. At this limit the connection is not read.
   public var maximumDeferredCount = 1_024
+  /// The key of an ``RPCRelay`` that calls in the name of others; nil for none.
+  package var relayKey: Fixed32?
   /// Timeouts and limits of connections.
   public var transport = TransportSettings()
   /// Decides whether a peer may connect.

@@ -25,7 +25,12 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   /// The calls that the caller has given up, while any call is unanswered.
   private let givenUp = Mutex<Set<CallID>>([])
 
-  private struct CallID: Hashable {
+  /// Whether the peer is a relay, which names the caller in each call.
+  private let isRelayed: Bool
+  /// Where the calls go if the service is a relay.
+  var relay: RelayLine?
+
+  struct CallID: Hashable {
     let id: UInt64
     let channel: MuxChannel
   }
@@ -37,6 +42,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     secret = settings.capabilitySecret
     maximumDeferredCount = settings.maximumDeferredCount
     self.dispatcher = dispatcher
+    isRelayed = peer.publicKey == settings.relayKey
     onClose = settings.onClose
     dispatcher.connectionCount += 1
     settings.onOpen?(peer)
@@ -61,13 +67,16 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
       givenUp.withLock {
         if $0.count < 4 * maximumDeferredCount { $0.insert(CallID(id: message.id, channel: channel)) }
       }
+      relay?.giveUp(CallID(id: message.id, channel: channel))
     case .message(let channel, let type, let payload):
       // This side makes no calls, so only requests can arrive.
       guard
         case .request(let request) = try endpoints[channel]?.receive(
           type: type, payload: payload, on: &connection.mux)
       else { return }
-      dispatcher.add(RPCCall(peer: peer, request: request, part: self, channel: channel))
+      let call = RPCCall(
+        peer: peer, request: request, isLocal: connection.comesFromThisMachine, part: self, channel: channel)
+      if let call = isRelayed ? call.unwrapped : call { dispatcher.add(call) }
     case .closed(let channel, _): endpoints[channel] = nil
     }
   }
@@ -144,7 +153,10 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     askAgainSoon()
   }
 
-  func outputTaken(on connection: Connection) { askAgainSoon() }
+  func outputTaken(on connection: Connection) {
+    askAgainSoon()
+    relay?.callerHasRead()
+  }
 
   private func askAgainSoon() {
     guard !postponed.isEmpty, !isAskingAgain else { return }
@@ -172,6 +184,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     dispatcher.connectionCount -= 1
     endpoints = [:]
     postponed = []
+    relay?.callerHasGone()
     onClose?(peer, reason)
   }
 }

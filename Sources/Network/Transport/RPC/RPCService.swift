@@ -29,7 +29,7 @@ public struct RPCCall: Sendable {
   /// The method and its value.
   public let request: RPCRequest
   /// Whether the caller connected from this machine; see ``Connection/comesFromThisMachine``.
-  public var comesFromThisMachine: Bool { part.connection.comesFromThisMachine }
+  public var comesFromThisMachine: Bool { isLocal }
 
   /// Whether nobody waits for the answer any more: the caller has gone, or has said that it gave up. It may have
   /// repeated the call elsewhere, and made newer ones. False for an event, for which nobody ever waits. From any thread.
@@ -38,6 +38,7 @@ public struct RPCCall: Sendable {
   /// What the service has done so far. It stays with a call that is postponed.
   package var progress: (any AnyObject & Sendable)?
 
+  let isLocal: Bool
   let part: RPCServerPart
   let channel: MuxChannel
 

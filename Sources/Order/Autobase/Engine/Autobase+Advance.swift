@@ -1,5 +1,5 @@
 import AutobaseOrder
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Hypercore
 
@@ -13,6 +13,7 @@ extension Autobase {
   /// - Throws: the errors of `apply` and of the store. Then nothing is stored, the queue is dropped, and the next
   ///   call starts from the previous state.
   public func advance() throws {
+    if isPassive, queue.isEmpty, (storage as? CorestoreStorage)?.store.context.isWriting != true { return try refresh() }
     guard try isBehind() else { return }
     let queued = queue
     do {
@@ -54,7 +55,7 @@ extension Autobase {
         hasBegun = true
         // The transaction may be part of a larger one, which can fail later.
         storage.afterRollback { [weak self] in self?.lifeCycle = .stale }
-        if isStale { try reloadKeepingQueue() }
+        if isStale || lifeCycle == .seen { try reloadKeepingQueue() }
         let result = try body()
         // Only this base has changed the store since then.
         currentStamp = storage.changeStamp
@@ -91,6 +92,21 @@ extension Autobase {
       if isStale { try reloadKeepingQueue() }
       try catchUpReading()
     }
+  }
+
+  /// Runs `body`, which only reads. Other processes change the views of a passive base all the time, so `body` then gets
+  /// the newest state, and one that lasts.
+  package func reading<R>(_ body: () throws -> R) throws -> R {
+    guard isPassive else { return try body() }
+    return try storage.read {
+      try refresh()
+      return try body()
+    }
+  }
+
+  /// The blocks of views that somebody has tried to read, and that are not stored.
+  package var unreadBlocks: [(core: Fixed32, index: UInt64)] {
+    allViews.flatMap { view in view.missingBlocks(all: false).map { (view.key, $0.lowerBound) } }
   }
 
   private func reloadKeepingQueue() throws {

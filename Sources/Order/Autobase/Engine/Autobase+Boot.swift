@@ -146,7 +146,8 @@ extension Autobase {
   func catchUpReading() throws {
     guard lifeCycle == .loaded else { return }
     lifeCycle = storage.isReadOnly ? .current : .stale
-    if try !takeTip() { try restart() }
+    guard try takeTip() else { return try restart() }
+    if isPassive, lifeCycle == .stale { lifeCycle = .seen }
   }
 
   func takeTip() throws -> Bool {

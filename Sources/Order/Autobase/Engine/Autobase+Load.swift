@@ -99,6 +99,7 @@ extension Autobase {
       // A process that indexes nodes writes the boot record, which may then name other view cores.
       let boot = try? local.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
       if boot != tip.boot { return true }
+      if ((try? local.userData(UserDataKey.recovering)) != nil) != isRecovering { return true }
       if lifeCycle != .loaded, local.keyPair != nil, let reader = readers[local.key],
         local.length != reader.window.length
       {

@@ -4,6 +4,8 @@ enum LifeCycle {
   case stale
   /// The state is loaded, but the nodes of the stored tip are not in the graph yet.
   case loaded
+  /// A passive base has read the complete state, without the repairs that a call that writes begins with.
+  case seen
   /// The state is complete.
   case current
   /// The last call stopped after one round, and there may be more to do: see ``Autobase/Options/isStepwise``.

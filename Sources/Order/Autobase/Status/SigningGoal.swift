@@ -21,7 +21,7 @@ package struct SigningGoal: Sendable {
   /// - Throws: `LogError.blockNotAvailable` while the records of members are missing after a fast-forward.
   package mutating func isReached(by base: Autobase) throws -> Bool {
     // After a failure of the store, the graph may lack the open nodes.
-    guard base.lifeCycle == .current else { return false }
+    guard base.lifeCycle == .current || base.lifeCycle == .seen else { return false }
     switch stage {
     case .final(let heads, let lookedAt):
       // An idle base ends with votes that never become final.

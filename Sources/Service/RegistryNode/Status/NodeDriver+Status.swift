@@ -1,7 +1,7 @@
 import Autobase
-package import ByteCoding
+import ByteCoding
+import Corestore
 import Hypercore
-import Replication
 
 extension NodeDriver {
   /// The state of the node, and what it waits for.
@@ -14,40 +14,30 @@ extension NodeDriver {
     at now: UInt64, peers: [LiveStatus.Peer] = [], others: [NodeWait] = [], search: NodeWait? = nil,
     turnedAwayCount: Int = 0
   ) throws -> NodeStatus {
-    let roles = Dictionary(wanted.map { ($0.key, $0.role) }) { first, _ in first }
-    var live = LiveStatus()
-    live.logs = replicator.coreReplicators.map { core in
-      let (key, status) = (core.log.key, core.status)
-      let role =
-        switch roles[key] {
-        case .writer?: key == node.localKey ? "local" : "writer"
-        case .view(let name)?: name
-        case .fastForward?: "fast-forward"
-        case nil: nil as String?
-        }
-      return NodeStatus.Log(
-        key: key, role: role, isOfRegistry: isOfRegistry(core.log), length: status.length,
-        contiguousLength: status.contiguousLength, reachedLength: status.contiguousLength,
-        remoteLength: status.remoteLength, peerCount: status.peers.count { $0.isOpen }, isFrozen: status.isFrozen,
-        waits: status.waits.map { "\($0)" })
-    }
+    var live = self.peers?.status(at: now) ?? LiveStatus()
     live.peers = peers
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
-    live.nodes = nodes(at: now)
-    live.replicatingCount = replicator.streams.count { stream in
-      replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
-    }
     live.storeProblem = storeProblem(at: now)
-    let waited = standstill.milliseconds(at: now)
-    if waited >= settings.cards.voteMilliseconds { live.standstill = waited }
-    return try NodeStatus(node, live: live, others: others)
+    return try status(at: now, live: live, others: others)
   }
 
-  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
-  package func isForeign(_ server: Fixed32) -> Bool {
-    !cards.isOpen(with: server)
-      && replicator.streams.contains { $0.remotePublicKey == server && foreignPeers.contains($0) }
+  /// The same with what the stage for peers has answered, if it did.
+  package func status(at now: UInt64, live: LiveStatus?, others: [NodeWait]) throws -> NodeStatus {
+    func status() throws -> NodeStatus {
+      var live = live
+      // The stage for peers follows the view only when it is asked.
+      if notes != nil { noteView(at: now) }
+      let waited = standstill.milliseconds(at: now)
+      if waited >= settings.cards.voteMilliseconds { live?.standstill = waited }
+      return try NodeStatus(node, live: live, others: others)
+    }
+    do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }
+  }
+
+  /// What keeps a stage from its work, for its note.
+  func stageWaits(at now: UInt64) -> [NodeWait] {
+    storeProblem(at: now).map { [NodeWait(.store, "the store: \($0)")] } ?? []
   }
 
   /// Why the node cannot continue, or why the last write failed.
@@ -67,6 +57,7 @@ extension NodeDriver {
   /// Tries a write, once a second at most. No call would show that the store works again while a load balancer sends none.
   private func canWrite(at now: UInt64) -> Bool {
     if let storeTrial, storeTrial.hasPassed || now < storeTrial.time + 1_000 { return storeTrial.hasPassed }
+    guard !node.store.context.isInTransaction else { return false }
     // About as much as a put changes.
     let values: [[UInt8]?] = [[UInt8](repeating: 0, count: 64 << 10), nil]
     let hasPassed = isOurTurn && values.allSatisfy { (try? node.viewLog().setUserData("registry/trial", $0)) != nil }

@@ -17,8 +17,12 @@ struct FollowCommand: ParsableCommand {
 
   @Option(
     name: .customLong("namespace"),
-    help: ArgumentHelp("The namespace of the store that holds the base; \"\" is the root.", valueName: "name"))
-  var namespace = "base"
+    help: ArgumentHelp(
+      "The namespace of the store that holds the base; \"\" is the root (default: base, else that of the node).",
+      valueName: "name"))
+  var namespace: String?
+
+  static let standardNamespace = "base"
 
   @Option(
     name: .customLong("base"),
@@ -49,17 +53,29 @@ struct FollowCommand: ParsableCommand {
       valueName: "time"))
   var acknowledgeInterval = DurationArgument(milliseconds: 10)
 
+  @Option(
+    name: .customLong("ack-threshold"),
+    help: ArgumentHelp(
+      "Acknowledge sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
+  var acknowledgeThreshold = 4
+
+  var acknowledging: AckTimer.Settings {
+    AckTimer.Settings(
+      intervalMilliseconds: UInt64(acknowledgeInterval.milliseconds), threshold: UInt64(acknowledgeThreshold))
+  }
+
   func validate() throws {
+    if !(0...1_000_000 ~= acknowledgeThreshold) {
+      throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
+    }
     if founds, base != nil { throw ValidationError("--init creates a base, --base joins one") }
     if batch, !append { throw ValidationError("--batch needs --append") }
   }
 
   func run() throws {
-    if namespace == "registry" {
-      throw ToolError(
-        .refused, "the base in the namespace registry has the views of the registry, which only `rpc-serve` updates",
-        hint: "`ab-linearize status` shows its state")
-    }
+    let stage = OrderStage(command: self)
+    if try stage.isMeant() { return try stage.run() }
+    let namespace = namespace ?? Self.standardNamespace
     let termination = once ? -1 : try Signals.catchTermination()
     // Create the watcher before reading the store, so that no commit in between is missed.
     let path = try location.resolve().path
@@ -68,9 +84,7 @@ struct FollowCommand: ParsableCommand {
     let followed = try FollowedBase(
       namespace.isEmpty ? store : store.namespace(namespace), key: base?.key,
       encryptionKey: encryption.key(), isFounding: founds, program: application.program(.base),
-      view: application.view.first,
-      acknowledging: AckTimer.Settings(intervalMilliseconds: UInt64(acknowledgeInterval.milliseconds)),
-      isOptimistic: optimistic)
+      view: application.view.first, acknowledging: acknowledging, isOptimistic: optimistic)
     let report = FollowReport(followed, options)
     var run = FollowRun(
       followed: followed, report: report, watcher: watcher, termination: termination, isAtomic: batch)

@@ -3,6 +3,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
+import Replication
 import ReplicationToolKit
 import StoreToolKit
 import ToolKit
@@ -22,7 +23,7 @@ struct ReplicateCommand: ParsableCommand {
   var listen: [ListenAddress] = []
 
   @Option(
-    name: .customLong("connect"),
+    name: [.customLong("connect"), .customLong("peer")],
     help: ArgumentHelp(
       "Connect to this peer: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable.", valueName: "peer"),
     transform: ServerArgument.parse)
@@ -57,12 +58,20 @@ struct ReplicateCommand: ParsableCommand {
     help: ArgumentHelp("Without --live: give up after this time without data (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
 
+  @OptionGroup var stage: PeerStage
   @OptionGroup var readiness: ReadinessOptions
 
   @Argument(help: "The logs: names, or keys, even of logs not stored yet (default: all logs of the store).")
   var log: [LogReference] = []
 
   func validate() throws {
+    if stage.isChosen {
+      if !live { throw ValidationError("--base needs --live") }
+      guard stdio || initiator || ephemeral || !allow.isEmpty || !log.isEmpty || download.policy != .everything else {
+        return
+      }
+      throw ValidationError("--base takes no logs, and none of --stdio, --initiator, --download, --allow and --ephemeral")
+    }
     if stdio, !listen.isEmpty || !connect.isEmpty {
       throw ValidationError("only one of --stdio and --listen or --connect can be given")
     }
@@ -76,6 +85,7 @@ struct ReplicateCommand: ParsableCommand {
   private var looksForPeers: Bool { !stdio && listen.isEmpty && connect.isEmpty }
 
   func run() throws {
+    if stage.isChosen { return try stage.run(self) }
     if looksForPeers, try dht.nodes().isEmpty {
       throw ToolError.noDHT("one of --listen, --connect and --stdio is needed, or a DHT with peers of the logs")
     }

@@ -4,6 +4,11 @@ import RegistryNode
 import ToolKit
 
 extension LiveStatus {
+  /// How long a node may take to answer. No scale shortens it: a busy node would count as stopped.
+  static let patienceMilliseconds: Int32 = max(2_000, TimeScale.scaled(2_000))
+
+  static func ask(directory: String) -> Answer { ask(directory: directory, timeoutMilliseconds: patienceMilliseconds) }
+
   /// Asks the running node until it knows of each node whether it is up. This takes seconds if a connection was lost
   /// just before.
   ///

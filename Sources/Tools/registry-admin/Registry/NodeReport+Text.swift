@@ -60,7 +60,9 @@ extension NodeReport {
   private var nodeText: String {
     guard isRunning else { return "not running" }
     let isSilent = if case .silence = answer { true } else { false }
-    return "running" + (processID.map { ", process \($0)" } ?? "") + (isSilent ? ", does not answer" : "")
+    let each = stages.map { "\($0.stage.rawValue) " + ($0.processID.map { "(process \($0))" } ?? "is missing") }
+    let how = isStaged ? " in stages: " + each.joined(separator: ", ") : processID.map { ", process \($0)" } ?? ""
+    return "running" + how + (isSilent ? ", does not answer" : "")
   }
 
   /// Whether a writer is up, or else when its log last grew here.

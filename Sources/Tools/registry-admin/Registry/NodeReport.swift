@@ -13,6 +13,8 @@ struct NodeReport {
   let storage: String
   let processID: Int32?
   let isRunning: Bool
+  /// The process of each stage; none has one unless the node runs in stages.
+  let stages: [(stage: NodeStage, processID: Int32?)]
   let status: NodeStatus
   let view: AutobaseStatus.View
   /// Nil while blocks of the view are missing, for example after a fast-forward, and until ``countEntries(_:)``.
@@ -23,6 +25,7 @@ struct NodeReport {
   let nodes: KnownNodes
   let answer: LiveStatus.Answer
 
+  var isStaged: Bool { stages.contains { $0.processID != nil } }
   var base: AutobaseStatus { status.base }
   var members: [(key: Fixed32, member: Member)] { status.members }
 
@@ -32,11 +35,12 @@ struct NodeReport {
     storage = Setup.absolute(directory)
     let holder = NodeLock.holder(directory: directory)
     processID = holder
+    stages = NodeStage.allCases.map { ($0, $0.holder(directory: directory)) }
     isRunning = holder != nil
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     let shortage = DiskSpace.shortage(directory).map { NodeWait(.diskFull, $0) }
-    let others = [shortage, answer.silence(processID: holder)].compactMap(\.self)
+    let others = [shortage, answer.silence(processID: holder)].compactMap(\.self) + NodeStage.waits(directory: directory)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
@@ -72,6 +76,8 @@ struct NodeReport {
     object["storage"] = .string(storage)
     object["running"] = .bool(isRunning)
     object["processID"] = processID.map { .integer(Int64($0)) } ?? .null
+    let processes = stages.map { ($0.stage.rawValue, $0.processID.map { JSON.integer(Int64($0)) } ?? JSON.null) }
+    object["stages"] = isStaged ? .object(JSONObject(processes)) : .null
     object["writable"] = .bool(isWriter)
     object["isIndexer"] = .bool(base.isIndexer)
     object["entries"] = entries.map { .integer(Int64($0)) } ?? .null

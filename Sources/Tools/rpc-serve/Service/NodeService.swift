@@ -1,5 +1,4 @@
 import ByteCoding
-import JSON
 import ProtomuxRPC
 import RegistryNode
 import ToolKit
@@ -8,13 +7,13 @@ import Transport
 /// Answers all calls: the registry's calls in one transaction, others through commands.
 ///
 /// Use it only on the event loop, except where a comment says otherwise.
-final class NodeService: RPCService, @unchecked Sendable {
+final class NodeService: DaemonService, @unchecked Sendable {
   let registry: NodeCalls?
   let handlers: [ExactText: any CommandHandler]
   private let rights: RegistryRights
   let commandTimeout: Duration
   var connectionCount = 0 {
-    didSet { registry?.host.service.peerCount = UInt64(connectionCount) }
+    didSet { host?.connected(connectionCount) }
   }
   /// Calls that commands are working on, or that wait for a command. Can be read from any thread.
   let pending = PendingCount()
@@ -64,63 +63,14 @@ final class NodeService: RPCService, @unchecked Sendable {
     return CommandFailure.busy.error
   }
 
-  func follow() { registry?.host.follow() }
+  var host: NodeHost? { registry?.host }
+  var callCount: Int { pending.value + (registry?.waitingCount ?? 0) }
+  var unfinishedCount: Int { pending.value }
+  var delay: (callCount: Int, time: Duration)? { registry?.delay }
 
-  /// Starts the service. Call this from the main thread before the first connection.
-  func start(on loop: TransportLoop, peers: PeerKeeper) {
-    loop.execute { [self] in
-      registry?.host.peers = peers
-      registry?.start(on: loop)
-    }
-  }
-
-  /// Finds the other nodes of the registry in a DHT, and lets them find this one.
-  func join(_ dht: DHTEndpoint, on loop: TransportLoop, peers: PeerKeeper) {
-    loop.execute { [self] in registry?.host.join(dht, peers) }
-  }
-
-  /// The other protocols on a connection with calls.
-  func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
-    registry?.host.parts(with: peer, on: connection) ?? []
-  }
+  func start(on loop: TransportLoop) { registry?.start(on: loop) }
+  func stopWaiting() { registry?.stopWaiting() }
 
   /// Ends the commands. Call this from the main thread.
   func stop() { for handler in handlers.values { handler.stop() } }
-
-  // MARK: Status
-
-  /// Reports the status. Call this from the main thread, which can report at once that the event loop is waiting for
-  /// the store.
-  func tellStatus(on loop: TransportLoop, _ reporter: Reporter) {
-    if let (count, time) = registry?.delay {
-      let text = "\(counted(count, "call waits", "calls wait")) for the store since \(time)"
-      reporter.status(text, JSONObject([("calls", .integer(Int64(count))), ("waits", .string(text))]))
-    }
-    loop.execute { [self] in
-      let (text, object) = status()
-      reporter.status(text, object)
-    }
-  }
-
-  func answerStatus(on loop: TransportLoop, _ client: Int32) {
-    loop.execute { [self] in StatusSocket.answer(client, status().1) }
-  }
-
-  private func status() -> (String, JSONObject) {
-    let calls = pending.value + (registry?.waitingCount ?? 0)
-    var object = JSONObject([
-      ("connections", .integer(Int64(connectionCount))), ("calls", .integer(Int64(calls))),
-    ])
-    var text = "\(counted(connectionCount, "connection")), \(counted(calls, "call")) in progress"
-    guard let registry else { return (text, object) }
-    do {
-      let status = try registry.host.status()
-      text += status.line
-      for (name, value) in status.object() { object[name] = value }
-    } catch {
-      object["waits"] = .string("the store: \(error)")
-      text += "; waits for the store: \(error)"
-    }
-    return (text, object)
-  }
 }

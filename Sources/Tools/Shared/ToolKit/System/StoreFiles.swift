@@ -6,6 +6,7 @@ enum StoreFiles {
   private static let secrets = "secrets"
   private static let names = [
     database, "store.db-wal", "store.db-shm", "store.db-journal", "notify", "node.lock", "node.status", secrets,
+    "node.peers", "node.order", "node.calls", "node.relay",
   ]
   /// The first bytes of every SQLite database.
   private static let magic = Array("SQLite format 3\0".utf8)

@@ -1,31 +1,26 @@
 import Glibc
 import JSON
-import RegistryNode
-import ToolKit
 
 /// Asks the running node of a store through the socket beside the store.
 extension LiveStatus {
   /// The result of a request.
-  enum Answer {
+  package enum Answer {
     case none
     /// A node is running, but it did not answer in time: it hangs or was stopped.
     case silence
     case status(LiveStatus)
 
-    var status: LiveStatus? { if case .status(let status) = self { status } else { nil } }
+    package var status: LiveStatus? { if case .status(let status) = self { status } else { nil } }
 
     /// What to wait for when the node is running but does not answer.
-    func silence(processID: Int32?) -> NodeWait? {
+    package func silence(processID: Int32?) -> NodeWait? {
       guard case .silence = self else { return nil }
       let process = processID.map { ", process \($0)," } ?? ""
       return NodeWait(.node, "the running node\(process) to answer: it is stopped or busy")
     }
   }
 
-  /// How long a node may take to answer. No scale shortens it: a busy node would count as stopped.
-  static let patienceMilliseconds: Int32 = max(2_000, TimeScale.scaled(2_000))
-
-  static func ask(directory: String, timeoutMilliseconds: Int32 = patienceMilliseconds) -> Answer {
+  package static func ask(directory: String, timeoutMilliseconds: Int32) -> Answer {
     guard NodeLock.holder(directory: directory) != nil, let descriptor = connect(directory, timeoutMilliseconds) else {
       return .none
     }

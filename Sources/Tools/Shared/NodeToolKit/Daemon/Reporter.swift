@@ -11,7 +11,7 @@ import Transport
 import TransportToolKit
 
 /// Writes the daemon's messages to standard error, as lines for people or as JSON objects.
-final class Reporter: Sendable {
+package final class Reporter: Sendable {
   let isVerbose: Bool
   private let isJSON: Bool
   /// Whether each peer was connected when its state was last reported.
@@ -19,7 +19,7 @@ final class Reporter: Sendable {
   private let lastRefusal = Mutex<ContinuousClock.Instant?>(nil)
   private let names = Mutex(NodeNames())
 
-  init(isVerbose: Bool, isJSON: Bool) {
+  package init(isVerbose: Bool, isJSON: Bool) {
     self.isVerbose = isVerbose
     self.isJSON = isJSON
   }
@@ -45,8 +45,7 @@ final class Reporter: Sendable {
   }
 
   /// Reports the address of the HTTP server.
-  func listening(_ address: TransportAddress) {
-    let text = HTTPAddress.text(address)
+  func listening(http text: String) {
     say("listening \(text)", ["event": "http", "address": .string(text)], isBare: true)
   }
 
@@ -162,7 +161,7 @@ final class Reporter: Sendable {
   }
 
   /// Reports a failure after which the server continues.
-  func problem(_ text: String, hint: String? = nil) {
+  package func problem(_ text: String, hint: String? = nil) {
     if isJSON {
       say(text, ["event": "error", "message": .string(text)])
     } else {

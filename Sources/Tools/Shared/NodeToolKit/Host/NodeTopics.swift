@@ -1,7 +1,6 @@
 import Autobase
 import ByteCoding
 import HypercoreCrypto
-import Registry
 import RegistryNode
 import Transport
 
@@ -11,6 +10,7 @@ import Transport
 final class NodeTopics {
   private let dht: DHTEndpoint
   private let keyPair: KeyPair
+  private var present: Fixed32?
   private var views: Set<Fixed32> = []
   /// The result of the last search for other nodes.
   private var search: Result<Int, DHTFailure>?
@@ -24,10 +24,11 @@ final class NodeTopics {
 
   /// Announces the node's view, and that it knows what became of the former ones. Readers connect to this node, not the
   /// other way round.
-  func announceViews(of node: RegistryNode) {
-    let present = try? node.base.view(RegistryView.name).key
-    let signposts = ((try? FormerViews.keys(of: node)) ?? []).map { FormerViews.signpost(of: $0) }
-    let topics = Set((signposts + [present].compactMap(\.self)).map { discoveryKey(of: $0) })
+  func follow(view key: Fixed32?, of node: RegistryNode) {
+    guard let key, key != present else { return }
+    present = key
+    let former = (try? node.base.reading { try FormerViews.keys(of: node) }) ?? []
+    let topics = Set((former.map { FormerViews.signpost(of: $0) } + [key]).map { discoveryKey(of: $0) })
     for topic in views.subtracting(topics) { dht.leave(topic) }
     for topic in topics.subtracting(views) { dht.join(topic, as: keyPair, onPeer: { _ in }) }
     views = topics

@@ -1,13 +1,13 @@
-import Corestore
+package import Corestore
 import HypercoreCrypto
-import RegistryNode
-import StoreToolKit
+package import RegistryNode
+package import StoreToolKit
 
 extension SharedLogs {
   /// The logs given with `--share`. A log given by its key need not be stored yet.
   ///
   /// - Throws: when no stored log has a given name.
-  init(_ references: [LogReference], in store: Corestore) throws {
+  package init(_ references: [LogReference], in store: Corestore) throws {
     // `all` shares every log. To share a log named `all`, write `/all`.
     if references.contains(where: { $0.text == "all" }) {
       self = .all

@@ -1,13 +1,13 @@
 import Glibc
-import ToolKit
+package import ToolKit
 import Transport
 
-enum Descriptors {
+package enum Descriptors {
   /// Opens descriptors 0, 1 and 2 if they are closed, so that no other file gets these numbers. Raises the limit of
   /// open files, as far as the system allows, if it is too low for the connections.
   ///
   /// - Throws: when the limit is too low even for a node without connections.
-  static func prepare(connections: Int, withStore: Bool) throws(ToolError) {
+  package static func prepare(connections: Int, withStore: Bool) throws(ToolError) {
     for descriptor in 0...2 as ClosedRange<Int32> where fcntl(descriptor, F_GETFD) < 0 {
       _ = open("/dev/null", O_RDWR)
     }

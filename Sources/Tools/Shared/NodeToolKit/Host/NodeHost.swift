@@ -1,73 +1,93 @@
-import Autobase
+package import Autobase
 import ByteCoding
-import Corestore
+package import Corestore
 import Glibc
 import Hypercore
-import HypercoreCrypto
-import JSON
-import Registry
-import RegistryNode
+package import HypercoreCrypto
+package import JSON
+package import Registry
+package import RegistryNode
 import Replication
 import StoreToolKit
+import Synchronization
 import ToolKit
-import Transport
+package import Transport
 
-/// Runs the registry node of a store: its calls, the replication of its logs, and its timers. Use it only on the
-/// event loop.
-final class NodeHost: @unchecked Sendable {
-  let node: RegistryNode
-  let driver: NodeDriver
-  private let lock: NodeLock
-  let service: RegistryService
-  let directory: String
+/// Runs the node of a store, or one of its stages: its calls, the replication of its logs, and its timers. Use it only
+/// on the event loop, except for its constants.
+package final class NodeHost: @unchecked Sendable {
+  package let node: RegistryNode
+  package let driver: NodeDriver
+  /// Nil for the whole node.
+  let stage: NodeStage?
+  private let lock: NodeLock?
+  package let service: RegistryService
+  package let directory: String
+  let registryKey: Fixed32
+  let relay: RelaySocket?
   private let reporter: Reporter
   /// Called when the state of the node may have changed.
-  var onTurn: (() -> Void)?
+  package var onTurn: (() -> Void)?
   var peers: PeerKeeper?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
-  let sharesDrives: Bool
+  package let sharesDrives: Bool
   private let survey = PeerSurvey()
   private var loop: TransportLoop?
   private var alarm: Alarm?
   private var isTurnScheduled = false
-  private(set) var signing = SigningClock()
+  private let isFollowScheduled = Atomic(false)
+  /// Whether the stage for peers has left the last question unanswered.
+  private var arePeersSilent = false
+  package private(set) var signing = SigningClock()
   /// When to store the length of the node's log again.
   private var noteTime: UInt64 = 0
   /// How long calls that write wait for other processes that are writing.
-  let patience: Duration
+  package let patience: Duration
 
-  /// Makes this process the node of the store.
+  /// Makes this process the node of the store, or a stage of it.
   ///
-  /// - Throws: when another process is the node already, or when the store holds no registry.
-  init(
-    _ store: Corestore, directory: String, rights: RegistryRights, settings: NodeDriver.Settings, reporter: Reporter
+  /// - Parameter program: applies log entries in place of the database's rule.
+  /// - Throws: when another process is that already, or when the store holds no registry.
+  package init(
+    _ store: Corestore, directory: String, stage: NodeStage?, program: (any Application)? = nil,
+    rights: RegistryRights = RegistryRights(unnamedWriters: .none, writers: [], administrators: []),
+    settings: NodeDriver.Settings, reporter: Reporter
   ) throws {
-    guard try RegistryNode.baseKey(in: store) != nil else { throw RegistryNodeError.notInitialized }
-    self.directory = directory
+    guard let key = try RegistryNode.baseKey(in: store) else { throw RegistryNodeError.notInitialized }
+    (self.directory, self.stage, registryKey) = (directory, stage, key)
     sharesDrives = settings.sharesDrives
     patience = .milliseconds(store.patienceMilliseconds)
-    lock = try NodeLock(directory: directory)
-    node = try RegistryNode(store)
+    lock = try stage == nil ? NodeLock(directory: directory) : nil
+    let notes = try stage.map { try StageNotes($0, directory: directory) }
+    let orders = stage == nil || stage == .order
+    node = try RegistryNode(store, bootstrap: nil, applier: program.map { .program($0) } ?? (orders ? .rule : .stage))
     // A node must start on a full disk, too.
-    try? StoredNodeNames.keep(settings.name, of: node)
+    if stage == nil || stage == .peers { try? StoredNodeNames.keep(settings.name, of: node) }
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
+    relay = try orders ? nil : RelaySocket(store, directory: directory)
+    var replication = NodeDriver.replicationSettings
+    // The stages take turns all the time, each for about a millisecond.
+    if stage != nil { replication.core.turnMilliseconds = 1 }
     driver = NodeDriver(
-      node, replicator: StoreReplicator(store: store, settings: NodeDriver.replicationSettings), settings: settings,
-      generator: SystemRandomNumberGenerator())
-    service = RegistryService(node, rights: rights, software: "hypertools \(Version.current)")
+      node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
+      generator: SystemRandomNumberGenerator(), notes: notes)
+    service = RegistryService(node, rights: rights, software: settings.software)
     self.reporter = reporter
-    if node.base.isRecovering {
+    if orders, node.base.isRecovering {
       reporter.notice(
         "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
     }
   }
 
   /// The key pair by which callers know the node.
-  let keyPair: KeyPair
+  package let keyPair: KeyPair
+
+  /// Whether this process talks to the peers.
+  var hasPeers: Bool { stage == nil || stage == .peers }
 
   /// Starts the node. Call this before the first connection.
-  func start(on loop: TransportLoop) {
+  package func start(on loop: TransportLoop) {
     self.loop = loop
     // From now on, all connections depend on this thread, so it must not block for long. Writers check first whether
     // another process is writing, so they rarely have to wait.
@@ -75,11 +95,13 @@ final class NodeHost: @unchecked Sendable {
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
     service.describe = { [unowned self] in try JSON.object(status().object(isPublic: true)).utf8() }
     service.membersInDoubt = { [unowned self] in try driver.membersInDoubt(about: $0) }
-    service.isSilent = { [unowned self] in driver.cards.presence(of: $0, now: loop.now) == .silent }
+    service.isSilent = { [unowned self] writer in
+      guard !hasPeers else { return driver.cards.presence(of: writer, now: loop.now) == .silent }
+      return askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true
+    }
     var wasRecovering = node.base.isRecovering
     driver.onEvent = { [unowned self] event in
       reporter.happened(event, node)
-      if event == .viewMoved { topics?.announceViews(of: node) }
       guard event == .becameWriter, wasRecovering else { return }
       wasRecovering = false
       reporter.notice("My log is complete, and I can write again", event: "recovered")
@@ -104,7 +126,7 @@ final class NodeHost: @unchecked Sendable {
 
   private static let loopPatienceMilliseconds = 50
 
-  var isWrittenByOthers: Bool { node.store.isWrittenByOthers }
+  package var isWrittenByOthers: Bool { node.store.isWrittenByOthers }
 
   /// Runs `body`, then sets the alarm for the next deadline.
   private func turn(_ body: () -> Void) {
@@ -116,6 +138,7 @@ final class NodeHost: @unchecked Sendable {
       signing.note(length: view.length, signedLength: view.signedLength, now: now)
     }
     alarm?.set(driver.nextDeadline)
+    topics?.follow(view: driver.offeredViewKey, of: node)
     driveTopics?.setNeedsUpdate()
     guard let now = loop?.now, now >= noteTime else { return }
     noteTime = now + 1_000
@@ -134,6 +157,7 @@ final class NodeHost: @unchecked Sendable {
 
   /// Replicates the node's logs over a connection, and exchanges cards.
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
+    guard hasPeers else { return [] }
     let replication = ReplicationPart(driver.replicator, on: connection, with: peer)
     guard let loop else { return [replication] }
     let cards = CardPart(driver.cards, on: connection, with: peer, now: { loop.now }) { [weak self] in
@@ -155,7 +179,7 @@ final class NodeHost: @unchecked Sendable {
     }
   }
 
-  func askPeers(completion: @escaping ([JSON]) -> Void) {
+  package func askPeers(completion: @escaping ([JSON]) -> Void) {
     survey.ask(Set(driver.nodes(at: TransportLoop.now).compactMap(\.server)), completion: completion)
   }
 
@@ -169,19 +193,27 @@ final class NodeHost: @unchecked Sendable {
   /// Finds the other nodes of the registry in a DHT, and lets them and readers of the view find this one.
   func join(_ dht: DHTEndpoint, _ peers: PeerKeeper) {
     topics = NodeTopics(dht, keyPair, peers, registry: node.base.key)
-    topics?.announceViews(of: node)
+    topics?.follow(view: driver.offeredViewKey, of: node)
     if sharesDrives, let loop { driveTopics = DriveTopics(dht, keyPair, driver, on: loop) }
   }
 
   /// The size of the database on disk, in bytes.
-  var storeByteCount: UInt64 {
+  package var storeByteCount: UInt64 {
     ["", "-wal"].reduce(0) { sum, end in
       var status = stat()
       return stat(directory + "/" + SQLiteStorage.fileName + end, &status) == 0 ? sum + UInt64(status.st_size) : sum
     }
   }
 
-  func status() throws -> NodeStatus {
+  package func status() throws -> NodeStatus {
+    let now = loop?.now ?? 0
+    var others = DiskSpace.shortage(directory).map { [NodeWait(.diskFull, $0)] } ?? []
+    if stage != nil { others += NodeStage.waits(directory: directory) }
+    guard hasPeers else {
+      let answer = askPeerStage()
+      others += [answer.silence(processID: NodeStage.peers.holder(directory: directory))].compactMap(\.self)
+      return try driver.status(at: now, live: answer.status, others: others)
+    }
     let peers = (peers?.currentStatus ?? []).map { peer in
       let isConnected = if case .connected = peer.state { true } else { false }
       var live = LiveStatus.Peer(
@@ -190,14 +222,22 @@ final class NodeHost: @unchecked Sendable {
       live.isForeign = self.peers?.isNamed(peer.peer.publicKey) == true && driver.isForeign(peer.peer.publicKey)
       return live
     }
-    let shortage = DiskSpace.shortage(directory).map { [NodeWait(.diskFull, $0)] }
     return try driver.status(
-      at: loop?.now ?? 0, peers: peers, others: shortage ?? [], search: topics?.wait,
-      turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
+      at: now, peers: peers, others: others, search: topics?.wait, turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
   }
 
+  /// All callers wait meanwhile, so a stage that hangs gets little time until it has answered again.
+  private func askPeerStage() -> LiveStatus.Answer {
+    let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: arePeersSilent ? 100 : 2_000)
+    if case .silence = answer { arePeersSilent = true } else { arePeersSilent = false }
+    return answer
+  }
+
+  /// Notes how many callers and peers are connected to this process.
+  package func connected(_ count: Int) { service.peerCount = UInt64(max(count, driver.otherConnectionCount)) }
+
   /// Takes note of the results of answered calls, given by method.
-  func answered(_ results: [(method: String, result: Result<[UInt8], RegistryFailure>)]) {
+  package func answered(_ results: [(method: String, result: Result<[UInt8], RegistryFailure>)]) {
     var failure: RegistryFailure?
     // Reading may still work while the store fails. Only a commit shows that the store works again.
     var hasWritten = false
@@ -215,16 +255,19 @@ final class NodeHost: @unchecked Sendable {
     if hasWritten || isCatchingUp, let loop { turn { driver.committed(at: loop.now) } }
   }
 
-  /// Takes in commits of other processes.
-  func follow() {
-    guard let loop else { return }
-    turn { driver.follow(at: loop.now) }
+  /// Takes in commits of other processes, and all that follow until the event loop has time. From any thread.
+  func followSoon(on loop: TransportLoop) {
+    guard !isFollowScheduled.exchange(true, ordering: .sequentiallyConsistent) else { return }
+    loop.execute { [self] in
+      isFollowScheduled.store(false, ordering: .sequentiallyConsistent)
+      turn { driver.follow(at: loop.now) }
+    }
   }
 
   /// Reports that calls have waited too long for another process to finish writing.
   ///
   /// - Returns: the failure for the callers.
-  func givesUp(after time: Duration) -> RegistryFailure {
+  package func givesUp(after time: Duration) -> RegistryFailure {
     let failure = RegistryFailure(
       StoreError.busy(
         path: directory + "/" + SQLiteStorage.fileName, timeoutMilliseconds: Int(time / .milliseconds(1))))

@@ -1,0 +1,229 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+import Registry
+import Replication
+
+/// The part of a node that talks to peers: it replicates the logs that ``Needs`` names on all connections, announces
+/// writers with new entries, and listens for such announcements. It stores blocks, but orders nothing.
+final class PeerPart {
+  var onEvent: (NodeEvent) -> Void = { _ in }
+  var onFailure: (any Error) -> Void = { _ in }
+  /// Called when blocks have arrived, or ``news`` may have changed.
+  var onNews: () -> Void = {}
+  var onRejection: (Fixed32) -> Void = { _ in }
+
+  let cards: CardKeeper
+  private(set) var wanted: [WantedCore] = []
+  private(set) var fetching: Set<FetchedBlock> = []
+
+  private let node: RegistryNode
+  private let replicator: StoreReplicator
+  private let sharing: Sharing
+  private let topic: WakeupTopic
+  private var foreignPeers = ForeignPeers()
+  private var served = Needs()
+  /// Logs that peers were refused. Each is reported once.
+  private var refused: Set<Fixed32> = []
+  /// The latest announcements of writers, in the order of their keys.
+  private var hints: [Autobase.Hint] = []
+  private var announcementCount: UInt64 = 0
+
+  /// As many as a base opens for announcements.
+  private static let maximumHintCount = 4_096
+
+  init(_ node: RegistryNode, replicator: StoreReplicator, cards: CardKeeper, settings: NodeDriver.Settings) {
+    self.node = node
+    self.replicator = replicator
+    self.cards = cards
+    sharing = Sharing(node: node, settings: settings)
+    topic = WakeupTopic(secret: node.base.key)
+  }
+
+  func start() {
+    replicator.admits = { [unowned self] _, discoveryKey in admits(discoveryKey) }
+    replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
+    replicator.onPeer = { [unowned self] stream, _, change in
+      if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection(key) }
+      guard change == .opened else { return }
+      foreignPeers.opened(on: stream)
+      // A new peer may know of a longer log, which shows how far behind this node is.
+      onNews()
+    }
+    for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
+    topic.onLookup = { [unowned self] peer, _ in announce(to: peer) }
+    topic.onPeer = { [unowned self] peer, change in if change == .active { announce(to: peer) } }
+    topic.onAnnounce = { [unowned self] _, hints in hear(hints) }
+    replicator.add(topic)
+  }
+
+  // MARK: For the part that orders
+
+  /// - Parameter withOwnLog: whether that part may want to know where the node's own log ends.
+  func news(withOwnLog: Bool) -> PeerNews {
+    var news = PeerNews(hints: hints, announcementCount: announcementCount)
+    if let key = key(ofView: "_system"), let status = replicator.core(discoveryKey(of: key))?.status,
+      status.remoteLength > status.length
+    {
+      news.system = Checkout(key: key, length: status.remoteLength)
+    }
+    if withOwnLog, let key = node.localKey, let core = replicator.core(discoveryKey(of: key)) {
+      news.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
+    }
+    return news
+  }
+
+  /// Forgets the announcements, which the base has processed.
+  func dropHints() { hints = [] }
+
+  func key(ofView name: String) -> Fixed32? { wanted.first { $0.role == .view(name) }?.key }
+
+  /// Asks peers for what is needed, and tells them about new blocks.
+  ///
+  /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
+  func serve(_ needs: Needs) throws -> Bool {
+    let isDone = replicate(needs.cores)
+    fetch(needs.blocks)
+    let before = exchange(&served, with: needs)
+    if needs.lookupCount != before.lookupCount { topic.lookup() }
+    // Nodes of other programs open the log of a new writer only after it is offered to them.
+    defer { if needs.changeCount != before.changeCount { replicator.offerAgain() } }
+    try replicator.logsChanged()
+    return isDone
+  }
+
+  // MARK: Logs
+
+  /// Starts and stops the replication of logs.
+  private func replicate(_ cores: [WantedCore]) -> Bool {
+    guard cores != wanted else { return true }
+    var active: Set<Fixed32> = []
+    var (isComplete, isPostponed) = (true, false)
+    for core in cores where core.isActive {
+      active.insert(core.key)
+      do { try replicate(core) } catch let error as StoreError where error.category == .temporary {
+        (isComplete, isPostponed) = (false, true)
+      } catch {
+        isComplete = false
+        onFailure(error)
+      }
+    }
+    for core in wanted where core.isActive && !active.contains(core.key) {
+      replicator.deactivate(discoveryKey(of: core.key))
+    }
+    // Leave out logs that could not be opened, so that the next change tries them again.
+    wanted = isComplete ? cores : cores.filter { replicator.isActive(discoveryKey(of: $0.key)) }
+    replicator.flush()
+    // Commands in other processes look up in the store which operations a new member knows.
+    cards.keep()
+    return !isPostponed
+  }
+
+  private func replicate(_ core: WantedCore) throws {
+    let known = replicator.core(discoveryKey(of: core.key))
+    let log = try known?.log ?? node.store.get(key: core.key)
+    let replication = replicator.activate(log, policy: core.download.policy)
+    if replication.onChange == nil {
+      replication.onChange = { [unowned self] in onNews() }
+    }
+  }
+
+  /// Requests blocks of views before all other blocks.
+  private func fetch(_ blocks: [FetchedBlock]) {
+    for block in blocks {
+      guard let core = replicator.core(discoveryKey(of: block.core)), (try? core.log.has(block.index)) == false,
+        fetching.insert(block).inserted
+      else { continue }
+      core.get(block.index) { [unowned self] _ in
+        fetching.remove(block)
+        onNews()
+      }
+      replicator.touch(core.log.discoveryKey)
+    }
+    replicator.flush()
+  }
+
+  /// Whether a peer may read a stored log: it belongs to the registry, or the settings share it.
+  private func admits(_ discoveryKey: Fixed32) -> Bool {
+    if sharing.settings.sharedLogs.contains(discoveryKey) { return true }
+    guard let log = try? node.store.get(discoveryKey: discoveryKey, isReadOnly: true) else { return false }
+    defer { log.close() }
+    if isOfRegistry(log) || sharing.sharesAsDrive(log) { return true }
+    if refused.insert(log.key).inserted { onEvent(.refusedLog(log.key)) }
+    return false
+  }
+
+  private func isOfRegistry(_ log: Hypercore) -> Bool {
+    sharing.isOfRegistry(log) || wanted.contains { $0.key == log.key }
+  }
+
+  // MARK: Announcements
+
+  private func announce(to peer: WakeupPeer) {
+    let base = node.base
+    let writers = (try? base.reading { base.announcement }) ?? []
+    peer.announce(writers.map { WakeupHint(key: $0.key, length: $0.length) })
+  }
+
+  private func hear(_ announced: [WakeupHint]) {
+    do {
+      let known = try announced.filter { try sharing.isOfMember($0.key) }
+      guard !known.isEmpty else { return }
+      var heard = Dictionary(uniqueKeysWithValues: hints.map { ($0.key, $0) })
+      if heard.count >= Self.maximumHintCount { heard = [:] }
+      for hint in known where heard[hint.key] == nil || hint.length > heard[hint.key]?.length ?? 0 {
+        heard[hint.key] = Autobase.Hint(key: hint.key, length: hint.length)
+      }
+      hints = heard.values.sorted { $0.key < $1.key }
+      announcementCount += 1
+      onNews()
+    } catch {
+      onFailure(error)
+    }
+  }
+
+  // MARK: Status
+
+  func status(at now: UInt64) -> LiveStatus {
+    let roles = Dictionary(wanted.map { ($0.key, $0.role) }) { first, _ in first }
+    var live = LiveStatus()
+    live.logs = replicator.coreReplicators.map { core in
+      let (key, status) = (core.log.key, core.status)
+      let role =
+        switch roles[key] {
+        case .writer?: key == node.localKey ? "local" : "writer"
+        case .view(let name)?: name
+        case .fastForward?: "fast-forward"
+        case nil: nil as String?
+        }
+      return NodeStatus.Log(
+        key: key, role: role, isOfRegistry: isOfRegistry(core.log), length: status.length,
+        contiguousLength: status.contiguousLength, reachedLength: status.contiguousLength,
+        remoteLength: status.remoteLength, peerCount: status.peers.count { $0.isOpen }, isFrozen: status.isFrozen,
+        waits: status.waits.map { "\($0)" })
+    }
+    live.nodes = cards.nodes(at: now)
+    live.replicatingCount = replicator.streams.count { stream in
+      replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
+    }
+    return live
+  }
+
+  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
+  func isForeign(_ server: Fixed32) -> Bool {
+    !cards.exchange.isOpen(with: server)
+      && replicator.streams.contains { $0.remotePublicKey == server && foreignPeers.contains($0) }
+  }
+}
+
+extension WantedCore.Download {
+  fileprivate var policy: DownloadPolicy {
+    switch self {
+    case .nothing: .none
+    case .head(let blocks): blocks.isEmpty ? .head : .ranges(blocks)
+    case .everything: .everything
+    }
+  }
+}

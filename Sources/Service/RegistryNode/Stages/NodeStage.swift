@@ -1,0 +1,33 @@
+/// One of the three processes that a node can run as, instead of one.
+package enum NodeStage: String, CaseIterable, Sendable {
+  /// Exchanges blocks and cards with peers, and has the node's addresses.
+  case peers
+  /// Orders and applies log entries, votes and signs.
+  case order
+  /// Answers callers.
+  case calls
+
+  /// The command that runs the stage.
+  package var command: String {
+    switch self {
+    case .peers: "hc-log replicate --live --base"
+    case .order: "ab-linearize follow --namespace registry"
+    case .calls: "rpc-serve --calls-only"
+    }
+  }
+
+  package var absence: String { "the stage \(rawValue), which is not running: `\(command)` starts it" }
+
+  /// The file in the store's folder that the stage locks, and in which it keeps its ``StageNote``.
+  func path(in directory: String) -> String { directory + "/node." + rawValue }
+
+  /// The process that runs the stage on a store; nil when none does.
+  package func holder(directory: String) -> Int32? { NodeLock.holder(of: path(in: directory)) }
+
+  /// The stages that are missing, and what keeps the others from their work. Nothing unless one of them runs.
+  package static func waits(directory: String) -> [NodeWait] {
+    let notes = allCases.map { StageNotes.read($0, in: directory) }
+    guard notes.contains(where: { $0 != nil }) else { return [] }
+    return zip(allCases, notes).flatMap { stage, note in note?.waits ?? [NodeWait(.stage, stage.absence)] }
+  }
+}

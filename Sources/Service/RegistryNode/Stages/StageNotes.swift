@@ -1,0 +1,70 @@
+import ByteCoding
+import Corestore
+import Glibc
+import HypercoreCrypto
+
+/// Carries ``StageNote``s between the stages of a store.
+///
+/// A stage keeps its note in the file that it locks, after 16 bytes with its process id: `hash (32) ‖ buffer note`. It
+/// overwrites the note in place, and then wakes the others as a commit does. The notes are no part of the database: they
+/// need no turn to write and no disk, and count only while their writer runs.
+package final class StageNotes {
+  package let stage: NodeStage
+  private let directory: String
+  private let lock: NodeLock
+  private var written: StageNote?
+
+  private static let offset = 16
+
+  /// Makes this process a stage of the node of a store.
+  ///
+  /// - Throws: as ``NodeLock/init(directory:)``.
+  package init(_ stage: NodeStage, directory: String) throws(RegistryNodeError) {
+    self.stage = stage
+    self.directory = directory
+    lock = try NodeLock(directory: directory, stage: stage)
+  }
+
+  /// Writes the note of this stage. After a failure, the next call tries again.
+  func write(_ note: StageNote) {
+    guard note != written else { return }
+    let body = note.encoded()
+    let bytes = Writer.bytes {
+      $0.fixed32(Blake2b.hash([body]))
+      $0.buffer(body)
+    }
+    guard pwrite(lock.descriptor, bytes, bytes.count, off_t(Self.offset)) == bytes.count else { return }
+    // Peers claim a longer system view after most puts, and callers come and go. The others look once a second anyway.
+    var trifle = written
+    trifle?.news.system = note.news.system
+    trifle?.connectionCount = note.connectionCount
+    if trifle != note { StoreWatcher.wakeAll(in: directory) }
+    written = note
+  }
+
+  func read(_ other: NodeStage) -> StageNote? { Self.read(other, in: directory) }
+
+  /// The note of a stage; nil while it does not run.
+  static func read(_ stage: NodeStage, in directory: String) -> StageNote? {
+    NodeLock.whileHeld(stage.path(in: directory)) { descriptor in
+      // A read may overlap with a write. The hash shows that.
+      for _ in 0..<100 {
+        let count = Int(lseek(descriptor, 0, SEEK_END)) - offset
+        guard count > 0 else { break }
+        var bytes = [UInt8](repeating: 0, count: min(count, 16 << 20))
+        _ = pread(descriptor, &bytes, bytes.count, off_t(offset))
+        if let note = decode(bytes) { return note }
+        sched_yield()
+      }
+      return StageNote()
+    }
+  }
+
+  private static func decode(_ bytes: [UInt8]) -> StageNote? {
+    var reader = Reader(bytes.span.bytes)
+    guard let hash = try? reader.fixed32(), let body = try? reader.buffer(), hash == Blake2b.hash([body]) else {
+      return nil
+    }
+    return (try? StageNote(decoding: body)) ?? StageNote()
+  }
+}

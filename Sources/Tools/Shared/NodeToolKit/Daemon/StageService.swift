@@ -1,0 +1,39 @@
+import HypercoreCrypto
+import ProtomuxRPC
+import RegistryNode
+package import Transport
+
+/// The service of a stage that answers no calls itself. It passes them on to the stage that does, so that a node has
+/// one key and one address for peers and callers, however it runs.
+package final class StageService: DaemonService, @unchecked Sendable {
+  private let stage: NodeHost
+  private var relay: RPCRelay?
+  package var connectionCount = 0
+
+  package init(_ host: NodeHost) { stage = host }
+
+  package var host: NodeHost? { stage }
+  package var callCount: Int { 0 }
+  package var unfinishedCount: Int { 0 }
+  package var delay: (callCount: Int, time: Duration)? { nil }
+
+  /// Callers try another node after this code.
+  private static let refusal = RPCError.requestFailed(
+    RPCError.Cause("The node waits for \(NodeStage.calls.absence)", code: "BUSY"))
+
+  package func start(on loop: TransportLoop) {
+    relay = stage.relay.map {
+      RPCRelay(
+        to: PeerAddress(publicKey: stage.keyPair.publicKey, address: $0.address), as: $0.keyPair, on: loop,
+        refusal: Self.refusal)
+    }
+    stage.start(on: loop)
+  }
+
+  package func respond(to calls: [RPCCall]) -> [RPCOutcome] {
+    relay?.respond(to: calls) ?? calls.map { _ in .failure(Self.refusal) }
+  }
+
+  package func stopWaiting() {}
+  package func stop() {}
+}

@@ -1,0 +1,14 @@
+package import RegistryNode
+import RegistryToolKit
+import ToolKit
+
+extension NodeDriver.Settings {
+  /// The settings that all tools begin with.
+  package static var forTool: Self {
+    var settings = Self()
+    settings.cards = .scaled
+    settings.name = .host
+    settings.software = "hypertools \(Version.current)"
+    return settings
+  }
+}

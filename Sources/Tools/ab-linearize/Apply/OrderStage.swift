@@ -1,0 +1,78 @@
+import ApplyProgram
+import Autobase
+import Corestore
+import Glibc
+import NodeToolKit
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+/// `ab-linearize follow` on the base of a node: the stage that orders, applies, votes and signs.
+struct OrderStage {
+  let command: FollowCommand
+
+  /// Whether the command line means the base of a node: it names its namespace, or none while the store has no other
+  /// base to follow.
+  func isMeant() throws -> Bool {
+    if let namespace = command.namespace { return namespace == RegistryNode.namespace }
+    guard !command.founds, command.base == nil, let store = try? command.location.open(isReadOnly: true) else {
+      return false
+    }
+    return try !store.namespace(FollowCommand.standardNamespace).has(name: "local")
+      && RegistryNode.baseKey(in: store) != nil
+  }
+
+  func run() throws {
+    guard !command.founds, command.base == nil, !command.append, !command.optimistic,
+      try command.encryption.key() == nil
+    else {
+      throw ToolError(
+        .refused, "the base of a node takes none of --init, --base, --append, --optimistic and an encryption key",
+        hint: "`registry-admin init` creates or joins it, and rpc-call writes to it")
+    }
+    let reporter = Reporter(isVerbose: false, isJSON: command.options.json)
+    let daemon = try command.once ? nil : Daemon(reporter)
+    let store = try command.location.openNode()
+    let program = try program()
+    var settings = NodeDriver.Settings.forTool
+    settings.acknowledging = command.acknowledging
+    let host = try NodeHost(
+      store, directory: command.location.resolve().path, stage: .order, program: program, settings: settings,
+      reporter: reporter)
+    let base = host.node.base
+    guard let daemon else { return try once(base, program) }
+    if let program { host.driver.perform = { try Self.perform($0, base, program) } }
+    try daemon.run(StageService(host), keyPair: host.keyPair) { command.readiness.announce() }
+  }
+
+  private func program() throws -> ProgramApplication? {
+    let program = try command.application.program(.base)
+    let views = program?.views ?? command.application.view
+    guard views == [RegistryView.name] || program == nil && views.isEmpty else {
+      throw ToolError(
+        .refused, "the base of a node has the one view \(RegistryView.name), not \(views.joined(separator: ", "))",
+        hint: "leave out --apply and --view, or give --apply 'hdb-view apply --answer'")
+    }
+    return program.map { ProgramApplication($0) }
+  }
+
+  private func once(_ base: Autobase, _ program: ProgramApplication?) throws {
+    // Also orders what is stored.
+    let vote = { _ = try base.acknowledge() }
+    if let program { try program.perform(base, vote) } else { try vote() }
+    guard let obstacle = base.obstacle else { return }
+    throw ToolError(
+      .temporary, "the base waits for \(obstacle)", hint: "`\(NodeStage.peers.command)` connects the node to its peers")
+  }
+
+  private static func perform(_ step: () throws -> Void, _ base: Autobase, _ program: ProgramApplication) throws {
+    do { try program.perform(base, step) } catch is ApplyPending {
+      throw RegistryFailure.busy("the order of log entries kept changing while the program ran")
+    } catch let error as ApplyProgramError {
+      // Only a new start brings the program back. No transaction is open while it is asked.
+      Messages.report(error.toolError)
+      exit(error.toolError.status.rawValue)
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import ArgumentParser
+import NodeToolKit
+import RegistryNode
+import StoreToolKit
+import ToolKit
+import Transport
+import TransportToolKit
+
+/// `hc-log replicate --live --base`: the stage of a node that talks to peers.
+struct PeerStage: ParsableArguments {
+  @Flag(name: .customLong("base"), help: "With --live: be the stage of the store's node that talks to its peers.")
+  var isChosen = false
+
+  @Option(
+    name: .customLong("name"),
+    help: ArgumentHelp("With --base: the node's name, which all nodes see (default: the host's).", valueName: "name"))
+  var name: NodeName?
+
+  @Option(
+    name: .customLong("share"),
+    help: ArgumentHelp("With --base: also give this log to peers; repeatable; all shares every log.", valueName: "log"))
+  var shared: [LogReference] = []
+
+  @Flag(name: .customLong("drives"), help: "With --base: also give the drives of the registry's entries to peers.")
+  var sharesDrives = false
+
+  @Option(
+    name: .customLong("max-connections"),
+    help: ArgumentHelp("With --base: how many connections to keep (default: 1024).", valueName: "n"))
+  var maximumConnections: Int?
+
+  @Flag(name: .shortAndLong, help: "With --base: report every connection that opens or closes.")
+  var verbose = false
+
+  func validate() throws {
+    if !isChosen, name != nil || !shared.isEmpty || sharesDrives || maximumConnections != nil || verbose {
+      throw ValidationError("--name, --share, --drives, --max-connections and --verbose need --base")
+    }
+    if !(1...100_000 ~= maximumConnections ?? 1) {
+      throw ValidationError("--max-connections takes a number from 1 to 100000")
+    }
+  }
+
+  func run(_ command: ReplicateCommand) throws {
+    let nodes = try command.dht.nodes()
+    try Daemon.check(command.listen, peers: command.connect, nodes: nodes)
+    for item in command.listen { try item.address.checkPlace() }
+    var daemon = try Daemon(Reporter(isVerbose: verbose, isJSON: command.options.json))
+    daemon.addresses = command.listen.isEmpty ? nil : command.listen.map(\.address).filter { $0 != .dht }
+    (daemon.peers, daemon.nodes) = (command.connect.map(\.peer), nodes)
+    if let maximumConnections { daemon.maximumConnectionCount = maximumConnections }
+    if let time = command.timeout { daemon.drainMilliseconds = time.milliseconds }
+    // Each caller has a second connection, to the stage for calls.
+    try Descriptors.prepare(connections: 2 * daemon.maximumConnectionCount, withStore: true)
+    let store = try command.location.openNode()
+    var settings = NodeDriver.Settings.forTool
+    settings.sharedLogs = try SharedLogs(shared, in: store)
+    settings.sharesDrives = sharesDrives
+    if let name { settings.name = name }
+    let host = try NodeHost(
+      store, directory: command.location.resolve().path, stage: .peers, settings: settings, reporter: daemon.reporter)
+    try daemon.run(StageService(host), keyPair: host.keyPair) { command.readiness.announce() }
+  }
+}

@@ -1,0 +1,2 @@
+// Nearly every file of the server uses the host of the node.
+@_exported import NodeToolKit
