@@ -342,5 +342,7 @@ public final class NodeDriver {
   package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
 
   /// The drives of the store that an entry of the registry names.
-  package func drivesOfEntries() throws -> Set<Fixed32> { try Sharing(node: node, settings: settings).drivesOfEntries() }
+  package func drivesOfEntries() throws -> Set<Fixed32> {
+    try Sharing(node: node, settings: settings).drivesOfEntries()
+  }
 }

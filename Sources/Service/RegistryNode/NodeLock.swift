@@ -23,7 +23,8 @@ public final class NodeLock {
     let whole = directory + "/" + Self.fileName
     let first = try Self.take(whole, stage == nil ? LOCK_EX : LOCK_SH) { Self.holder(directory: directory) }
     if let stage {
-      do { descriptor = try Self.take(stage.path(in: directory), LOCK_EX) { stage.holder(directory: directory) } } catch {
+      do { descriptor = try Self.take(stage.path(in: directory), LOCK_EX) { stage.holder(directory: directory) } } catch
+      {
         close(first)
         throw error
       }

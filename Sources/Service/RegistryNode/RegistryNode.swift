@@ -44,7 +44,11 @@ public final class RegistryNode {
   ///   - store: the root of the store.
   ///   - bootstrap: the key of the registry; nil for the one that the store remembers, or a new one.
   /// - Throws: ``StoreError``, ``AutobaseError``, ``RegistryNodeError``.
-  public init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
+  public convenience init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
+    try self.init(store, bootstrap: bootstrap, applier: .rule)
+  }
+
+  package init(_ store: Corestore, bootstrap: Fixed32?, applier: Applier) throws {
     self.store = store
     application = RegistryApplication()
     let logs = store.namespace(Self.namespace)
@@ -53,14 +57,16 @@ public final class RegistryNode {
     }
     if store.isReadOnly, try Self.baseKey(in: store) == nil { throw RegistryNodeError.notInitialized }
     let application = application
+    let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
-      let base = try Autobase(logs, application, key: bootstrap)
+      let base = try Autobase(logs, applying, key: bootstrap)
       if !store.isReadOnly, base.info.members == 0, base.isWritable { try base.appendAck() }
       return base
     }
     // One transaction, so that only one of several processes that open an empty store creates the registry.
     base = try store.isReadOnly ? open() : store.write(open)
-    if !store.isReadOnly {
+    if case .stage = applier { base.isPassive = true }
+    if !store.isReadOnly, case .rule = applier {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable {
         // Peers have the missing data. The node must start to be able to fetch it.
       }

@@ -196,7 +196,9 @@ struct RPCServe: ToolCommand {
     if let web {
       daemon.sideServer = { loop, logger in
         let server = try service.listen(web, on: loop, logger: logger)
-        return Daemon.SideServer(address: HTTPAddress.text(server.address)) { await server.drain(timeoutMilliseconds: $0) }
+        return Daemon.SideServer(address: HTTPAddress.text(server.address)) {
+          await server.drain(timeoutMilliseconds: $0)
+        }
       }
     }
     defer { service.stop() }

@@ -13,7 +13,9 @@ extension Autobase {
   /// - Throws: the errors of `apply` and of the store. Then nothing is stored, the queue is dropped, and the next
   ///   call starts from the previous state.
   public func advance() throws {
-    if isPassive, queue.isEmpty, (storage as? CorestoreStorage)?.store.context.isWriting != true { return try refresh() }
+    if isPassive, queue.isEmpty, (storage as? CorestoreStorage)?.store.context.isWriting != true {
+      return try refresh()
+    }
     guard try isBehind() else { return }
     let queued = queue
     do {

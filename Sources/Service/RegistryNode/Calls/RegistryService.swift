@@ -141,7 +141,7 @@ public final class RegistryService {
     for (index, answer) in reads {
       results[index] = Result { () throws(RegistryFailure) in
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
-        let reply = try attempt { try answer(self, calls[index]) }
+        let reply = try attempt { try node.base.reading { try answer(self, calls[index]) } }
         byteCount += reply.count
         return reply
       }

@@ -70,7 +70,8 @@ struct ReplicateCommand: ParsableCommand {
       guard stdio || initiator || ephemeral || !allow.isEmpty || !log.isEmpty || download.policy != .everything else {
         return
       }
-      throw ValidationError("--base takes no logs, and none of --stdio, --initiator, --download, --allow and --ephemeral")
+      throw ValidationError(
+        "--base takes no logs, and none of --stdio, --initiator, --download, --allow and --ephemeral")
     }
     if stdio, !listen.isEmpty || !connect.isEmpty {
       throw ValidationError("only one of --stdio and --listen or --connect can be given")

@@ -40,7 +40,8 @@ struct NodeReport {
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     let shortage = DiskSpace.shortage(directory).map { NodeWait(.diskFull, $0) }
-    let others = [shortage, answer.silence(processID: holder)].compactMap(\.self) + NodeStage.waits(directory: directory)
+    let others =
+      [shortage, answer.silence(processID: holder)].compactMap(\.self) + NodeStage.waits(directory: directory)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view

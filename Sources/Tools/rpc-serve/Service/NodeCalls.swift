@@ -1,3 +1,4 @@
+import Autobase
 import Corestore
 import Hypercore
 import ProtomuxRPC
@@ -60,6 +61,8 @@ final class NodeCalls: @unchecked Sendable {
   func start(on loop: TransportLoop) {
     alarm = Alarm(on: loop) { [unowned self] _ in retryWriting() }
     host.onTurn = { [unowned self] in
+      // Another stage has probably just ended its turn.
+      if host.node.base.isPassive, !writing.isEmpty, !host.isWrittenByOthers { answer([LateCall]()) }
       retryFetching()
       answerSigned()
       onTurn?()
@@ -197,7 +200,7 @@ final class NodeCalls: @unchecked Sendable {
 
   private func answerSigned() {
     for late in take(&signing) {
-      switch try? late.call.progress?.isSigned(by: host.node) {
+      switch try? host.node.base.reading({ try late.call.progress?.isSigned(by: host.node) }) {
       case true: reply(late, .success([]))
       case false where late.start + Self.patience > .now && !late.call.isAbandoned(): signing.append(late)
       case false: reply(late, .failure(.notSigned))

@@ -49,7 +49,8 @@ package struct Daemon {
   }
 
   /// Refuses addresses and peers that need a DHT when there is none.
-  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: [DatagramSocket.Address]) throws {
+  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: [DatagramSocket.Address]) throws
+  {
     guard nodes.isEmpty else { return }
     if listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
