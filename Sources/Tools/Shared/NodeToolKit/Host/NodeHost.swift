@@ -7,6 +7,7 @@ package import HypercoreCrypto
 package import JSON
 package import Registry
 package import RegistryNode
+import RegistryToolKit
 import Replication
 import StoreToolKit
 import Synchronization
@@ -61,7 +62,7 @@ package final class NodeHost: @unchecked Sendable {
     lock = try stage == nil ? NodeLock(directory: directory) : nil
     let notes = try stage.map { try StageNotes($0, directory: directory) }
     let orders = stage == nil || stage == .order
-    node = try RegistryNode(store, bootstrap: nil, applier: program.map { .program($0) } ?? (orders ? .rule : .stage))
+    node = try RegistryNode.forTool(store, applier: program.map { .program($0) } ?? (orders ? .rule : .stage))
     // A node must start on a full disk, too.
     if stage == nil || stage == .peers { try? StoredNodeNames.keep(settings.name, of: node) }
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
@@ -236,16 +237,15 @@ package final class NodeHost: @unchecked Sendable {
   /// Notes how many callers and peers are connected to this process.
   package func connected(_ count: Int) { service.peerCount = UInt64(max(count, driver.otherConnectionCount)) }
 
-  /// Takes note of the results of answered calls, given by method.
-  package func answered(_ results: [(method: String, result: Result<[UInt8], RegistryFailure>)]) {
+  /// Takes note of the results of answered calls.
+  package func answered(_ results: [(writes: Bool, result: Result<[UInt8], RegistryFailure>)]) {
     var failure: RegistryFailure?
     // Reading may still work while the store fails. Only a commit shows that the store works again.
     var hasWritten = false
     var isCatchingUp = false
-    for (method, result) in results {
+    for (writes, result) in results {
       switch result {
-      // Questions of the HTTP server have no method, and only read.
-      case .success: hasWritten = hasWritten || RegistryMethod.writes(method)
+      case .success: hasWritten = hasWritten || writes
       case .failure(let error):
         if case .store = error { failure = error }
         if case .missingBlock = error { isCatchingUp = true }
