@@ -22,7 +22,7 @@ package enum Descriptors {
     }
   }
 
-  static func drain(_ descriptor: Int32) {
+  package static func drain(_ descriptor: Int32) {
     withUnsafeTemporaryAllocation(byteCount: 64, alignment: 1) { buffer in
       while read(descriptor, buffer.baseAddress, buffer.count) > 0 {}
     }
