@@ -21,7 +21,8 @@ final class RegistryCluster {
   /// The first node's store, to see what is signed without asking the node.
   private let store: Corestore
 
-  init(_ workspace: Workspace) throws {
+  /// - Parameter isStaged: whether the first node is three processes, its stages.
+  init(_ workspace: Workspace, isStaged: Bool = false) throws {
     let (admin, server) = (workspace.tools + "/registry-admin", workspace.tools + "/rpc-serve")
     for path in [admin, server] where access(path, X_OK) != 0 { throw BenchError("\(path) is not built") }
     var peers: [String] = []
@@ -34,9 +35,13 @@ final class RegistryCluster {
       guard try Program("/bin/sh", ["-c", command]).wait() == 0 else { throw BenchError("init failed") }
       keys.append(try Self.value(of: "Local key: ", in: readText(log)))
       let errors = workspace.fresh("server")
-      let node = try RunningProgram(
-        server,
-        ["--storage", store, "--listen", "127.0.0.1:0"] + peers.flatMap { ["--peer", $0] }, errors: errors)
+      var (program, words) = (server, [String]())
+      if isStaged, peers.isEmpty {
+        servers += try Self.startOrderAndCalls(of: store, workspace)
+        (program, words) = (workspace.tools + "/hc-log", ["replicate", "--live", "--base"])
+      }
+      words += ["--storage", store, "--listen", "127.0.0.1:0"] + peers.flatMap { ["--peer", $0] }
+      let node = try RunningProgram(program, words, errors: errors)
       try node.wait(until: "listening ", in: errors)
       peers.append(try Self.value(of: "listening ", in: readText(errors)))
       servers.append(node)
@@ -66,6 +71,16 @@ final class RegistryCluster {
       throw BenchError("the change of the indexers did not become final")
     }
     _ = try puts(3)
+  }
+
+  private static func startOrderAndCalls(of store: String, _ workspace: Workspace) throws -> [RunningProgram] {
+    try ["ab-linearize' follow", "rpc-serve' --calls-only"].map { stage in
+      let errors = workspace.fresh("stage")
+      let command = "exec '\(workspace.tools)/\(stage) --storage '\(store)' --ready-fd 3 3>&2"
+      let program = try RunningProgram("/bin/sh", ["-c", command], errors: errors)
+      try program.wait(until: "\n", in: errors)
+      return program
+    }
   }
 
   private static func value(of label: String, in text: String) throws -> String {

@@ -3,6 +3,15 @@ extension Row {
   static let nodes = [
     put("node-put", title: "3 processes, put acknowledged, median", syncs: 2, allowance: 1) { $0.acknowledged },
     put("node-signed", title: "3 processes, put signed by the quorum, median", syncs: 6, allowance: 5) { $0.signed },
+    Row(
+      name: "node-staged", title: "the same at a node from three stages", unit: .milliseconds, aim: .share(0.5),
+      limit: "at a node in one process"
+    ) { workspace in
+      let (staged, whole) = (try RegistryCluster(workspace, isStaged: true), try RegistryCluster(workspace))
+      return Pair(
+        ours: { .quantity(median(try staged.puts(20).signed)) }, limit: { .quantity(median(try whole.puts(20).signed)) }
+      )
+    },
     together,
     Row(
       name: "node-etcd", title: "3 processes, put signed by the quorum, median", unit: .milliseconds,
