@@ -153,7 +153,9 @@ let package = Package(
         "SchemaJSON",
       ]),
     library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
-    library("Service/RegistryCalls", ["Definitions"]),
+    .target(
+      name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/RegistryCalls",
+      resources: [.embedInCode("../../../examples/registry-schema.json")], swiftSettings: settings),
     library(
       "Service/Registry",
       [
@@ -207,8 +209,8 @@ let package = Package(
       "hc-log",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
-        "Replication", "Transport", "Hyperdrive", "RecordStream", "StoreToolKit", "TransportToolKit",
-        "ReplicationToolKit", "RegistryNode", "NodeToolKit",
+        "Replication", "Transport", "Hyperbee", "Hyperdrive", "RegistryNode", "RecordStream", "StoreToolKit",
+        "TransportToolKit", "ReplicationToolKit", "NodeToolKit",
       ]),
     tool(
       "hc-drive",
@@ -236,6 +238,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
+        "ApplyProgram",
       ]),
     tool(
       "rpc-serve",
@@ -273,10 +276,6 @@ let package = Package(
       name: "HypercoreTestSupport",
       dependencies: ["TestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore"],
       path: "Tests/Support/HypercoreTestSupport", swiftSettings: settings),
-    // A program that answers `ab-linearize`, without its process.
-    .target(
-      name: "ApplyTestSupport", dependencies: ["JSON", "ByteCoding", "HypercoreCrypto", "ApplyProgram"],
-      path: "Tests/Support/ApplyTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
     .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
     // A server that callers can be tried against.
@@ -362,7 +361,7 @@ let package = Package(
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
       "Tools/Shared/ApplyProgram",
-      ["ApplyTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
+      ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
     .testTarget(
       name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
       path: "Tests/Tools/Parts/rpc-call", swiftSettings: settings),
@@ -387,7 +386,7 @@ let package = Package(
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
         "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
-        "ApplyTestSupport", "DHTRPC", "UDX", "HyperDHT",
+        "DHTRPC", "UDX", "HyperDHT",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
