@@ -9,6 +9,7 @@ struct StageNote: Equatable {
   var connectionCount = 0
   /// What keeps the stage from its work.
   var waits: [NodeWait] = []
+  var survey = StageNotes.Survey(time: 0, answer: [])
 }
 
 extension StageNote: CompactCodable {
@@ -22,6 +23,8 @@ extension StageNote: CompactCodable {
       writer.string(wait.reason)
       writer.string(wait.text)
     }
+    writer.uint64(survey.time)
+    writer.buffer(survey.answer)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -32,5 +35,6 @@ extension StageNote: CompactCodable {
       let (reason, text) = (try reader.string(), try reader.string())
       waits.append(NodeWait(reason, text))
     }
+    survey = StageNotes.Survey(time: try reader.uint64(), answer: try reader.buffer())
   }
 }

@@ -9,7 +9,20 @@ import HypercoreCrypto
 /// overwrites the note in place, and then wakes the others as a commit does. The notes are no part of the database: they
 /// need no turn to write and no disk, and count only while their writer runs.
 package final class StageNotes {
+  /// A question to the peers about what they wait for, or the answer to it.
+  package struct Survey: Equatable {
+    /// When the question was asked.
+    package let time: UInt64
+    package let answer: [UInt8]
+
+    package init(time: UInt64, answer: [UInt8]) {
+      self.time = time
+      self.answer = answer
+    }
+  }
+
   package let stage: NodeStage
+  package var survey = Survey(time: 0, answer: []) { didSet { write(written ?? StageNote()) } }
   private let directory: String
   private let lock: NodeLock
   private var written: StageNote?
@@ -27,6 +40,8 @@ package final class StageNotes {
 
   /// Writes the note of this stage. After a failure, the next call tries again.
   func write(_ note: StageNote) {
+    var note = note
+    note.survey = survey
     guard note != written else { return }
     let body = note.encoded()
     let bytes = Writer.bytes {
@@ -41,6 +56,8 @@ package final class StageNotes {
     if trifle != note { StoreWatcher.wakeAll(in: directory) }
     written = note
   }
+
+  package func survey(of other: NodeStage) -> Survey? { read(other)?.survey }
 
   func read(_ other: NodeStage) -> StageNote? { Self.read(other, in: directory) }
 

@@ -34,6 +34,7 @@ package final class NodeHost: @unchecked Sendable {
   private var driveTopics: DriveTopics?
   package let sharesDrives: Bool
   private let survey = PeerSurvey()
+  private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
   private var alarm: Alarm?
   private var isTurnScheduled = false
@@ -61,6 +62,7 @@ package final class NodeHost: @unchecked Sendable {
     patience = .milliseconds(store.patienceMilliseconds)
     lock = try stage == nil ? NodeLock(directory: directory) : nil
     let notes = try stage.map { try StageNotes($0, directory: directory) }
+    stageSurvey = notes.map { StageSurvey($0) }
     let orders = stage == nil || stage == .order
     node = try RegistryNode.forTool(store, applier: program.map { .program($0) } ?? (orders ? .rule : .stage))
     // A node must start on a full disk, too.
@@ -141,6 +143,11 @@ package final class NodeHost: @unchecked Sendable {
     alarm?.set(driver.nextDeadline)
     topics?.follow(view: driver.offeredViewKey, of: node)
     driveTopics?.setNeedsUpdate()
+    if hasPeers {
+      stageSurvey?.answer { askPeers(completion: $0) }
+    } else {
+      stageSurvey?.collect(at: TransportLoop.now)
+    }
     guard let now = loop?.now, now >= noteTime else { return }
     noteTime = now + 1_000
     node.noteLength()
@@ -181,6 +188,7 @@ package final class NodeHost: @unchecked Sendable {
   }
 
   package func askPeers(completion: @escaping ([JSON]) -> Void) {
+    if !hasPeers, let stageSurvey { return stageSurvey.ask(at: TransportLoop.now, completion: completion) }
     survey.ask(Set(driver.nodes(at: TransportLoop.now).compactMap(\.server)), completion: completion)
   }
 
