@@ -52,7 +52,8 @@ public final class RegistryNode {
   ///   - founding: the definition of the database, if a new one is created; nil for a registry.
   ///   - programs: carries out the operations that the definition leaves to programs.
   package init(
-    _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, programs: (any OperationPrograms)?
+    _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, programs: (any OperationPrograms)?,
+    applier: Applier = .rule
   ) throws {
     self.store = store
     application = RegistryApplication()
@@ -63,8 +64,9 @@ public final class RegistryNode {
     }
     if store.isReadOnly, try Self.baseKey(in: store) == nil { throw RegistryNodeError.notInitialized }
     let application = application
+    let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
-      let base = try Autobase(logs, application, key: bootstrap)
+      let base = try Autobase(logs, applying, key: bootstrap)
       guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
       if let founding, !founding.isRegistry {
         try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())
@@ -75,7 +77,8 @@ public final class RegistryNode {
     }
     // One transaction, so that only one of several processes that open an empty store creates the registry.
     base = try store.isReadOnly ? open() : store.write(open)
-    if !store.isReadOnly {
+    if case .stage = applier { base.isPassive = true }
+    if !store.isReadOnly, case .rule = applier {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply {
         // The node must start to be able to fetch the missing data, and to say which program it lacks.
       }

@@ -113,7 +113,7 @@ public final class RegistryService {
         case .read(let answer): reads.append((index, answer))
         case .write(let operations, let looks):
           writes.append((index, operations))
-          looksAtRecords = looksAtRecords || looks
+          looksAtRecords = looksAtRecords || looks || node.base.isPassive
         }
         looksAtRecords = looksAtRecords || call.condition != nil
       } catch {
@@ -154,7 +154,7 @@ public final class RegistryService {
     for (index, answer) in reads {
       results[index] = Result { () throws(RegistryFailure) in
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
-        let reply = try attempt { try answer(self, calls[index]) }
+        let reply = try attempt { try node.base.reading { try answer(self, calls[index]) } }
         byteCount += reply.count
         return reply
       }
@@ -214,7 +214,7 @@ public final class RegistryService {
   }
 
   private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {
-    let handler = try attempt { try self.handler(of: call) }
+    let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
     let isAllowed = call.provenRight.map { $0.includes(need) } ?? rights.allow(call.caller, isLocal: call.isLocal, need)
     guard isAllowed else {
