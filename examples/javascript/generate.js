@@ -6,6 +6,7 @@ const Hyperschema = require('hyperschema')
 const HyperDB = require('hyperdb/builder')
 const Hyperdispatch = require('hyperdispatch')
 
+/** @param {string} name */
 const folder = (name) => path.join(__dirname, 'spec', name)
 const schema = folder('hyperschema')
 

@@ -1,22 +1,39 @@
 'use strict'
 
-// The operations of the registry that the workshop's solution does not have. Add them in its service after its own
-// handlers: require('./handlers')(this.applyRouter)
-//
-// Every node must do the same, and no handler may throw: an operation is applied again after each start.
+const Definition = require('./database/definition')
+const apply = require('./database/rule')
+const View = require('./database/view')
+
+const registry = new Definition(JSON.stringify({
+  format: 1,
+  version: 0,
+  name: 'registry',
+  schema: require('./spec/hyperschema/schema.json'),
+  database: require('./spec/hyperdb/db.json'),
+  dispatch: require('./spec/hyperdispatch/dispatch.json'),
+  programs: []
+}))
+
+/**
+ * Gives a node of the workshop's solution the operations of the registry that it lacks. Call it in the service, after
+ * its own two handlers are added: require('./handlers')(this.applyRouter)
+ *
+ * @param {any} router
+ */
 module.exports = function addHandlers (router) {
-  // The last indexer stays. A text that is not a key names no writer.
-  router.add('@registry/remove-writer', async ({ key }, { base }) => {
-    if (key.byteLength === 32 && base.removeable(key)) await base.removeWriter(key)
-  })
+  // The router insists on a handler for each operation of dispatch.json, though these never reach it.
+  for (const name of ['remove-writer', 'delete-entry', 'replace-indexers']) router.add('@registry/' + name, () => {})
 
-  // A name that has no entry changes nothing.
-  router.add('@registry/delete-entry', async ({ name }, { view }) => {
-    await view.delete(name)
-  })
-
-  // The indexers are permanently lost. This node continues with the new ones if it has the state that they start from.
-  router.add('@registry/replace-indexers', async ({ indexers, systemKey, systemLength }, { base }) => {
-    if (indexers.length > 0) await base.fork(indexers, { key: systemKey, length: systemLength })
-  })
+  const dispatch = router.dispatch.bind(router)
+  /** @type {WeakMap<object, View>} */
+  const views = new WeakMap()
+  router.dispatch = (/** @type {Uint8Array} */ message, /** @type {any} */ context) => {
+    if (message[0] <= 1) return dispatch(message, context)
+    const { core } = context.view.db
+    const view = views.get(core) ?? new View(core, registry)
+    views.set(core, view)
+    // A refusal is noted under the name of its log entry, which the solution does not pass on.
+    const node = context.base.state.applyBatch.find((/** @type {any} */ node) => node.value === message)
+    return apply(node, view, context.base)
+  }
 }

@@ -1,0 +1,124 @@
+'use strict'
+
+const b4a = require('b4a')
+const c = require('compact-encoding')
+const crypto = require('hypercore-crypto')
+const generate = require('./code')
+const { common, conditions, encode } = require('./operations')
+
+/**
+ * @typedef {Record<string, any>} Fields a record, or the fields of its key
+ *
+ * @typedef {object} Wish A change, as programs give it: `put` and `record`, or `delete` and `key`.
+ * @property {string} [put] the name of a collection
+ * @property {Fields} [record]
+ * @property {string} [delete] the name of a collection
+ * @property {Fields} [key]
+ * @property {boolean} [ifAbsent]
+ * @property {Fields} [ifUnchanged] the record as it was read
+ *
+ * @typedef {object} Collection
+ * @property {string} name without the namespace
+ * @property {string} fullName
+ * @property {number} id
+ * @property {string} type
+ * @property {string[]} indexes full names
+ * @property {string[]} uniqueIndexes
+ *
+ * @typedef {object} Operation
+ * @property {string} name without the namespace
+ * @property {number} id
+ * @property {string} type of the request
+ * @property {Collection} [puts]
+ * @property {Collection} [deletes]
+ * @property {string} [program] NAME@VERSION
+ */
+
+/** One version of the schema of a database: what its operations mean, and how they are written. */
+module.exports = class Definition {
+  /** @param {Uint8Array | string} text as in the log, and as the call `describe` gives it */
+  constructor (text) {
+    this.text = b4a.from(text)
+    const { format, version, name, schema, database, dispatch, programs } = JSON.parse(b4a.toString(this.text))
+    if (format !== 1) throw new Error(`it has format ${format}`)
+
+    /** @type {number} 0 for the registry, whose definition is not in its log */
+    this.version = version
+    /** @type {string} */
+    this.name = name
+    /** @type {Uint8Array} what the next definition names as its parent */
+    this.hash = this.isRegistry ? b4a.alloc(32) : crypto.hash(this.text)
+    this.code = generate(schema, database)
+
+    /** @type {any[]} */
+    const entries = database.schema
+    /** @type {(entry: { namespace: string, name: string }) => string} */
+    const fullName = (entry) => `@${entry.namespace}/${entry.name}`
+    const unique = new Set(entries.filter((entry) => entry.unique && !entry.deprecated).map(fullName))
+    /** @type {Collection[]} */
+    this.collections = entries.filter((entry) => entry.type === 1).map((entry) => ({
+      name: entry.name,
+      fullName: fullName(entry),
+      id: entry.id,
+      type: entry.schema,
+      indexes: entry.indexes,
+      uniqueIndexes: entry.indexes.filter((/** @type {string} */ index) => unique.has(index))
+    }))
+
+    /** @type {Map<number, Operation>} */
+    this.operations = new Map()
+    for (const { id, name: full, requestType } of dispatch.schema) {
+      const name = full.slice(`@${this.name}/`.length)
+      const program = programs.find((/** @type {{ operation: string }} */ item) => item.operation === name)
+      this.operations.set(id, {
+        name,
+        id,
+        type: requestType,
+        puts: this.collections.find((collection) => name === 'put-' + collection.name),
+        deletes: this.collections.find((collection) => name === 'delete-' + collection.name),
+        program: program && `${program.program}@${program.version}`
+      })
+    }
+  }
+
+  get isRegistry () { return this.version === 0 }
+
+  /** @param {string} name */
+  collection (name) { return named(this.collections, name, 'collection') }
+
+  /** @param {string} name */
+  operation (name) { return named([...this.operations.values()], name, 'operation') }
+
+  /**
+   * The bytes of `put-C`, `delete-C`, `write`, an operation of a program, or one that changes the members.
+   *
+   * @param {string} name
+   * @param {any} [request] a record, a key, a list of changes, the request of a program, or the key of a writer
+   * @returns {Uint8Array}
+   */
+  encode (name, request) {
+    if (name === 'write') return encode(common.write, request.map((/** @type {Wish} */ wish) => this.change(wish)))
+    if (Object.keys(common).includes(name)) return encode(common[name], request)
+    const { id, type } = this.operation(name)
+    return encode({ id, request: this.code.encoding(type) }, request)
+  }
+
+  /**
+   * @param {Wish} wish
+   * @returns {import('./operations').Change}
+   */
+  change ({ put, record, delete: from, key, ifAbsent, ifUnchanged }) {
+    const { name, type } = this.collection(String(put ?? from))
+    const message = put ? this.encode('put-' + name, record) : this.encode('delete-' + name, key)
+    if (!ifUnchanged) return { message, condition: ifAbsent ? conditions.absent : conditions.none }
+    if (ifAbsent) throw new Error('A change has ifAbsent or ifUnchanged, not both')
+    return { message, condition: conditions.unchanged, read: c.encode(this.code.encoding(type), ifUnchanged) }
+  }
+}
+
+/** @type {<T extends { name: string }>(items: T[], name: string, what: string) => T} */
+const named = (items, name, what) => {
+  const item = items.find((item) => item.name === name)
+  if (item) return item
+  throw new Error(`There is no ${what} ${name}; there are: ${items.map((item) => item.name).join(', ')}`)
+}

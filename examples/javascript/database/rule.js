@@ -1,0 +1,170 @@
+'use strict'
+
+// The rule that turns ordered operations into the view. Every member must compute the same bytes, so what this node
+// cannot apply stops it: to skip that would part the views.
+const b4a = require('b4a')
+const c = require('compact-encoding')
+const changes = require('./changes')
+const Definition = require('./definition')
+const { common, conditions, split } = require('./operations')
+const View = require('./view')
+
+/**
+ * @typedef {import('./definition').Fields} Fields
+ *
+ * @callback Program Answers the operations that a description gives to it. Its answer must depend only on its
+ * arguments, and be the same as that of the program of this name and version at every other member.
+ * @param {string} operation
+ * @param {any} request
+ * @param {(collection: string, key: Fields) => Promise<Fields | null>} get
+ * @returns {Answer | Promise<Answer>}
+ *
+ * @typedef {{ changes?: import('./definition').Wish[], refuse?: string }} Answer
+ *
+ * @typedef {object} Place Where an operation is applied.
+ * @property {{ value: Uint8Array, from: { key: Uint8Array }, length: number }} node the log entry, as Autobase gives it
+ * @property {View} view
+ * @property {any} host
+ * @property {Record<string, Program>} programs by NAME@VERSION
+ * @property {Definition} definition
+ */
+
+/** How many records one `reindex` writes again. */
+const reindexStep = 500
+
+/**
+ * @param {Place['node']} node
+ * @param {View} view
+ * @param {any} host
+ * @param {Place['programs']} [programs]
+ */
+module.exports = async function apply (node, view, host, programs = {}) {
+  const { id, bytes } = attempt(() => split(node.value)) ?? {}
+  const definition = await view.definition()
+  if (id === common['set-schema'].id && node.length === 1 && b4a.equals(node.from.key, host.key)) {
+    const request = attempt(() => c.decode(common['set-schema'].request, bytes))
+    if (request && b4a.equals(request.parent, b4a.alloc(32))) return adopt(request.text, null, view, host)
+  }
+  if (!definition) return host.interrupt('This is a registry, and this node was made for another database')
+  if (id === undefined || !bytes) return
+
+  const refusal = await carryOut(id, bytes, { node, view, host, programs, definition })
+  if (refusal) await view.setNote(View.refusalName({ writer: node.from.key, length: node.length }), refusal)
+}
+
+/**
+ * @param {number} id
+ * @param {Uint8Array} bytes
+ * @param {Place} place
+ * @returns {Promise<string | null | void>} the refusal
+ */
+async function carryOut (id, bytes, place) {
+  const name = Object.keys(common).find((name) => common[name].id === id)
+  if (name) {
+    const decoded = attempt(() => ({ request: c.decode(common[name].request, bytes) }))
+    return decoded && handlers[name](decoded.request, place)
+  }
+  const operation = place.definition.operations.get(id)
+  if (operation?.program) return runProgram(operation, operation.program, bytes, place)
+  return handlers.write([{ message: place.node.value, condition: conditions.none }], place)
+}
+
+/** @type {Record<string, (request: any, place: Place) => Promise<string | null | void>>} */
+const handlers = {
+  async 'add-writer' (key, { host }) {
+    if (key.byteLength === 32) await host.addWriter(key, { indexer: true })
+  },
+
+  async 'add-plain-writer' (key, { host }) {
+    if (key.byteLength === 32 && host.removeable(key)) await host.addWriter(key, { indexer: false })
+  },
+
+  async 'remove-writer' (key, { host }) {
+    if (key.byteLength === 32 && host.removeable(key)) await host.removeWriter(key)
+  },
+
+  async 'replace-indexers' ({ indexers, key, length }, { host }) {
+    if (indexers.length > 0) await host.fork(indexers, { key, length })
+  },
+
+  async write (list, { definition, view }) {
+    const steps = attempt(() => changes.decode(definition, list))
+    return steps && changes.apply(definition, steps, view)
+  },
+
+  async 'set-schema' ({ parent, text }, { definition, view, host }) {
+    if (definition.isRegistry) return
+    return b4a.equals(parent, definition.hash) ? adopt(text, definition, view, host) : 'STALE_SCHEMA'
+  },
+
+  async reindex (_, { definition, view }) {
+    for (const { id, name, fullName } of definition.collections) {
+      const after = await view.note(`reindex/${id}`)
+      if (!after) continue
+      const keyType = definition.code.encoding(definition.operation('delete-' + name).type)
+      const records = await changes.inTransaction(definition, view, async (transaction) => {
+        const range = { gt: after.byteLength > 0 ? c.decode(keyType, after) : undefined, limit: reindexStep }
+        const records = await transaction.find(fullName, range).toArray()
+        for (const record of records) await transaction.insert(fullName, record)
+        return records
+      })
+      return view.setNote(`reindex/${id}`, records.length < reindexStep ? null : c.encode(keyType, records.pop()))
+    }
+  }
+}
+
+/**
+ * @param {Uint8Array} text
+ * @param {Definition | null} previous
+ * @param {View} view
+ * @param {any} host
+ * @returns {Promise<void>}
+ */
+async function adopt (text, previous, view, host) {
+  let next
+  try {
+    next = new Definition(text)
+  } catch (error) {
+    return host.interrupt(`This node cannot use the new schema: ${/** @type {Error} */ (error).message}`)
+  }
+  await view.setNote('definition', text)
+  for (const { id, fullName, indexes } of next.collections) {
+    const old = previous?.collections.find((collection) => collection.id === id)
+    if (!old || indexes.length === old.indexes.length) continue
+    const record = await changes.inTransaction(next, view, (transaction) => transaction.findOne(fullName, {}))
+    if (record) await view.setNote(`reindex/${id}`, '')
+  }
+}
+
+/**
+ * @param {import('./definition').Operation} operation
+ * @param {string} needed
+ * @param {Uint8Array} bytes
+ * @param {Place} place
+ * @returns {Promise<string | null | void>} the refusal
+ */
+async function runProgram (operation, needed, bytes, { definition, view, host, programs }) {
+  const decoded = attempt(() => ({ request: c.decode(definition.code.encoding(operation.type), bytes) }))
+  if (!decoded) return
+  const program = programs[needed]
+  if (!program) return host.interrupt(`The operation ${operation.name} needs the program ${needed}`)
+  const { refuse, changes: wishes } = await program(operation.name, decoded.request, view.get.bind(view))
+  if (refuse && b4a.byteLength(refuse) <= 1024) return `REFUSED ${refuse}`
+  const steps = wishes && attempt(() => changes.decode(definition, wishes.map((wish) => definition.change(wish))))
+  return steps ? changes.apply(definition, steps, view) : 'BAD_ANSWER'
+}
+
+/**
+ * Only for decoding, which gives the same result everywhere. A failure of the storage must never pass for bad bytes.
+ *
+ * @template T
+ * @param {() => T} decode
+ * @returns {T | null}
+ */
+function attempt (decode) {
+  try {
+    return decode()
+  } catch (error) {
+    return null
+  }
+}

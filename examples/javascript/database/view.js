@@ -1,0 +1,98 @@
+'use strict'
+
+const b4a = require('b4a')
+const HyperDB = require('hyperdb')
+const Definition = require('./definition')
+
+/**
+ * @typedef {{ writer: Uint8Array, length: number }} Ticket names a log entry: its log, and the length up to it
+ */
+
+const nothing = {
+  versions: { schema: 0, db: 0 }, collections: [], indexes: [], resolveCollection: () => null, resolveIndex: () => null
+}
+
+/** @type {(name: string) => Uint8Array} */
+const noteKey = (name) => b4a.concat([b4a.from([0xfb]), b4a.from(name)])
+
+/** The view of a database: a HyperDB, and the notes beside it, one of which is its definition. */
+module.exports = class View {
+  /**
+   * @param {any} core
+   * @param {Definition | null} [registry] the definition to use while the view has none
+   */
+  constructor (core, registry = null) {
+    this.core = core
+    this.registry = registry
+    this.db = HyperDB.bee(core, nothing, { autoUpdate: true, extension: false })
+    /** @type {Definition[]} the two that were used last: the signed one and the newest */
+    this.known = []
+  }
+
+  /**
+   * Read each time, since a new order or a jump to a signed state can bring another one.
+   *
+   * @param {number} [length] of an earlier state of the view
+   * @returns {Promise<Definition | null>}
+   */
+  async definition (length) {
+    const text = await this.note('definition', length)
+    if (!text) return this.registry
+    const known = this.known.find((definition) => b4a.equals(definition.text, text))
+    if (known) return known
+    this.known = [new Definition(text), ...this.known.slice(0, 1)]
+    return this.known[0]
+  }
+
+  /** @returns {Promise<any>} the HyperDB with the present definition, for `get`, `find` and `changes` */
+  async records () {
+    const definition = await this.definition()
+    this.db.setDefinition(definition?.code.database ?? nothing)
+    this.db.update()
+    return this.db
+  }
+
+  /**
+   * @param {string} collection its name without the namespace
+   * @param {import('./definition').Fields} key
+   * @returns {Promise<import('./definition').Fields | null>}
+   */
+  async get (collection, key) {
+    const definition = await this.definition()
+    if (!definition) throw new Error('This node does not know the schema yet')
+    return (await this.records()).get(definition.collection(collection).fullName, key)
+  }
+
+  /**
+   * @param {Ticket} ticket
+   * @returns {Promise<string | null>} why the operation did not hold. That can change until its place is signed.
+   */
+  async refusal (ticket) {
+    const text = await this.note(View.refusalName(ticket))
+    return text && b4a.toString(text)
+  }
+
+  /** @param {Ticket} ticket */
+  static refusalName ({ writer, length }) { return `refused/${b4a.toString(writer, 'hex')}/${length}` }
+
+  /**
+   * @param {string} name
+   * @param {number} [length]
+   * @returns {Promise<Uint8Array | null>}
+   */
+  async note (name, length) {
+    await this.db.ready()
+    const entry = await this.db.db.get(noteKey(name), { checkout: length, update: false })
+    return entry && (entry.value ?? b4a.alloc(0))
+  }
+
+  /**
+   * @param {string} name
+   * @param {Uint8Array | string | null} value null deletes the note
+   */
+  async setNote (name, value) {
+    await (value === null ? this.db.db.del(noteKey(name)) : this.db.db.put(noteKey(name), b4a.from(value)))
+  }
+
+  close () { return this.db.close() }
+}

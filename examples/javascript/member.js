@@ -1,0 +1,95 @@
+'use strict'
+
+// A node of the database that these files were exported from. It connects over TCP, votes and signs.
+const fs = require('fs')
+const net = require('net')
+const path = require('path')
+const { parseArgs } = require('util')
+const SecretStream = require('@hyperswarm/secret-stream')
+const Corestore = require('corestore')
+const keys = require('hypercore-id-encoding')
+const { Database, Definition } = require('./database')
+
+const usage = `Usage: node member.js [--storage DIR] [--bootstrap KEY] [--listen HOST:PORT] [--peer KEY@HOST:PORT]…
+                      [--add-writer KEY]… [--programs FILE]`
+
+/** @param {string} text */
+function address (text) {
+  const match = /^(?:(\w+)@)?\[?(.+?)\]?:(\d+)$/.exec(text)
+  if (!match) throw new Error(`${text} is not an address\n${usage}`)
+  return { key: match[1] && keys.decode(match[1]), host: match[2], port: Number(match[3]) }
+}
+
+/** @param {unknown} reason */
+function fail (reason) {
+  console.error(`member: error: ${reason instanceof Error ? reason.message : reason}`)
+  process.exit(1)
+}
+
+/**
+ * Starts a node by the options of a command line, and prints its keys and each signed state.
+ *
+ * @param {string[]} args
+ * @returns {Promise<Database>}
+ */
+async function start (args) {
+  const [one, many] = [{ type: 'string' }, { type: 'string', multiple: true }]
+  const options = { storage: one, bootstrap: one, listen: one, programs: one, peer: many, 'add-writer': many }
+  const { values } = parseArgs({ args, options: { ...options, help: { type: 'boolean' } } })
+  if (values.help) {
+    console.log(usage)
+    process.exit(0)
+  }
+  const peers = (values.peer ?? []).map(address)
+  const storage = values.storage ?? 'corestore'
+  // Corestore takes the files of any folder for an old format of its own, and moves them.
+  if (fs.existsSync(path.join(storage, 'store.db'))) throw new Error(`${storage} is a store of the tools`)
+  const store = new Corestore(storage)
+  const database = new Database(store, values.bootstrap ?? null, {
+    definition: new Definition(fs.readFileSync(path.join(__dirname, 'definition.json'))),
+    programs: values.programs && require(path.resolve(values.programs))
+  })
+  const { base } = database
+  base.on('interrupt', fail)
+  base.on('error', fail)
+  await database.ready()
+  const keyPair = await store.createKeyPair('member')
+  console.log(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
+
+  /** @type {(isInitiator: boolean, socket: any, key?: Uint8Array) => void} */
+  const replicate = (isInitiator, socket, key) => {
+    const connection = new SecretStream(isInitiator, socket.setNoDelay(), { keyPair })
+    connection.on('error', (/** @type {Error} */ error) => console.error(`member: ${error.message}`))
+    connection.on('connect', () => {
+      if (key && !connection.remotePublicKey.equals(key)) return connection.destroy(new Error('Wrong peer key'))
+      connection.setKeepAlive(5000)
+      base.replicate(connection)
+    })
+  }
+  /** @param {ReturnType<typeof address>} peer */
+  const connect = (peer) => {
+    const socket = net.connect(peer.port, peer.host)
+    socket.on('close', () => setTimeout(connect, 1000, peer))
+    replicate(true, socket, peer.key)
+  }
+  peers.forEach(connect)
+  if (values.listen) {
+    const { host, port } = address(values.listen)
+    const server = net.createServer((/** @type {any} */ socket) => replicate(false, socket)).on('error', fail)
+    server.listen(port, host, () => {
+      console.log(`listening ${keys.encode(keyPair.publicKey)}@${values.listen.replace(/\d+$/, server.address().port)}`)
+    })
+  }
+
+  let last = ''
+  base.on('update', () => {
+    const { key, signedLength } = database.view.core
+    const line = `signed ${keys.encode(key)} ${signedLength}`
+    if (line !== last) console.log(last = line)
+  })
+  for (const key of values['add-writer'] ?? []) await database.append('add-writer', keys.decode(key))
+  return database
+}
+
+module.exports = start
+if (require.main === module) start(process.argv.slice(2)).catch(fail)
