@@ -32,8 +32,6 @@ function decode (definition, changes) {
     const collection = operation?.puts ?? operation?.deletes
     if (!operation || !collection) throw new Error(`Operation ${id} is no change`)
     const fields = c.decode(encoding(operation.type), bytes)
-    // Some values can be read but not written, such as numbers above 2^53.
-    c.encode(encoding(operation.type), fields)
     const key = database.resolveCollection(collection.fullName).encodeKey(fields)
     if (keys.has(hex(key))) throw new Error('A record is changed twice')
     keys.add(hex(key))

@@ -6,7 +6,7 @@ const os = require('os')
 const path = require('path')
 const vm = require('vm')
 const Builder = require('hyperdb/builder')
-const { c } = require('hyperschema/runtime')
+const { primitives, storable } = require('./limits')
 
 /**
  * @typedef {object} Code
@@ -20,13 +20,6 @@ const { c } = require('hyperschema/runtime')
  *
  * @typedef {{ start: number, end: number, buffer: Uint8Array }} State
  */
-
-/** Those of compact-encoding, which alone would take bytes that other members ignore. */
-const primitives = {
-  ...c,
-  /** @type {(content: Encoding) => Encoding} It must not claim more bytes than there are. */
-  frame: (content) => ({ ...c.frame(content), decode: (state) => c.decode(content, c.uint8array.decode(state)) })
-}
 
 /**
  * @param {object} schema the content of schema.json
@@ -47,7 +40,7 @@ module.exports = function generate (schema, database) {
     Builder.toDisk(Builder.from(schema, database), folder)
     const messages = run('messages.js', { 'hyperschema/runtime': { c: primitives } })
     const tables = run('index.js', { 'hyperdb/runtime': require('hyperdb/runtime'), './messages.js': messages })
-    return { encoding: messages.getStruct, database: tables }
+    return { encoding: (type) => storable(messages.getStruct(type)), database: tables }
   } finally {
     fs.rmSync(folder, { recursive: true })
   }

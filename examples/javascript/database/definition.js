@@ -100,7 +100,11 @@ module.exports = class Definition {
     if (name === 'write') return encode(common.write, request.map((/** @type {Wish} */ wish) => this.change(wish)))
     if (Object.keys(common).includes(name)) return encode(common[name], request)
     const { id, type } = this.operation(name)
-    return encode({ id, request: this.code.encoding(type) }, request)
+    const encoding = this.code.encoding(type)
+    const bytes = c.encode(encoding, request)
+    // The writer should hear of a request that all members would ignore.
+    c.decode(encoding, bytes)
+    return encode({ id, request: c.raw }, bytes)
   }
 
   /**
