@@ -7,7 +7,7 @@ import ToolKit
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema", abstract: "Build and check schema.json, db.json and dispatch.json.",
-    subcommands: [Build.self, Check.self, Print.self])
+    subcommands: [Build.self, Check.self, Print.self, SchemaExportCommand.self])
 }
 
 extension SchemaCommand {
