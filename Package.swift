@@ -187,6 +187,12 @@ let package = Package(
       "Tools/Shared/ApplyProgram", ["ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Autobase", "ToolKit"]),
     library(
       "Tools/Shared/RegistryToolKit", ["ByteCoding", "HypercoreCrypto", "RegistryNode", "ToolKit", "ApplyProgram"]),
+    .target(
+      name: "JavaScriptFiles", path: "Sources/Tools/Shared/JavaScriptFiles",
+      resources: [
+        "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
+        "database/limits", "database/operations", "database/rule", "database/view",
+      ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
       "Tools/Shared/TransportToolKit",
       ["ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging, argumentParser]),
@@ -214,7 +220,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "HypercoreArchive", "Registry", "RegistryNode",
-        "StoreToolKit", "RegistryToolKit",
+        "StoreToolKit", "RegistryToolKit", "JavaScriptFiles",
       ]),
     tool(
       "ab-linearize",

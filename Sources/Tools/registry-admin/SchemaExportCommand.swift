@@ -1,5 +1,5 @@
-import Autobase
 import ArgumentParser
+import Autobase
 import Corestore
 import Glibc
 import JSON
