@@ -31,6 +31,9 @@ const View = require('./view')
 
 /** How many records one `reindex` writes again. */
 const reindexStep = 500
+/** How many records a program may ask for in one operation. */
+const maximumQuestions = 10000
+const badQuestion = new Error('The question does not fit the schema')
 
 /**
  * @param {Place['node']} node
@@ -148,7 +151,21 @@ async function runProgram (operation, needed, bytes, { definition, view, host, p
   if (!decoded) return
   const program = programs[needed]
   if (!program) return host.interrupt(`The operation ${operation.name} needs the program ${needed}`)
-  const { refuse, changes: wishes } = await program(operation.name, decoded.request, view.get.bind(view))
+  let questions = 0
+  let isBad = false
+  /** @type {Parameters<Program>[2]} */
+  const get = async (collection, key) => {
+    isBad = isBad || ++questions > maximumQuestions || !attempt(() => definition.change({ delete: collection, key }))
+    if (isBad) throw badQuestion
+    return view.get(collection, key)
+  }
+  let answer
+  try {
+    answer = await program(operation.name, decoded.request, get)
+  } catch (error) {
+    if (error !== badQuestion) throw error
+  }
+  const { refuse, changes: wishes } = (!isBad && answer) || {}
   if (refuse && b4a.byteLength(refuse) <= 1024) return `REFUSED ${refuse}`
   const steps = wishes && attempt(() => changes.decode(definition, wishes.map((wish) => definition.change(wish))))
   return steps ? changes.apply(definition, steps, view) : 'BAD_ANSWER'
