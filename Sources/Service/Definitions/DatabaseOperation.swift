@@ -89,7 +89,7 @@ extension Definition {
     case nil:
       guard let program = programs.first(where: { $0.id == id }) else { return try change(message).map { .change($0) } }
       let request = Array(message[reader.position...])
-      _ = try types.encoding(program.requestType).decode(request)
+      _ = try storable(from: &reader, types.encoding(program.requestType))
       return .program(program, request: request)
     }
   }
@@ -100,7 +100,16 @@ extension Definition {
     guard let collection = collections.first(where: { $0.putID == id || $0.deleteID == id }),
       let route = dispatch.route(id)
     else { return nil }
-    return Change(id == collection.putID ? .put : .delete, collection, try route.encoding.decode(from: &reader))
+    return Change(id == collection.putID ? .put : .delete, collection, try storable(from: &reader, route.encoding))
+  }
+
+  /// Decodes a value, and refuses one that can be read but not written, such as a number above 2^53. Otherwise the
+  /// result would depend on the step at which a member finds that out.
+  private func storable(from reader: inout Reader, _ encoding: Encoding) throws -> Value {
+    let value = try encoding.decode(from: &reader)
+    // The registry has only texts and keys.
+    if !isRegistry { _ = try encoding.encode(value) }
+    return value
   }
 
   private func changes(from reader: inout Reader) throws -> [Change] {
@@ -110,7 +119,9 @@ extension Definition {
       switch try reader.uint() {
       case 0: break
       case 1: change.condition = .absent
-      case 2: change.condition = .unchanged(try change.collection.record(decoding: reader.buffer()))
+      case 2:
+        var read = try reader.frameReader()
+        change.condition = .unchanged(try storable(from: &read, types.encoding(change.collection.type)))
       case let other: throw DecodingError.unknown(what: "condition", value: other)
       }
       changes.append(change)
