@@ -78,7 +78,8 @@ struct ReadPass {
         if let width = plan.flagsWidth {
           flags = try reader.uint(width: width)
         } else {
-          flags = try reader.uintUnchecked()
+          // The reference reads them as a double, which loses the low bits of a damaged number above 2^53.
+          flags = UInt64(exactly: Double(try reader.uintUnchecked())) ?? 0
         }
       }
       if plan.fields[i].isExternal {
