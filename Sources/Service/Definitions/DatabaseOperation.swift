@@ -120,7 +120,8 @@ extension Definition {
       case 0: break
       case 1: change.condition = .absent
       case 2:
-        var read = try reader.frameReader()
+        let bytes = try reader.buffer()
+        var read = Reader(bytes.span.bytes)
         change.condition = .unchanged(try storable(from: &read, types.encoding(change.collection.type)))
       case let other: throw DecodingError.unknown(what: "condition", value: other)
       }
