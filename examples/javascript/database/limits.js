@@ -7,6 +7,7 @@ const { c } = require('hyperschema/runtime')
 /** @typedef {import('./code').Encoding} Encoding */
 
 const maximumDepth = 256
+const maximumWords = 1024
 
 /** @type {WeakSet<object>} objects that are one value, whatever they have inside */
 const leaves = new WeakSet()
@@ -23,6 +24,17 @@ const limited = (encoding, holds) => ({
 
 /** @type {(encoding: Encoding) => Encoding} */
 const leaf = (encoding) => limited(encoding, (value) => !(value instanceof Object) || !!leaves.add(value))
+
+/** @type {(limit: number, first: Encoding, encoding: Encoding) => Encoding} Limits the number with which it begins. */
+const startingBelow = (limit, first, encoding) => ({
+  ...encoding,
+  decode (state) {
+    limited(first, (number) => number < limit).decode({ ...state })
+    return encoding.decode(state)
+  }
+})
+
+const safeUint = limited(c.uint, Number.isSafeInteger)
 
 /** @param {Uint8Array} bytes */
 function parseJSON (bytes) {
@@ -41,10 +53,19 @@ function parseJSON (bytes) {
 /** Takes the place of compact-encoding in generated code. */
 const primitives = {
   ...c,
-  /** @type {(content: Encoding) => Encoding} It must not claim more bytes than there are. */
-  frame: (content) => ({ ...c.frame(content), decode: (state) => c.decode(content, c.uint8array.decode(state)) }),
+  /** @type {(content: Encoding) => Encoding} One that claims more bytes than there are ends with them. */
+  frame: (content) => ({
+    ...c.frame(content),
+    decode (state) {
+      const length = safeUint.decode(state)
+      const start = state.start
+      state.start = Math.min(start + length, state.end)
+      return content.decode({ ...state, start, end: state.start })
+    }
+  }),
   json: leaf({ ...c.json, decode: (state) => parseJSON(c.uint8array.decode(state)) }),
-  lexint: limited(c.lexint, (number) => number < 2 ** 32),
+  lexint: limited(startingBelow(0xff, c.uint8, c.lexint), (number) => number < 2 ** 32),
+  bigint: startingBelow(maximumWords + 1, c.uint, c.bigint),
   date: leaf(c.date),
   ipAddress: leaf(c.ipAddress),
   ipv4Address: leaf(c.ipv4Address),
