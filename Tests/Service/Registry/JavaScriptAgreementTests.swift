@@ -31,7 +31,8 @@ import Testing
       let outcome = try DatabaseRule().apply(step[0].hex(), from: origin, to: view, host: Host())
       for index in hashed.tree.length..<log.length { hashed.append(try log.block(at: index)) }
       guard try log.length == step[1].number(), try hashed.tree.hash.bytes.starts(with: step[2].hex()) else {
-        Issue.record("seed \(seed), step \(position + 1): \(outcome), \(log.length) blocks instead of \(step[1])")
+        let last = Hex.encode(log.blocks.last ?? [])
+        Issue.record("seed \(seed), step \(position + 1): \(outcome), \(log.length) of \(step[1]) blocks, last \(last)")
         return
       }
     }

@@ -60,7 +60,7 @@ const primitives = {
       const length = safeUint.decode(state)
       const start = state.start
       state.start = Math.min(start + length, state.end)
-      return content.decode({ ...state, start, end: state.start })
+      return c.decode(content, state.buffer.subarray(start, state.start))
     }
   }),
   json: leaf({ ...c.json, decode: (state) => parseJSON(c.uint8array.decode(state)) }),
