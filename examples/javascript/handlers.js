@@ -1,6 +1,7 @@
 'use strict'
 
 const Definition = require('./database/definition')
+const mendLookups = require('./database/lookup')
 const apply = require('./database/rule')
 const View = require('./database/view')
 
@@ -28,10 +29,11 @@ module.exports = function addHandlers (router) {
   /** @type {WeakMap<object, View>} */
   const views = new WeakMap()
   router.dispatch = (/** @type {Uint8Array} */ message, /** @type {any} */ context) => {
+    const { db } = context.view
+    if (!views.has(db)) mendLookups(db)
+    const view = views.get(db) ?? new View(db.core, registry)
+    views.set(db, view)
     if (message[0] <= 1) return dispatch(message, context)
-    const { core } = context.view.db
-    const view = views.get(core) ?? new View(core, registry)
-    views.set(core, view)
     // A refusal is noted under the name of its log entry, which the solution does not pass on.
     const node = context.base.state.applyBatch.find((/** @type {any} */ node) => node.value === message)
     return apply(node, view, context.base)

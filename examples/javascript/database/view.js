@@ -3,6 +3,7 @@
 const b4a = require('b4a')
 const HyperDB = require('hyperdb')
 const Definition = require('./definition')
+const mendLookups = require('./lookup')
 
 /**
  * @typedef {{ writer: Uint8Array, length: number }} Ticket names a log entry: its log, and the length up to it
@@ -25,6 +26,7 @@ module.exports = class View {
     this.core = core
     this.registry = registry
     this.db = HyperDB.bee(core, nothing, { autoUpdate: true, extension: false })
+    mendLookups(this.db)
     /** @type {Definition[]} the two that were used last: the signed one and the newest */
     this.known = []
   }
