@@ -1,16 +1,73 @@
 import ArgumentParser
 import ByteCoding
+import Corestore
+import Hypercore
 import JSON
-import RegistryCalls
+import Registry
+import RegistryNode
+import StoreToolKit
 import ToolKit
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schema", abstract: "Build and check schema.json, db.json and dispatch.json.",
-    subcommands: [Build.self, Check.self, Print.self, SchemaExportCommand.self])
+    commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
+    subcommands: [Show.self, Change.self, SchemaExportCommand.self, Build.self, Check.self, Print.self])
 }
 
 extension SchemaCommand {
+  struct Show: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "show", abstract: "Print the description of the store's database, ready to edit.")
+
+    @OptionGroup var location: StoreLocation
+
+    func run() throws {
+      let store = try location.openNode(isReadOnly: true)
+      let (newest, signed) = try store.read {
+        let node = try RegistryNode(store)
+        return (try node.ownDefinition(refusal: "a registry keeps no description"), try node.definition())
+      }
+      let output = Output.standard()
+      try output.line(DescriptionFile.text(newest.description))
+      try output.flush()
+      if signed.version < newest.version {
+        Messages.warning("version \(newest.version) is not signed yet, so another change may still come first")
+      }
+    }
+  }
+
+  struct Change: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      commandName: "set", abstract: "Change the schema of the store's database, on all its nodes.")
+
+    @OptionGroup var location: StoreLocation
+
+    @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
+    var isDryRun = false
+
+    @Flag(help: "Print stable JSON, one object per line.")
+    var json = false
+
+    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is no terminal.")
+    var showsProgress = false
+
+    @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))
+    var timeout: DurationArgument?
+
+    @Argument(help: "The whole description, with what is new; - is standard input.")
+    var file: String
+
+    func run() throws {
+      let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
+      let change = SchemaChange(command: self, directory: try location.resolve().path, milliseconds: time)
+      do { try change.perform(DescriptionFile.read(file)) } catch LogError.blockNotAvailable {
+        throw ToolError(
+          .temporary, "the node does not have all blocks of the database yet",
+          hint: "let it fetch them and run this command again, or run it at another writer")
+      }
+    }
+  }
+
   struct Build: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "build", abstract: "Make or update the three files from a description.")
