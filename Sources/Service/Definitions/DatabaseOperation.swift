@@ -108,8 +108,9 @@ extension Definition {
   private func storable(from reader: inout Reader, _ encoding: Encoding) throws -> Value {
     let value = try encoding.decode(from: &reader)
     // The registry has only texts and keys.
-    if !isRegistry { _ = try encoding.encode(value) }
-    return value
+    guard !isRegistry else { return value }
+    _ = try encoding.encode(value)
+    return value.rounded
   }
 
   private func changes(from reader: inout Reader) throws -> [Change] {
@@ -164,6 +165,18 @@ extension Definition {
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .program(let program, let request): return (program.operation, try json(request, of: program))
+    }
+  }
+}
+
+extension Value {
+  /// The value as JavaScript members read it: in `json`, they round integers above 2^53.
+  fileprivate var rounded: Value {
+    switch self {
+    case .integer(let number): .number(Double(number))
+    case .array(let items): .array(items.map(\.rounded))
+    case .object(let record): .object(Record(layout: record.layout, values: record.values.map(\.rounded)))
+    default: self
     }
   }
 }
