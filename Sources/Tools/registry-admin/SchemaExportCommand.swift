@@ -51,7 +51,7 @@ struct SchemaExportCommand: ParsableCommand {
 
   private func definition() throws -> Definition {
     if let from {
-      return try .first(Description(SpecificationFolder.parse(SpecificationFolder.bytes(from), from), name: from))
+      return try .first(DescriptionFile.read(from))
     }
     let store = try location.openNode(isReadOnly: true)
     return try store.read {
