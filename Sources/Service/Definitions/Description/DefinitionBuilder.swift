@@ -34,6 +34,7 @@ struct DefinitionBuilder {
         throw named(error)
       }
     }
+    try JavaScriptCheck(whole, of: description).require()
     let programs = stage[.operations].compactMap { item -> JSON? in
       guard let name = item.json["program"]?["name"], let version = item.json["program"]?["version"] else { return nil }
       return ["operation": .string(item.name), "program": name, "version": version]

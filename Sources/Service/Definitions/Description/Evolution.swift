@@ -42,14 +42,20 @@ package struct Evolution {
     for type in new.types {
       do { try replay.register(type.json, in: type.namespace) } catch { problems.append(error.description) }
     }
-    let next = TypeTable(new.types)
+    let (known, changed) = (TypeTable(old.types), TypeTable(new.types))
     for type in old.types {
-      guard let next = next[type.fullName] else {
+      guard let next = changed[type.fullName] else {
         problems.append("A type was removed: \(type.fullName)")
         continue
       }
       if case .structure(let before) = type.kind, case .structure(let after) = next.kind {
         compare(type.fullName, before, after, since: old.version)
+      }
+      // The values of a map have no frame, so nothing tells whether an old one ends before the flags.
+      if isRunning, case .record(_, let value) = type.kind, known.structure(value)?.flagsPosition == -1,
+        changed.structure(value)?.flagsPosition != -1
+      {
+        problems.append("\(value) is the value of the map \(type.fullName), so it cannot get its first optional field")
       }
       if case .enumeration(let before) = type.kind, case .enumeration(let after) = next.kind,
         before.offset != after.offset || isRunning && before.strings != after.strings
@@ -63,7 +69,6 @@ package struct Evolution {
         problems.append("A new part has the version of an old schema: \(type.fullName)")
       }
     }
-    let known = TypeTable(old.types)
     for type in new.types where known[type.fullName] == nil {
       if type.versions.contains(where: { $0 <= old.version }) {
         problems.append("A new type has the version of an old schema: \(type.fullName)")

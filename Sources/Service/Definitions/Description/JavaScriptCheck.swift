@@ -1,0 +1,79 @@
+import ByteCoding
+import HyperDB
+import Hyperschema
+
+/// Refuses the rare schemas for which the JavaScript builders make no code, or code that writes other bytes than we do.
+/// Nothing can be removed later, so such a database could never have a JavaScript member or reader.
+struct JavaScriptCheck {
+  private let description: Description
+  private let files: Specification
+  private let types: TypeTable
+  /// The order of `schema.json`, in which a change puts new types last.
+  private let positions: [ExactText: Int]
+
+  init(_ files: Specification, of description: Description) {
+    (self.description, self.files, types) = (description, files, TypeTable(files.schema.types))
+    let names = files.schema.types.map { ExactText($0.fullName) }
+    positions = Dictionary(zip(names, names.indices)) { first, _ in first }
+  }
+
+  func require() throws(DescriptionError) {
+    for item in description.whole[.types] {
+      if let flaw = types[item.fullName].flatMap({ flaw(of: $0) }) { throw description.wrong(flaw, item) }
+    }
+    let entries = files.database?.entries ?? []
+    for item in description.whole[.collections] + description.whole[.indexes] {
+      guard let entry = entries.first(where: { $0.fullName == item.fullName }) else { continue }
+      let owner = entries.first { $0.fullName == entry.index?.collection } ?? entry
+      for path in entry.keyPaths {
+        guard let type = types.fields(along: path, in: owner.collection?.schema ?? "").last?.type,
+          !isKey(type, in: item.namespace ?? "")
+        else { continue }
+        throw description.wrong(
+          "the type of the field \(path) cannot be part of a key", item, at: ["key"],
+          hint: "use no alias of an alias, no enum of another namespace, and no enum with the name of a built-in type")
+      }
+    }
+  }
+
+  private func flaw(of type: TypeDefinition) -> String? {
+    func order(_ name: String) -> String? {
+      positions[name] ?? -1 < positions[type.fullName] ?? 0 ? nil : "\(name) must be described before it"
+    }
+    switch type.kind {
+    case .alias(let target, _): return target == "bool" ? "bool is stored as a flag, so it has no alias" : order(target)
+    case .array(let element): return order(element)
+    case .record(let key, let value):
+      let keys = ["string", "utf8", "ascii", "hex", "uint"]
+      return keys.contains(key) ? order(value) : "key must be one of \(keys.joined(separator: ", "))"
+    case .structure(let structure):
+      let first = structure.fields.firstIndex { $0.required != true || $0.inline == true }
+      guard structure.flagsPosition <= first ?? -1 else { return "flagsPosition must not be after the first flag" }
+      for field in structure.fields {
+        var needed = field.inline == true ? field.type : nil
+        if case .alias? = types[field.type]?.kind {
+          guard needed == nil else { return "field \(field.name): an alias cannot be inline" }
+          needed = resolved(field.type)
+        }
+        if let flaw = needed.flatMap(order) { return "field \(field.name): \(flaw)" }
+      }
+      let hasOwnFlag = structure.fields.contains { $0.required != true }
+      return first == nil || hasOwnFlag ? nil : "an inline field needs an optional field in the same type"
+    case .enumeration, .external, .versioned: return nil
+    }
+  }
+
+  /// An alias follows its target, so this ends.
+  private func resolved(_ name: String) -> String {
+    if case .alias(let target, _)? = types[name]?.kind { resolved(target) } else { name }
+  }
+
+  /// HyperDB follows one alias, and looks for an enum of that short name in the namespace of the key.
+  private func isKey(_ type: String, in namespace: String) -> Bool {
+    let target = if case .alias(let target, _)? = types[type]?.kind { target } else { type }
+    if case .enumeration? = types["@\(namespace)/\(types[target]?.name ?? target)"]?.kind {
+      return types[target]?.namespace == namespace
+    }
+    return types[target] == nil
+  }
+}
