@@ -12,7 +12,7 @@ struct ReadPass {
     case .structure(let index, framed: true):
       var frame = try reader.frameReader()
       return try structure(schema.structs[index], from: &frame, depth: depth)
-    case .enumeration(let index): return schema.enums[index].value(try reader.uint())
+    case .enumeration(let index): return schema.enums[index].value(try reader.uintUnchecked())
     case .array(let element):
       try checkNesting(depth)
       let element = schema.nodes[element]
