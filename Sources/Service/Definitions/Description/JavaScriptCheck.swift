@@ -42,10 +42,7 @@ struct JavaScriptCheck {
     }
     switch type.kind {
     case .alias(let target, _): return target == "bool" ? "bool is stored as a flag, so it has no alias" : order(target)
-    case .array(let element): return order(element)
-    case .record(let key, let value):
-      let keys = ["string", "utf8", "ascii", "hex", "uint"]
-      return keys.contains(key) ? order(value) : "key must be one of \(keys.joined(separator: ", "))"
+    case .array(let content), .record(_, let content): return order(content)
     case .structure(let structure):
       let first = structure.fields.firstIndex { $0.required != true || $0.inline == true }
       guard structure.flagsPosition <= first ?? -1 else { return "flagsPosition must not be after the first flag" }
@@ -63,7 +60,7 @@ struct JavaScriptCheck {
     }
   }
 
-  /// An alias follows its target, so this ends.
+  /// Linking has refused cycles of aliases.
   private func resolved(_ name: String) -> String {
     if case .alias(let target, _)? = types[name]?.kind { resolved(target) } else { name }
   }
