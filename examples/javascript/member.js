@@ -27,7 +27,7 @@ function fail (reason) {
 }
 
 /**
- * Starts a node by the options of a command line, and prints its keys and each signed state.
+ * Starts a node by the options of a command line, and prints its keys and the signed state.
  *
  * @param {string[]} args
  * @returns {Promise<Database>}
@@ -82,11 +82,12 @@ async function start (args) {
   }
 
   let last = ''
-  base.on('update', () => {
+  // No event tells of a signature that arrives later than its state.
+  setInterval(() => {
     const { key, signedLength } = database.view.core
     const line = `signed ${keys.encode(key)} ${signedLength}`
     if (line !== last) console.log(last = line)
-  })
+  }, 500)
   for (const key of values['add-writer'] ?? []) await database.append('add-writer', keys.decode(key))
   return database
 }
