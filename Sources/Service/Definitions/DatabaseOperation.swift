@@ -89,7 +89,7 @@ extension Definition {
     case nil:
       guard let program = programs.first(where: { $0.id == id }) else { return try change(message).map { .change($0) } }
       let request = Array(message[reader.position...])
-      _ = try types.encoding(program.requestType).decode(request)
+      _ = try storable(from: &reader, types.encoding(program.requestType))
       return .program(program, request: request)
     }
   }
@@ -100,7 +100,17 @@ extension Definition {
     guard let collection = collections.first(where: { $0.putID == id || $0.deleteID == id }),
       let route = dispatch.route(id)
     else { return nil }
-    return Change(id == collection.putID ? .put : .delete, collection, try route.encoding.decode(from: &reader))
+    return Change(id == collection.putID ? .put : .delete, collection, try storable(from: &reader, route.encoding))
+  }
+
+  /// Decodes a value, and refuses one that can be read but not written, such as a number above 2^53. Otherwise the
+  /// result would depend on the step at which a member finds that out.
+  private func storable(from reader: inout Reader, _ encoding: Encoding) throws -> Value {
+    let value = try encoding.decode(from: &reader)
+    // The registry has only texts and keys.
+    guard !isRegistry else { return value }
+    _ = try encoding.encode(value)
+    return value.rounded
   }
 
   private func changes(from reader: inout Reader) throws -> [Change] {
@@ -110,7 +120,10 @@ extension Definition {
       switch try reader.uint() {
       case 0: break
       case 1: change.condition = .absent
-      case 2: change.condition = .unchanged(try change.collection.record(decoding: reader.buffer()))
+      case 2:
+        let bytes = try reader.buffer()
+        var read = Reader(bytes.span.bytes)
+        change.condition = .unchanged(try storable(from: &read, types.encoding(change.collection.type)))
       case let other: throw DecodingError.unknown(what: "condition", value: other)
       }
       changes.append(change)
@@ -152,6 +165,18 @@ extension Definition {
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .program(let program, let request): return (program.operation, try json(request, of: program))
+    }
+  }
+}
+
+extension Value {
+  /// The value as JavaScript members read it: in `json`, they round integers above 2^53.
+  fileprivate var rounded: Value {
+    switch self {
+    case .integer(let number): .number(Double(number))
+    case .array(let items): .array(items.map(\.rounded))
+    case .object(let record): .object(Record(layout: record.layout, values: record.values.map(\.rounded)))
+    default: self
     }
   }
 }

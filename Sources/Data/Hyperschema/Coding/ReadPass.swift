@@ -12,7 +12,7 @@ struct ReadPass {
     case .structure(let index, framed: true):
       var frame = try reader.frameReader()
       return try structure(schema.structs[index], from: &frame, depth: depth)
-    case .enumeration(let index): return schema.enums[index].value(try reader.uint())
+    case .enumeration(let index): return schema.enums[index].value(try reader.uintUnchecked())
     case .array(let element):
       try checkNesting(depth)
       let element = schema.nodes[element]
@@ -78,7 +78,8 @@ struct ReadPass {
         if let width = plan.flagsWidth {
           flags = try reader.uint(width: width)
         } else {
-          flags = try reader.uintUnchecked()
+          // The reference reads them as a double, which loses the low bits of a damaged number above 2^53.
+          flags = UInt64(exactly: Double(try reader.uintUnchecked())) ?? 0
         }
       }
       if plan.fields[i].isExternal {
