@@ -84,6 +84,17 @@ public struct LiveStatus: Sendable {
   public var storeProblem: StoreProblem?
   /// For how many milliseconds changes have waited while none was signed; nil unless that is longer than votes take.
   var standstill: UInt64?
+  /// Why the node cannot apply the next operation.
+  var programProblem: String?
+
+  /// What keeps the node from all its work.
+  var obstacles: [NodeWait] {
+    [
+      storeProblem.map { NodeWait(.store, "the store: \($0)") },
+      programProblem.map { NodeWait(.program, "a program: \($0)") },
+    ]
+    .compactMap(\.self)
+  }
 }
 
 extension LiveStatus.StoreProblem: CustomStringConvertible {

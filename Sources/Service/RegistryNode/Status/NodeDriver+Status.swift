@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
+import RegistryCalls
 
 extension NodeDriver {
   /// The state of the node, and what it waits for.
@@ -18,7 +19,7 @@ extension NodeDriver {
     live.peers = peers
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
-    live.storeProblem = storeProblem(at: now)
+    (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
     return try status(at: now, live: live, others: others)
   }
 
@@ -37,13 +38,17 @@ extension NodeDriver {
 
   /// What keeps a stage from its work, for its note.
   func stageWaits(at now: UInt64) -> [NodeWait] {
-    storeProblem(at: now).map { [NodeWait(.store, "the store: \($0)")] } ?? []
+    var live = LiveStatus()
+    (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
+    return live.obstacles
   }
+
+  private var programProblem: String? { problem?.code == FailureCode.cannotApply ? problem?.description : nil }
 
   /// Why the node cannot continue, or why the last write failed.
   private func storeProblem(at now: UInt64) -> LiveStatus.StoreProblem? {
     if let displacement { return .init(displacement) }
-    if let problem, !haveCallsFailed || !canWrite(at: now) { return .init(problem) }
+    if let problem, programProblem == nil, !haveCallsFailed || !canWrite(at: now) { return .init(problem) }
     if let lockedOutTime, now >= lockedOutTime + Self.lockMilliseconds, !isOurTurn {
       return .init("another process has been writing to it for \((now - lockedOutTime) / 1_000) s")
     }

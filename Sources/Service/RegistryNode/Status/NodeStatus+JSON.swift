@@ -25,6 +25,7 @@ extension NodeStatus {
         object["store"] = .string("\(problem)")
         object["storeProblem"] = problem.json
       }
+      if let problem = live.programProblem { object["programProblem"] = .string(problem) }
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
     }
     object["waits"] = .string(waitsText)
@@ -47,6 +48,7 @@ extension LiveStatus {
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     standstill = json["standstill"]?.unsigned
+    programProblem = json["programProblem"]?.string
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)
     }

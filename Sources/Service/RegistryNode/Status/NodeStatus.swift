@@ -35,8 +35,7 @@ public struct NodeStatus: Sendable {
     do { members = try node.base.members() } catch is LogError {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
-    let store = live?.storeProblem.map { NodeWait(.store, "the store: \($0)") }
-    waits = [store].compactMap(\.self) + others
+    waits = (live?.obstacles ?? []) + others
     waits += membershipWaits(try node.admission(name), name) + baseWaits(name) + replicationWaits(name)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }

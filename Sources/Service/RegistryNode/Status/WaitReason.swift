@@ -1,7 +1,7 @@
 extension NodeStatus {
   /// Why a node waits, or what is wrong with it. Programs rely on the raw values; `registry-admin(1)` explains them.
   package enum Reason: String, CaseIterable, Sendable {
-    case bootstrap, membership, recovery, interrupted, store, node, stage
+    case bootstrap, membership, recovery, interrupted, store, program, node, stage
     case diskFull = "disk-full"
     case firstNode = "first-node"
     case missingNode = "missing-node"
@@ -28,7 +28,7 @@ extension NodeStatus {
     /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
     package var gravity: Gravity {
       switch self {
-      case .bootstrap, .recovery, .interrupted, .store, .node, .stage, .diskFull: .stopsService
+      case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock: .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers:

@@ -68,9 +68,10 @@ package final class StorePrograms: OperationPrograms {
     if let known = running[program.fileName], known.file == identity { return known.exchange }
     // Otherwise the owner of a store could make root run anything.
     let isForeign = geteuid() == 0 && stat(folder + "/..", &owner) == 0 && owner.st_uid != 0
-    let user = isForeign ? "setpriv --reuid \(owner.st_uid) --regid \(owner.st_gid) --clear-groups -- " : ""
+    let user = isForeign ? ["setpriv", "--reuid=\(owner.st_uid)", "--regid=\(owner.st_gid)", "--clear-groups"] : []
     let word = "'" + path.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
-    let exchange = try ProgramExchange("exec \(user)\(word)", timeoutMilliseconds: Self.timeoutMilliseconds)
+    let exchange = try ProgramExchange(
+      (["exec"] + user + [word]).joined(separator: " "), timeoutMilliseconds: Self.timeoutMilliseconds)
     running[program.fileName] = (exchange, identity)
     return exchange
   }
