@@ -21,19 +21,19 @@ import Testing
   }
 
   @Test(arguments: [
-    (balance, balance + #", {"name": "city", "type": "string", "required": true}"#, "is required"),
-    (balance, #"{"name": "credit", "type": "uint", "required": true}"#, "is now called credit"),
-    (balance, #"{"name": "balance", "type": "int", "required": true}"#, "was modified"),
-    (balance, #"{"name": "balance", "type": "uint", "required": true, "array": true}"#, "was modified"),
-    (balance, #"{"name": "balance", "type": "uint"}"#, "must always stay required"),
-    (balance, #"{"name": "city", "type": "string"}, "# + balance, "was modified"),
-    (#""key": ["id"]"#, #""key": ["login"]"#, "@keys/account"),
-    (#""unique": true"#, #""unique": false"#, "uniqueness"),
-    (index, "", "@bank/by-login is missing"),
-    (#""name": "transfer", "requestType"#, #""name": "send", "requestType"#, "@bank/transfer is missing"),
+    (balance, balance + #", {"name": "city", "type": "string", "required": true}"#, "cannot be required"),
+    (balance, #"{"name": "credit", "type": "uint", "required": true}"#, "balance is missing"),
+    (balance, #"{"name": "balance", "type": "int", "required": true}"#, "to required int"),
+    (balance, #"{"name": "balance", "type": "uint", "required": true, "array": true}"#, "to required list of uint"),
+    (balance, #"{"name": "balance", "type": "uint"}"#, "to optional uint"),
+    (balance, #"{"name": "city", "type": "string"}, "# + balance, "balance must keep position"),
+    (#""key": ["id"]"#, #""key": ["login"]"#, "key cannot change"),
+    (#""unique": true"#, #""unique": false"#, "unique cannot change"),
+    (index, "", "index by-login is missing"),
+    (#""name": "transfer", "requestType"#, #""name": "send", "requestType"#, "operation transfer is missing"),
     (
       index, index + #", {"name": "rich", "collection": "@bank/account", "key": ["balance"], "unique": true}"#,
-      "is unique"
+      "cannot be unique"
     ),
   ])
   func aChangeThatWouldMisreadStoredDataIsRefused(old: String, new: String, cause: String) throws {
