@@ -133,7 +133,6 @@ extension RestoreCommand {
       object["restored"] = .bool(!isDryRun)
       object["oldLocalKey"] = manifest.local.map { .string(options.text($0)) } ?? .null
       object["oldRpcKey"] = manifest.server.map { .string(options.text($0)) } ?? .null
-      object["programs"] = .array((restored?.definition?.programFiles ?? []).map { .string($0) })
       object["logs"] = .integer(Int64(manifest.logs.count))
       object["created"] = .integer(Int64(manifest.created))
       try output.line(.object(object))
@@ -146,7 +145,7 @@ extension RestoreCommand {
       if !isDryRun { try restored?.keys.write(to: output, options) }
     }
     try output.flush()
-    restored?.definition?.warnOfMissingPrograms(in: path)
+    restored?.standing.schema.own?.warnOfMissingPrograms(in: path)
     if !isDryRun, let restored { advise(manifest, restored) }
   }
 
@@ -177,12 +176,10 @@ private struct Restored {
   let admission: String?
   /// Whether the replaced node was the only indexer.
   let isAlone: Bool
-  let definition: Definition?
 
   init(_ node: RegistryNode, follows old: Fixed32?, _ options: OutputOptions) throws {
     keys = try Keys(node)
-    standing = Setup.Standing(node)
-    definition = try KnownSchema(node).own
+    standing = try Setup.Standing(node)
     admission = try node.admission(options.text)
     isAlone = old != nil && node.base.info.indexers.allSatisfy { $0.key == old }
   }

@@ -27,16 +27,15 @@ struct Setup {
     let description = try founding.schema.map(DescriptionFile.read)
     let definition = try description.map(Definition.first)
     let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
-    let schema = try KnownSchema(node)
+    let standing = try Standing(node)
+    let schema = standing.schema
     if let description, let definition { try compare(definition, of: description, with: schema.definition) }
     let keys = try Keys(node)
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
     let output = Output.standard()
     if options.json {
-      var object = Self.members(keys, Standing(node), storage: path, options)
-      object["schema"] = schema.json
-      try output.line(.object(object))
+      try output.line(.object(Self.members(keys, standing, storage: path, options)))
     } else {
       if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
       try output.line("Using storage: \(path)")
@@ -93,12 +92,15 @@ struct Setup {
       ])
   }
 
-  /// The role of a node in its registry.
+  /// Which database a node has, and its role there.
   struct Standing {
     let isIndexer: Bool
     let isRecovering: Bool
+    let schema: KnownSchema
 
-    init(_ node: RegistryNode) { (isIndexer, isRecovering) = (node.base.isIndexer, node.base.isRecovering) }
+    init(_ node: RegistryNode) throws {
+      (isIndexer, isRecovering, schema) = (node.base.isIndexer, node.base.isRecovering, try KnownSchema(node))
+    }
   }
 
   /// The JSON members for a created store. Without a registry, only the path is known.
@@ -108,6 +110,7 @@ struct Setup {
     object["storage"] = .string(storage)
     object["isIndexer"] = standing.map { .bool($0.isIndexer) } ?? .null
     object["isRecovering"] = standing.map { .bool($0.isRecovering) } ?? .null
+    object["schema"] = standing?.schema.json ?? .null
     return object
   }
 

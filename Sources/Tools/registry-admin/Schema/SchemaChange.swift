@@ -49,7 +49,14 @@ struct SchemaChange {
 
   private func start(_ description: Description, _ node: RegistryNode) throws -> Plan {
     let present = try node.ownDefinition(refusal: "the schema of a registry cannot be changed")
-    let next = try Definition(description, after: present)
+    let next: Definition
+    do { next = try Definition(description, after: present) } catch let error as DescriptionError
+      where error.kind == .incompatible && present.version > 1
+    {
+      let hint =
+        "another node may have changed the schema: `registry-admin schema show` prints version \(present.version)"
+      throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
+    }
     var plan = Plan(definition: present)
     if !next.meansTheSame(as: present) {
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
