@@ -52,7 +52,7 @@ struct OrderStage {
     guard views == [RegistryView.name] || program == nil && views.isEmpty else {
       throw ToolError(
         .refused, "the base of a node has the one view \(RegistryView.name), not \(views.joined(separator: ", "))",
-        hint: "leave out --apply and --view, or give --apply 'hdb-view apply --answer'")
+        hint: "leave out --apply and --view, or make `hdb-view apply --answer` the program")
     }
     return program.map { ProgramApplication($0) }
   }
