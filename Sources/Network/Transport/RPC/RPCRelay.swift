@@ -13,11 +13,14 @@ package final class RPCRelay: RPCService {
   private let server: PeerAddress
   private let keyPair: KeyPair
   private let loop: TransportLoop
-  private let refusal: RPCError
+  private let onMiss: @Sendable () -> Void
 
-  /// - Parameter refusal: the answer while the server cannot be reached.
-  package init(to server: PeerAddress, as keyPair: KeyPair, on loop: TransportLoop, refusal: RPCError) {
-    (self.server, self.keyPair, self.loop, self.refusal) = (server, keyPair, loop, refusal)
+  /// - Parameter onMiss: called when the server cannot be reached. The caller's channel is closed then, since that and
+  ///   no answer makes callers try their next server.
+  package init(
+    to server: PeerAddress, as keyPair: KeyPair, on loop: TransportLoop, onMiss: @escaping @Sendable () -> Void
+  ) {
+    (self.server, self.keyPair, self.loop, self.onMiss) = (server, keyPair, loop, onMiss)
   }
 
   package func respond(to calls: [RPCCall]) -> [RPCOutcome] {
@@ -33,8 +36,9 @@ package final class RPCRelay: RPCService {
     line.pass(call)
     Connector.dial(server, on: loop, keyPair: keyPair, settings: TransportSettings()) { [server] _, connection in
       ConnectionRouter([line.opened(connection, serverKey: server.publicKey)])
-    } onFailure: { [refusal] _ in
-      line.refuse(refusal)
+    } onFailure: { [onMiss] _ in
+      onMiss()
+      line.refuse()
     }
   }
 }
@@ -90,10 +94,15 @@ final class RelayLine: @unchecked Sendable {
     return part
   }
 
-  func refuse(_ error: RPCError) {
+  func refuse() {
     let waiting = waiting
     forget()
-    for call in waiting { call.reply(.failure(error)) }
+    for call in waiting {
+      caller.hangUp(call.channel)
+      // Goes nowhere, but ends the call.
+      call.reply(.failure(.closed))
+    }
+    caller.connection.setNeedsFlush()
   }
 
   private var waiting: [RPCCall] { if case .dialing(let calls) = state { calls } else { [] } }

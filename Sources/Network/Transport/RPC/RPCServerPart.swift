@@ -112,8 +112,12 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
     let expected = SharedCapability.make(.initiator, secret: secret, handshakeHash: connection.handshakeHash)
     let proof = try? CapabilityHandshake(decoding: handshake.span.bytes).capability
     if let proof, constantTimeEqual(proof, expected) { return }
-    endpoints[channel] = nil
-    connection.mux.close(channel)
+    hangUp(channel)
+  }
+
+  /// Closes a channel without answering its calls.
+  func hangUp(_ channel: MuxChannel) {
+    if endpoints.removeValue(forKey: channel) != nil { connection.mux.close(channel) }
   }
 
   func readCompleted(on connection: Connection) { dispatcher.readCompleted(on: connection.eventLoop) }

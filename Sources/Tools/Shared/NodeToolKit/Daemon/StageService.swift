@@ -17,21 +17,18 @@ package final class StageService: DaemonService, @unchecked Sendable {
   package var unfinishedCount: Int { 0 }
   package var delay: (callCount: Int, time: Duration)? { nil }
 
-  /// Callers try another node after this code.
-  private static let refusal = RPCError.requestFailed(
-    RPCError.Cause("The node waits for \(NodeStage.calls.absence)", code: "BUSY"))
-
   package func start(on loop: TransportLoop) {
+    let reporter = stage.reporter
     relay = stage.relay.map {
       RPCRelay(
         to: PeerAddress(publicKey: stage.keyPair.publicKey, address: $0.address), as: $0.keyPair, on: loop,
-        refusal: Self.refusal)
+        onMiss: { reporter.refused("callers are sent away: they need \(NodeStage.calls.absence)") })
     }
     stage.start(on: loop)
   }
 
   package func respond(to calls: [RPCCall]) -> [RPCOutcome] {
-    relay?.respond(to: calls) ?? calls.map { _ in .failure(Self.refusal) }
+    relay?.respond(to: calls) ?? calls.map { .failure(.unknownMethod($0.request.method)) }
   }
 
   package func stopWaiting() {}

@@ -26,7 +26,7 @@ package final class NodeHost: @unchecked Sendable {
   package let directory: String
   let registryKey: Fixed32
   let relay: RelaySocket?
-  private let reporter: Reporter
+  let reporter: Reporter
   /// Called when the state of the node may have changed.
   package var onTurn: (() -> Void)?
   var peers: PeerKeeper?
