@@ -2,7 +2,7 @@ internal import ByteCoding
 package import HypercoreCrypto
 internal import NIOCore
 internal import Protomux
-package import ProtomuxRPC
+internal import ProtomuxRPC
 
 /// Passes calls on to another server, which answers them as if their callers had connected there.
 ///
