@@ -17,12 +17,15 @@ class Database {
    */
   constructor (store, key, { definition, programs, ...options }) {
     this.founding = definition
+    /** The length of the system core when an operation was last applied. */
+    this.lastOperationAt = -1
     this.base = new Autobase(store, key, {
       ackInterval: 1000,
       ...options,
       open: (/** @type {any} */ views) => new View(views.get('db-view'), definition.isRegistry ? definition : null),
       close: (/** @type {View} */ view) => view.close(),
-      async apply (/** @type {any[]} */ nodes, /** @type {View} */ view, /** @type {any} */ host) {
+      apply: async (/** @type {any[]} */ nodes, /** @type {View} */ view, /** @type {any} */ host) => {
+        this.lastOperationAt = host.system.core.length
         for (const node of nodes) await apply(node, view, host, programs)
       }
     })
@@ -34,6 +37,8 @@ class Database {
   async ready () {
     const { base, founding } = this
     await base.ready()
+    clearInterval(this.timer)
+    this.timer = this.breakSilences()
     // A member that signs must have all of the view, also after a jump to a signed state.
     this.view.core.download({ start: 0, end: -1 })
     if (base.local.length > 0 || !b4a.equals(base.local.key, base.key)) return
@@ -54,7 +59,31 @@ class Database {
     return { length: await this.base.append(definition.encode(name, request)), writer: this.base.local.key }
   }
 
-  close () { return this.base.close() }
+  /**
+   * After concurrent writes, the rules of Autobase can leave all indexers silent while operations are not final. Then
+   * this node votes anyway, as the others do, and ever more rarely while that does not help.
+   *
+   * @private
+   */
+  breakSilences () {
+    const { base } = this
+    let [indexed, checks, patience] = [-1, 0, 3]
+    return setInterval(() => {
+      const isOpen = base.indexedLength <= this.lastOperationAt || this.view.core.signedLength < this.view.core.length
+      if (!isOpen || indexed !== base.indexedLength) [indexed, checks, patience] = [base.indexedLength, 0, 3]
+      const hasNews = base.heads().some((/** @type {any} */ head) => !b4a.equals(head.key, base.local.key))
+      if (!base.isIndexer || !hasNews || ++checks < patience) return
+      checks = 0
+      patience *= 2
+      // The base reports its failures itself.
+      base.append(null).catch(() => {})
+    }, 1000).unref()
+  }
+
+  close () {
+    clearInterval(this.timer)
+    return this.base.close()
+  }
 }
 
 module.exports = { Database, Definition, View, apply }
