@@ -39,8 +39,10 @@ class Database {
     await base.ready()
     clearInterval(this.timer)
     this.timer = this.breakSilences()
-    // A member that signs must have all of the view, also after a jump to a signed state.
-    this.view.core.download({ start: 0, end: -1 })
+    // This brings the view after a jump to a signed state, and its newest signature. New indexers end the download.
+    const download = () => this.view.core.download({ start: 0, end: -1 })
+    this.view.core.on('migrate', download)
+    download()
     if (base.local.length > 0 || !b4a.equals(base.local.key, base.key)) return
     const first = founding.encode('set-schema', { parent: b4a.alloc(32), text: founding.text })
     await base.append(founding.isRegistry ? null : first)
