@@ -114,7 +114,11 @@ package final class DatabaseView {
     guard length > 1, length < bee.log.length else { return length <= bee.log.length }
     // The last block of a transaction belongs to a record or a note, never to an index. Ids take one byte.
     let first = try bee.get(sequence: length - 1).key.first.map(UInt64.init)
-    return try first == UInt64(Self.notePrefix) || definition().collections.contains { $0.id == first }
+    guard try first == UInt64(Self.notePrefix) || definition().collections.contains(where: { $0.id == first }) else {
+      return false
+    }
+    // A transaction can have several records.
+    return try bee.endsBatch(at: length)
   }
 
   // MARK: Notes

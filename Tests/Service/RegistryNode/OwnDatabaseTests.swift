@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import HyperDB
 import Hypercore
 import JSON
 import Registry
@@ -49,6 +50,16 @@ import Testing
       ])
     #expect(cluster.members[0].node.base.local?.length == 4, "what is refused is not appended")
     #expect(try all(cluster) == [Bank.account(1, 2), Bank.account(2, 3)])
+  }
+
+  @Test func noStateLiesInsideABatch() throws {
+    let cluster = try MemoryCluster(seed: 8, of: Bank.definition(), count: 1)
+    for first in [1, 21] {
+      let changes = (first..<first + 20).map { id -> JSON in ["put": "account", "record": Bank.account(id)] }
+      cluster.call(at: 0, "write", ["changes": .array(changes)])
+    }
+    let (records, length) = (cluster.members[0].node.records, try cluster.members[0].status().viewLength)
+    #expect(try (2...length).compactMap { try records.at($0)?.database().count("@bank/account") } == [0, 20, 40])
   }
 
   @Test func listsFollowTheirBounds() throws {

@@ -154,6 +154,10 @@ package struct WriteBatch {
 
   mutating func addPlainWriter(_ writer: WriterKey) throws {
     let key = try key(writer)
+    guard !node.base.info.pendingIndexers.contains(key) else {
+      throw RegistryFailure.refused(
+        "The writer gets its vote with its first log entry; call again when it is an indexer", code: "NOT_A_WRITER")
+    }
     // For the quorum, an indexer that loses its vote is one that leaves.
     let isIndexer = node.base.info.indexers.contains { $0.key == key }
     if isIndexer { try checkRemoval(key) }
