@@ -39,7 +39,7 @@ class Database {
     await base.ready()
     clearInterval(this.timer)
     this.timer = this.breakSilences()
-    // This brings the view after a jump to a signed state, and its newest signature. New indexers end the download.
+    // A member needs all of the view, also after a jump to a signed state. New indexers end the download.
     const download = () => this.view.core.download({ start: 0, end: -1 })
     this.view.core.on('migrate', download)
     download()
