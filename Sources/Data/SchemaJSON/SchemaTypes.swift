@@ -192,6 +192,9 @@ package struct SchemaTypes: Sendable {
       return .bool(value)
     case .string, .utf8, .ascii, .hex, .base64, .ucs2, .utf16le, .ip, .ipv4, .ipv6:
       guard let text = json.string else { throw FormError("expected text, found \(json.kind)") }
+      if isStored, type == "ascii", !text.utf8.allSatisfy({ $0 < 128 }) {
+        throw FormError("expected ASCII, found \(text)")
+      }
       return .string(text)
     case .json where isText(ofJSON: type): return .string(json.text())
     case .json, .rawJSON, .ndjson, .any:
@@ -205,8 +208,22 @@ package struct SchemaTypes: Sendable {
       }
       // It would become NaN, which an optional field takes for no value.
       if json.exactNumber != nil, json.double?.isFinite != true { throw FormError("the number is too large") }
+      if isStored, let number = (json.array ?? [json]).first(where: { !Self.fits($0, type) }) {
+        throw FormError("\(number) does not fit into \(type)")
+      }
       return Value(json)
     }
+  }
+
+  /// The encodings cut off what is too wide, as JavaScript does. In a key, that would name another record.
+  private static func fits(_ json: JSON, _ type: String) -> Bool {
+    guard let number = json.double else { return true }
+    if type.hasPrefix("float32") { return Float(number).isFinite }
+    guard let bits = type == "port" ? 16 : Int(type.filter(\.isNumber)), bits < 56, !type.hasPrefix("ip") else {
+      return true
+    }
+    let lowest: Int64 = type.hasPrefix("int") ? -1 << (bits - 1) : 0
+    return json.integer.map { $0 >= lowest && $0 < lowest + 1 << bits } ?? false
   }
 
   // MARK: Writing

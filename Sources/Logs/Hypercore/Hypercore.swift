@@ -248,8 +248,16 @@ public final class Hypercore {
     guard !isClosed else { throw SessionError.closed(operation) }
     return try context.read {
       try core.refresh()
-      try state.refresh()
+      try refreshState()
       return try body(frozen ?? state)
+    }
+  }
+
+  /// A node removes the draft of a view when all of it is signed, also under the snapshot of a reader in another process.
+  private func refreshState() throws {
+    do { try state.refresh() } catch SessionError.closed(let operation) where name != nil {
+      guard let frozen, try frozen.move(to: mainState) else { throw SessionError.closed(operation) }
+      state = frozen.state
     }
   }
 
@@ -258,7 +266,7 @@ public final class Hypercore {
     guard !isClosed else { throw SessionError.closed(operation) }
     return try context.readAlone {
       try core.refresh()
-      try state.refresh()
+      try refreshState()
       return try body(frozen ?? state)
     }
   }

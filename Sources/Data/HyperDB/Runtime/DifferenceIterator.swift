@@ -35,7 +35,9 @@ public struct DifferenceIterator {
         guard let value = entry?.value else { return Optional.none }
         return .object(try plan.decode(key: key, value: value).record)
       }
-      return Difference(collection: plan.name, left: try record(found.left), right: try record(found.right))
+      let difference = Difference(collection: plan.name, left: try record(found.left), right: try record(found.right))
+      // The same record has other bytes after it was written at a later version.
+      if difference.left != difference.right { return difference }
     }
     return nil
   }

@@ -3,7 +3,7 @@
 /// It costs nothing until the log is truncated. Then the snapshot keeps the stored blocks and nodes that the truncation
 /// removes in memory. When another process truncates the log, they are lost.
 final class LogSnapshot: NodeReader {
-  let state: LogState
+  private(set) var state: LogState
   let tree: MerkleTree
   let signature: [UInt8]?
   /// Number of leading blocks that the live state still has unchanged.
@@ -46,6 +46,16 @@ final class LogSnapshot: NodeReader {
     for index in range where index < compatibleLength {
       if let block = try state.block(at: index) { blocks[index] = block }
     }
+  }
+
+  /// Goes on in another state, if that begins with the same blocks.
+  func move(to other: LogState) throws -> Bool {
+    guard other.length >= tree.length,
+      try MerkleTree(length: tree.length, fork: tree.fork, from: other).hash == tree.hash
+    else { return false }
+    (state, compatibleLength) = (other, tree.length)
+    other.snapshots.append(WeakBox(value: self))
+    return true
   }
 
   /// Must be called before the state is truncated.

@@ -12,7 +12,7 @@ struct AppliedMembers: Hashable {
   /// Members that become indexers with their next node.
   private var pending: Set<Fixed32> = []
   /// Writers with at least one applied node.
-  private var known: Set<Fixed32> = []
+  private(set) var known: Set<Fixed32> = []
 
   /// Records the writer of the next node.
   ///

@@ -178,6 +178,9 @@ final class ViewBuilder {
 
   /// From this position on, the order differs from the log: truncates the log and applies the new nodes.
   private func leave() throws {
+    if state.nodes == 0, let founder = waiting.first?.core, ahead.last?.membership.known.contains(founder) == false {
+      Messages.warning("\(logName) was made from the order of another base, and is replaced")
+    }
     (ahead, hasOldEnd) = ([], true)
     try commit()
   }

@@ -33,19 +33,21 @@ struct WatchCommand: ParsableCommand {
     var known = try opened.read { try KnownLengths(first.state, from: first.length) }
     var left = count ?? Int.max
     while true {
-      let state = try opened.current()
-      let (change, specification) = try opened.read {
+      // Read the first changes together with the state: a moment later, the order may have replaced them.
+      let (state, change, specification, changes, head) = try opened.read {
+        let state = try opened.current()
         let change = try known.take(state)
         // Any new block may hold another definition.
-        return (change, change.start < state.length ? try opened.specification(of: state) : first.specification)
+        let specification = change.start < state.length ? try opened.specification(of: state) : first.specification
+        var changes = try state.database(specification, at: state.length).changes(
+          Bounds(gte: Int64(change.start)), limit: left == Int.max ? nil : left)
+        let head = Portion(limit: 500) { try changes.next().map { try AuthoredChange($0, in: state) } }
+        return (state, change, specification, changes, head)
       }
       let writer = ChangeWriter(specification, options)
       if change.isTruncation { try writer.truncate(to: change.start) }
-      var changes = try opened.read {
-        try state.database(specification, at: state.length).changes(
-          Bounds(gte: Int64(change.start)), limit: left == Int.max ? nil : left)
-      }
-      try opened.forEach({ try changes.next().map { try AuthoredChange($0, in: state) } }) { change in
+      var later = changes
+      try opened.forEach(after: head, { try later.next().map { try AuthoredChange($0, in: state) } }) { change in
         left -= 1
         try writer.write(change)
       }

@@ -131,7 +131,8 @@ final class OpenView {
 
   /// Calls `body` with every value that `next` returns. Reads in portions, each in one transaction, and calls `body`
   /// between them, since writing the output may block.
-  func forEach<T>(_ next: () throws -> T?, _ body: (T) throws -> Void) throws {
+  func forEach<T>(after head: Portion<T>? = nil, _ next: () throws -> T?, _ body: (T) throws -> Void) throws {
+    try explaining { try head?.forEach(body) }
     while true {
       let portion = try read { Portion(limit: 500, next) }
       if portion.isEnd { return }

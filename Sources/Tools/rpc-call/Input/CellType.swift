@@ -56,7 +56,11 @@ indirect enum CellType: Sendable {
       guard let list = Self.parsed(cell) else { throw FormError("expected an array in JSON, found \(cell)") }
       return list
     }
-    var row = TableRow(separator: "|;,".utf8.first(where: cell.utf8.contains) ?? 0x0a)
+    let separator = "|;,".utf8.first(where: cell.utf8.contains)
+    if case .number(isWhole: false) = self, separator == UInt8(ascii: ","), !cell.contains("."), !cell.contains(" ") {
+      throw FormError("the comma in \(cell) may be a decimal one; write this list as an array in JSON")
+    }
+    var row = TableRow(separator: separator ?? 0x0a)
     row.take(Array(cell.utf8))
     guard !row.isOpen, !row.hasStrayText else { throw FormError("write this list as an array in JSON: \(cell)") }
     var items: [JSON] = []

@@ -13,6 +13,9 @@ struct RequestMembers {
   ///   - fields: nil when the request is not an object.
   ///   - match: reads the names of an object.
   init(_ json: JSON, fields: [RequestField]?, match: ([String], [RequestField]) -> [MemberName] = MemberName.match) {
+    // A line of results wraps a record that has a field with the name of one of its own members.
+    let wrapped = json["ok"] == true && fields?.contains { $0.name == "record" } == false ? json["record"] : .none
+    let json = wrapped?.object.map { JSON.object($0) } ?? json
     self.json = json
     guard let fields, let object = json.object,
       !object.keys.allSatisfy({ key in fields.contains { $0.name.isExactly(key) } })

@@ -96,6 +96,7 @@ package struct Daemon {
     }
     if case .failure = started, let side { waiting { await side.drain(0) } }
     let server = try started.get()
+    if case .unix(let path)? = relay?.address { StoreOwner.handOver(path) }
     LogTime.begin()
     keeper.start { peer, connection in server.session(with: peer, on: connection) }
     if looksForNeighbour, let registry = host?.registryKey {
