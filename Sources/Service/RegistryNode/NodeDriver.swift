@@ -84,11 +84,14 @@ public final class NodeDriver {
   /// Creates a driver. It does nothing before ``start(at:)``.
   ///
   /// - Parameter generator: the source of random delays.
-  public convenience init(
+  public init(
     _ node: RegistryNode, replicator: StoreReplicator, settings: Settings = Settings(),
     generator: any RandomNumberGenerator
   ) {
-    self.init(node, replicator: replicator, settings: settings, generator: generator, notes: nil)
+    (self.node, self.replicator, self.settings, notes) = (node, replicator, settings, nil)
+    let keeper = CardKeeper(node, settings)
+    (cards, order) = (keeper.exchange, OrderPart(node, settings: settings, generator: generator))
+    peers = PeerPart(node, replicator: replicator, cards: keeper, settings: settings)
   }
 
   /// - Parameter notes: those of the stage to run; nil for the whole node.

@@ -15,27 +15,27 @@ public final class NodeLock {
   /// Takes the lock of the store in `directory`.
   ///
   /// - Throws: ``RegistryNodeError/alreadyRunning(path:processID:)``, ``RegistryNodeError/lock(path:code:)``.
-  public convenience init(directory: String) throws(RegistryNodeError) {
-    try self.init(directory: directory, stage: nil)
-  }
+  public init(directory: String) throws(RegistryNodeError) { (descriptor, shared) = try Self.lock(directory, nil) }
 
   init(directory: String, stage: NodeStage?) throws(RegistryNodeError) {
+    (descriptor, shared) = try Self.lock(directory, stage)
+  }
+
+  private static func lock(_ directory: String, _ stage: NodeStage?) throws(RegistryNodeError) -> (Int32, Int32?) {
     let whole = directory + "/" + Self.fileName
     let first = try Self.take(whole, stage == nil ? LOCK_EX : LOCK_SH) { Self.holder(directory: directory) }
-    if let stage {
-      do { descriptor = try Self.take(stage.path(in: directory), LOCK_EX) { stage.holder(directory: directory) } } catch
-      {
-        close(first)
-        throw error
-      }
-      shared = first
-    } else {
-      (descriptor, shared) = (first, nil)
+    var descriptor = first
+    do throws(RegistryNodeError) {
+      if let stage { descriptor = try take(stage.path(in: directory), LOCK_EX) { stage.holder(directory: directory) } }
+    } catch {
+      close(first)
+      throw error
     }
     // The process id in the file is only for people and for the error above. Only the lock counts.
     let text = Array("\(getpid())\n".utf8)
     _ = ftruncate(descriptor, 0)
     _ = pwrite(descriptor, text, text.count, 0)
+    return (descriptor, stage == nil ? nil : first)
   }
 
   deinit {

@@ -44,8 +44,10 @@ public final class RegistryNode {
   ///   - store: the root of the store.
   ///   - bootstrap: the key of the registry; nil for the one that the store remembers, or a new one.
   /// - Throws: ``StoreError``, ``AutobaseError``, ``RegistryNodeError``.
-  public convenience init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
-    try self.init(store, bootstrap: bootstrap, founding: nil, programs: nil)
+  public init(_ store: Corestore, bootstrap: Fixed32? = nil) throws {
+    (self.store, application) = (store, RegistryApplication())
+    (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, nil, .rule)
+    try noticeOlderDatabase()
   }
 
   /// - Parameters:
@@ -58,12 +60,19 @@ public final class RegistryNode {
     self.store = store
     application = RegistryApplication()
     application.programs = programs
+    (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, founding, applier)
+    try noticeOlderDatabase()
+  }
+
+  private static func open(
+    _ store: Corestore, _ application: RegistryApplication, _ bootstrap: Fixed32?, _ founding: Definition?,
+    _ applier: Applier
+  ) throws -> (Autobase, RegistryView, KeyPair?) {
     let logs = store.namespace(Self.namespace)
     if let bootstrap, let known = try Self.baseKey(in: store), known != bootstrap {
       throw RegistryNodeError.otherRegistry(expected: bootstrap, found: known)
     }
     if store.isReadOnly, try Self.baseKey(in: store) == nil { throw RegistryNodeError.notInitialized }
-    let application = application
     let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
       let base = try Autobase(logs, applying, key: bootstrap)
@@ -76,20 +85,19 @@ public final class RegistryNode {
       return base
     }
     // One transaction, so that only one of several processes that open an empty store creates the registry.
-    base = try store.isReadOnly ? open() : store.write(open)
+    let base = try store.isReadOnly ? open() : store.write(open)
     if case .stage = applier { base.isPassive = true }
     if !store.isReadOnly, case .rule = applier {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply {
         // The node must start to be able to fetch the missing data, and to say which program it lacks.
       }
     }
-    view = try application.database(base)
-    do { serverKeyPair = try store.keyPair(named: Self.serverName) } catch StoreError.secretsMissing
+    let view = try application.database(base)
+    do { return (base, view, try store.keyPair(named: serverName)) } catch StoreError.secretsMissing
       where store.isReadOnly
     {
-      serverKeyPair = nil
+      return (base, view, nil)
     }
-    try noticeOlderDatabase()
   }
 
   /// The records of the database, whichever it is.

@@ -15,7 +15,10 @@ public final class RegistryView {
   public let database: HyperDB
 
   /// Makes the registry's database in a log, which may be empty.
-  public convenience init(_ log: any ReadableLog) { self.init(DatabaseView(log, initial: .registry)) }
+  public init(_ log: any ReadableLog) {
+    records = DatabaseView(log, initial: .registry)
+    database = records.initialDatabase
+  }
 
   private init(_ records: DatabaseView) { (self.records, database) = (records, records.initialDatabase) }
 

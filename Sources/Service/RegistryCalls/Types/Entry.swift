@@ -42,7 +42,8 @@ extension Entry: CompactEncodable, CompactDecodable {
     name = try reader.string()
     driveKey = try reader.fixed32()
     type = try reader.string()
-    let flags = try reader.uintUnchecked()
+    // The reference reads them as a double, which loses the low bits of a damaged number.
+    let flags = UInt64(exactly: Double(try reader.uintUnchecked())) ?? 0
     description = flags & 1 == 0 ? nil : try reader.string()
     owner = flags & 2 == 0 ? nil : try reader.string()
   }

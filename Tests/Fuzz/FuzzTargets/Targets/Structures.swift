@@ -69,7 +69,8 @@ extension FuzzTarget {
       Shape("operation by definition") { bytes in
         guard let written = try? Definition.registry.operation(bytes)?.encoded() else { return .refused }
         try require(
-          try Definition.registry.operation(written)?.encoded() == written, "an operation is not read as it was written")
+          try Definition.registry.operation(written)?.encoded() == written, "an operation is not read as it was written"
+        )
         return .accepted
       },
     ],
