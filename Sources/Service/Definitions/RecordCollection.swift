@@ -87,8 +87,6 @@ package final class RecordCollection: Sendable {
   /// Keys are the same when these bytes are.
   package func keyBytes(_ record: Value) throws(EncodingError) -> [UInt8] { try keyEncoding.encode(record) }
 
-  package func record(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try recordEncoding.decode(bytes) }
-
   package func key(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try keyEncoding.decode(bytes) }
 
   /// Why nodes refuse a new record although it can be stored, and whether it is too large; nil when they take it.

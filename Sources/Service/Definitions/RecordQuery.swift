@@ -89,7 +89,7 @@ package struct RecordQuery: Sendable {
   }
 
   /// The members of an object, and those of objects in it under dotted names.
-  private static func flat(_ json: JSON?, prefix: String = "") -> [(String, JSON)] {
+  package static func flat(_ json: JSON?, prefix: String = "") -> [(String, JSON)] {
     (json?.object ?? JSONObject()).flatMap { name, member in
       member.object == nil ? [(prefix + name, member)] : flat(member, prefix: prefix + name + ".")
     }

@@ -70,7 +70,7 @@ struct RecordSelection: Sendable {
   /// The fields that a comparison names, as JSON or one by one. A field by itself is one of `eq`.
   private static func members(_ comparison: String, _ given: Parameters, _ form: RecordForm) throws -> [(String, JSON)]
   {
-    var members = flat(try given.object(comparison))
+    var members = RecordQuery.flat(try given.object(comparison))
     let fields = form.fields
     for (name, text) in given.all {
       let isBare = comparison == "eq" && !parameters.contains(name)
@@ -85,13 +85,6 @@ struct RecordSelection: Sendable {
       members.append((field.path, form.json(text, as: field.type)))
     }
     return members
-  }
-
-  /// The members of an object, and those of objects in it under dotted names.
-  private static func flat(_ json: JSON?, prefix: String = "") -> [(String, JSON)] {
-    (json?.object ?? JSONObject()).flatMap { name, member in
-      member.object == nil ? [(prefix + name, member)] : flat(member, prefix: prefix + name + ".")
-    }
   }
 
   func wants(_ record: Value) -> Bool {

@@ -86,35 +86,6 @@ extension CallFailure {
   }
 
   var members: [(String, JSON)] {
-    /// The same failure, with the change that a node calls `changes[i]` named by its key.
-    func naming(_ changes: [NamedChange]) -> CallFailure {
-      let words = message.split(separator: " ", omittingEmptySubsequences: false)
-      guard code != WriteRefusal.Code.refused.rawValue,
-        let place = words.firstIndex(where: { $0.hasPrefix("changes[") }),
-        let index = Int(words[place].dropFirst("changes[".count).prefix { $0 != "]" }), changes.indices.contains(index)
-      else { return self }
-      var named = self
-      let word = changes[index].name(within: message) + String(words[place].drop { $0 != "]" }.dropFirst())
-      named.message = words.enumerated().map { $0 == place ? word : String($1) }.joined(separator: " ")
-      named.line = changes[index].line
-      return named
-    }
-
-    /// The error with which the tool ends when its only call has failed.
-    func toolError(_ settings: CallSettings) -> ToolError {
-      var text = "\(settings.method): \(message)"
-      if code != "ERROR" { text += " (\(code))" }
-      if let context { text += ", \(context)" }
-      var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
-      if status == .refused, code == "NOT_AUTHORIZED" || message == "Not authorized" {
-        hints = [
-          "this caller's key is \(KeyIdentifier.encode(settings.identity.publicKey)); "
-            + "the server must allow it, and --identity keeps it the same"
-        ]
-      }
-      return ToolError(status, text, hints: hints)
-    }
-
     var members: [(String, JSON)] = [("error", .string(message)), ("code", .string(code))]
     if let context { members.append(("context", .string(context))) }
     if let line { members.append(("line", .integer(Int64(line)))) }
