@@ -1,6 +1,8 @@
-/* What Linux tells of a file beyond stat(2), and the Glibc module leaves out. */
+/* What Linux tells of a file and does with it beyond POSIX, and the Glibc module leaves out. */
 #include <fcntl.h>
+#include <linux/falloc.h>
 #include <linux/stat.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <sys/xattr.h>
@@ -33,4 +35,36 @@ static inline long hypertools_attribute(const char *path, const char *name, void
 
 static inline int hypertools_set_attribute(const char *path, const char *name, const void *value, size_t size) {
   return setxattr(path, name, value, size, 0);
+}
+
+/* fallocate(2), which unlike posix_fallocate never writes zeros instead. Keeps the size of the file. */
+static inline int hypertools_allocate(int file, long long size) {
+  return syscall(SYS_fallocate, file, FALLOC_FL_KEEP_SIZE, 0LL, size);
+}
+
+/* Gives the space of a part of a file back to the system. The part then reads as zeros. */
+static inline int hypertools_punch(int file, long long offset, long long size) {
+  return syscall(SYS_fallocate, file, FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE, offset, size);
+}
+
+/* sync_file_range(2) with SYNC_FILE_RANGE_WRITE: begins to write changed pages, and does not wait. */
+static inline int hypertools_begin_writing(int file, long long offset, long long size) {
+  return syscall(SYS_sync_file_range, file, offset, size, 2);
+}
+
+/* FICLONE: makes a file share all blocks of another one, until either changes. */
+static inline int hypertools_clone(int target, int source) { return ioctl(target, _IOW(0x94, 9, int), source); }
+
+/* Sets whether writes pass the system's cache by (O_DIRECT). */
+static inline int hypertools_set_direct(int file, int isDirect) { return fcntl(file, F_SETFL, isDirect ? __O_DIRECT : 0); }
+
+/* A file without a name in a folder (O_TMPFILE). */
+static inline int hypertools_open_unnamed(const char *folder) {
+  return open(folder, __O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+}
+
+/* Locks one byte of a file for as long as it is open (F_OFD_SETLK, F_OFD_SETLKW). */
+static inline int hypertools_lock_byte(int file, long long offset, int waits) {
+  struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = offset, .l_len = 1};
+  return fcntl(file, waits ? 38 : 37, &lock);
 }

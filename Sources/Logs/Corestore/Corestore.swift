@@ -41,12 +41,14 @@ public import HypercoreCrypto
 /// | `secrets/seed` | the primary key, 32 raw bytes, mode 0600 |
 /// | `secrets/<public key in hex>` | the 64-byte secret key of a core without a name |
 /// | `store.db-journal` | the old pages during a ``Corestore/writeInBulk(_:)``, for a rollback |
+/// | `files/` | large contents of drives, named by their SHA-256 |
+/// | `reserve` | space that a full disk gives up, so that contents can be deleted |
 /// | `notify` | eight bytes, rewritten after each commit; waiting processes watch this file |
 ///
 /// ## Schema of `store.db`
 ///
-/// `application_id` is 0x68797053, `user_version` the schema version: 1, or 2 with the table `files`. Integers are 64
-/// bits, keys and hashes are blobs of 32 bytes.
+/// `application_id` is 0x68797053, `user_version` the schema version: 1; 2 with the table `files`; 3 when that
+/// points into the folder `files`. Integers are 64 bits, keys and hashes are blobs of 32 bytes.
 ///
 /// | table | row |
 /// |---|---|

@@ -43,7 +43,11 @@ extension BlockFile {
   /// What the file system says of the file now. Does not read it.
   public var condition: Condition {
     guard let found = Stamp(path: path) else { return .missing }
-    return stamp == nil || found == stamp ? .sound : .changed
+    return fits(found) ? .sound : .changed
+  }
+
+  private func fits(_ found: Stamp) -> Bool {
+    stamp == nil || (isOwned ? found.byteCount == stamp?.byteCount : found == stamp)
   }
 
   /// Reads `count` bytes at each offset, and stops where the file is too short. Reads nothing when it is not the same
@@ -53,7 +57,7 @@ extension BlockFile {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
     guard descriptor >= 0 else { return [] }
     defer { close(descriptor) }
-    guard let found = Stamp(descriptor: descriptor), stamp == nil || found == stamp else { return [] }
+    guard let found = Stamp(descriptor: descriptor), fits(found) else { return [] }
     var pieces: [[UInt8]] = []
     for offset in offsets {
       guard let piece = Self.read(descriptor, at: offset, count: count) else { break }

@@ -1,10 +1,6 @@
 public import Hypercore
 import SystemPackage
 
-#if canImport(Glibc)
-internal import Glibc
-#endif
-
 /// An open file into which the storage writes blocks of a log as they arrive, instead of into the database.
 ///
 /// A transaction that is rolled back leaves its bytes in the file. That does no harm: only blocks that the database
@@ -23,25 +19,31 @@ public struct BlockReceiver {
     self.byteCount = byteCount
     self.descriptor = descriptor
   }
+}
 
-  /// Writes a block if it belongs to the file.
-  ///
-  /// - Returns: whether it does. A block of an unexpected size does not: its writer has cut the file in another way.
-  func take(_ index: UInt64, _ bytes: ArraySlice<UInt8>) throws(StoreError) -> Bool {
-    guard place.blocks.contains(index) else { return false }
-    let offset = place.offset(of: index)
-    guard offset < byteCount, UInt64(bytes.count) == min(place.file.blockByteCount, byteCount - offset) else {
-      return false
+/// Puts blocks of a log into files as they arrive, before the storage would put them into the database.
+package protocol BlockTaker {
+  /// Returns where the block lies now; nil to leave it to the database.
+  func take(_ block: StoredBlock) throws -> FiledBlocks?
+}
+
+extension BlockReceiver: BlockTaker {
+  package func take(_ block: StoredBlock) throws -> FiledBlocks? {
+    guard let taken = place.spot(of: block, inFileOf: byteCount) else { return nil }
+    try StoreError.telling("write", place.file.path) {
+      try FileDescriptor(rawValue: descriptor).writeAhead(block.bytes, at: taken.offset)
     }
-    do { try FileDescriptor(rawValue: descriptor).writeAll(toAbsoluteOffset: Int64(offset), bytes) } catch {
-      if [ENOSPC, EDQUOT].contains(error.systemCode) { throw .diskFull(path: place.file.path) }
-      throw .system(path: place.file.path, operation: "write", detail: "\(error)")
-    }
-    let end = offset + UInt64(bytes.count)
-    if end % Self.writeBackStep < bytes.count || end == byteCount { Self.writeBack.request(place.file.path) }
-    return true
+    return taken
   }
+}
 
-  private static let writeBack = WriteBack()
-  private static let writeBackStep: UInt64 = 16 << 20
+extension FiledBlocks {
+  /// Where a block belongs; nil if not among these. One of an unexpected size is not: its writer has cut the file in
+  /// another way.
+  package func spot(of block: StoredBlock, inFileOf byteCount: UInt64) -> FiledBlocks? {
+    guard let spot = part(block.index..<block.index + 1), spot.offset < byteCount,
+      UInt64(block.bytes.count) == min(file.blockByteCount, byteCount - spot.offset)
+    else { return nil }
+    return spot
+  }
 }

@@ -12,6 +12,8 @@ final class FileTable {
   private let surroundings: String
   /// The files in which a block had other bytes, though they looked the same.
   var damaged: Set<String> = []
+  /// The files of the store's folder that have lost blocks in the open transaction, and may not be needed any more.
+  private var released: Set<String> = []
 
   init(_ database: Database) throws(StoreError) {
     self.database = database
@@ -62,9 +64,14 @@ final class FileTable {
       count <= BlockID.limit - first
     else { throw .corrupt(path: database.path, detail: "a row of the table of files is not valid") }
     let stamp = row.isNull(5) ? nil : BlockFile.Stamp(byteCount: row.unsigned(5), modified: row.integer(6))
-    return FiledBlocks(
-      first..<first + count, in: BlockFile(path: path(row.text(2)), blockByteCount: size, stamp: stamp), at: offset)
+    let name = row.text(2)
+    var file = BlockFile(path: path(name), blockByteCount: size, stamp: stamp)
+    file.isOwned = FileFolder.owns(name)
+    return FiledBlocks(first..<first + count, in: file, at: offset)
   }
+
+  /// The paths of all files that have blocks of any log.
+  func paths() throws -> Set<String> { Set(try database.texts("SELECT path FROM files").map(path)) }
 
   // MARK: Writing
 
@@ -90,9 +97,15 @@ final class FileTable {
     for place in try places(range, in: area) {
       try delete(place, in: area)
       damaged.remove(place.file.path)
+      if place.file.isOwned { released.insert(place.file.path) }
       if let rest = place.part(0..<range.lowerBound) { try insert(rest, in: area) }
       if let rest = place.part(range.upperBound..<BlockID.limit) { try insert(rest, in: area) }
     }
+  }
+
+  func takeReleased() -> Set<String> {
+    defer { released = [] }
+    return released
   }
 
   private func delete(_ place: FiledBlocks, in area: AreaID) throws {

@@ -1,6 +1,4 @@
-public import ByteCoding
 public import Hypercore
-import HypercoreCrypto
 
 /// Blocks that lie in files beside the database.
 extension SQLiteStorage {
@@ -11,7 +9,7 @@ extension SQLiteStorage {
     /// A version of the database without the table.
     var versionWithout: UInt64?
     /// The files that wait for blocks, by the area of their log.
-    var receivers: [(area: AreaID, receiver: BlockReceiver)] = []
+    var receivers: [(area: AreaID, receiver: any BlockTaker)] = []
     /// Blocks that were all there earlier in this download. Without it, each new block would cost a look at every file
     /// before it.
     var arrived: [AreaID: Range<UInt64>] = [:]
@@ -26,10 +24,7 @@ extension SQLiteStorage {
     if let table = files.table { return table }
     let version = version
     if files.versionWithout == version { return nil }
-    guard try sql.schemaVersion.step() else { return nil }
-    let schema = sql.schemaVersion.integer(0)
-    sql.schemaVersion.reset()
-    guard schema >= Schema.versionWithFiles else {
+    guard try schemaVersion() >= Schema.versionWithFiles else {
       files.versionWithout = version
       return nil
     }
@@ -37,13 +32,22 @@ extension SQLiteStorage {
     return files.table
   }
 
-  /// The table of files. Creates it when the first file is used, from when on older programs refuse the store.
-  private func madeFileTable() throws -> FileTable {
-    if let table = try fileTable() { return table }
-    try database.execute("\(Schema.createFiles); PRAGMA user_version = \(Schema.versionWithFiles)")
-    let table = try FileTable(database)
-    files.table = table
-    return table
+  /// Notes where blocks lie. The first file of each kind raises the version, so that older programs refuse the store.
+  private func put(_ place: FiledBlocks, in area: AreaID) throws {
+    if try fileTable() == nil {
+      try database.execute("\(Schema.createFiles); PRAGMA user_version = \(Schema.versionWithFiles)")
+      files.table = try FileTable(database)
+    }
+    if place.file.isOwned, try schemaVersion() < Schema.versionWithFolder {
+      try database.execute("PRAGMA user_version = \(Schema.versionWithFolder)")
+    }
+    try files.table?.put(place, in: area)
+  }
+
+  private func schemaVersion() throws -> Int64 {
+    guard try sql.schemaVersion.step() else { return 0 }
+    defer { sql.schemaVersion.reset() }
+    return sql.schemaVersion.integer(0)
   }
 
   // MARK: Reading
@@ -57,7 +61,9 @@ extension SQLiteStorage {
     case .block(let bytes): return bytes
     case .missing: return nil
     case .damaged:
-      table.damaged.insert(place.file.path)
+      // Bytes of a file that still arrives may be on their way to the disk.
+      guard place.file.stamp != nil else { return nil }
+      if table.damaged.insert(place.file.path).inserted, place.file.isOwned { FileFolder.noteDamage(place.file.path) }
       return nil
     }
   }
@@ -90,7 +96,7 @@ extension SQLiteStorage {
     willWrite()
     try checkEntries(to: blocks.blocks.upperBound)
     try deleteStoredBlocks(blocks.blocks, in: area)
-    try madeFileTable().put(blocks, in: area)
+    try put(blocks, in: area)
   }
 
   func forgetFiles(_ range: Range<UInt64>, in area: AreaID) throws {
@@ -103,11 +109,12 @@ extension SQLiteStorage {
     guard try !files.receivers.isEmpty || fileTable() != nil else { return blocks }
     var others: [StoredBlock] = []
     for block in blocks {
-      let receiver = try files.receivers.first {
-        try $0.area == area && $0.receiver.take(block.index, block.bytes)
+      var place: FiledBlocks?
+      for (wanted, receiver) in files.receivers where wanted == area && place == nil {
+        place = try receiver.take(block)
       }
-      if let place = receiver?.receiver.place.part(block.index..<block.index + 1) {
-        try madeFileTable().put(place, in: area)
+      if let place {
+        try put(place, in: area)
       } else {
         others.append(block)
         // The database has it from now on, whatever became of a file.
@@ -116,55 +123,22 @@ extension SQLiteStorage {
     }
     return others
   }
-}
 
-extension Corestore {
-  /// Writes blocks of a log that arrive from now on into a file. Other connections do not.
-  public func receive(_ receiver: BlockReceiver, of log: Hypercore) throws {
-    guard let storage = context.storage as? SQLiteStorage,
-      let record = try context.read({ try storage.core(discoveryKey: log.discoveryKey) })
-    else { throw StoreError.unknownCore(discoveryKey: log.discoveryKey) }
-    storage.files.receivers.append((record.area, receiver))
+  /// Deletes those of some files of the store's folder that have no blocks of any log.
+  func removeFiles(_ paths: Set<String>) throws {
+    // A power failure must not bring back rows whose file is gone.
+    try makeDurable()
+    // Files get their first row under the write lock. On this connection, its owner would not know of the transaction.
+    let other = try sibling()
+    try other.begin(.write)
+    defer { other.rollback() }
+    for path in paths.subtracting(try other.fileTable()?.paths() ?? []) { try FileFolder.remove(path) }
   }
 
-  /// Ends the use of all files that wait for blocks.
-  public func endReceiving() {
-    guard let storage = context.storage as? SQLiteStorage else { return }
-    storage.files.receivers = []
-    storage.files.arrived = [:]
-  }
-
-  /// A file that has blocks of a log which are not in the store.
-  public struct OutsideFile: Sendable, Hashable {
-    /// The absolute path.
-    public let path: String
-    /// The blocks.
-    public fileprivate(set) var blocks: [Range<UInt64>]
-    /// The number of bytes in them.
-    public fileprivate(set) var byteCount: UInt64
-    /// Whether it still seems to have them.
-    public let condition: BlockFile.Condition
-  }
-
-  /// The files that have blocks of a log, in the order of the blocks.
-  public func outsideFiles(of key: Fixed32) throws -> [OutsideFile] {
-    guard let storage = context.storage as? SQLiteStorage else { return [] }
-    return try read {
-      guard let table = try storage.fileTable(), let record = try storage.core(discoveryKey: discoveryKey(of: key))
-      else { return [] }
-      var (files, positions) = ([OutsideFile](), [BlockFile: Int]())
-      for place in try storage.filedBlocks(in: record.area) {
-        let position = positions[place.file] ?? files.count
-        if position == files.count {
-          positions[place.file] = position
-          let condition = table.damaged.contains(place.file.path) ? .damaged : place.file.condition
-          files.append(OutsideFile(path: place.file.path, blocks: [], byteCount: 0, condition: condition))
-        }
-        let end = place.offset(of: place.blocks.upperBound)
-        files[position].blocks.append(place.blocks)
-        files[position].byteCount += min(end, place.file.stamp?.byteCount ?? end) - min(place.offset, end)
-      }
-      return files
-    }
+  /// A second connection to the store.
+  func sibling() throws -> SQLiteStorage {
+    var options = options
+    (options.create, options.busyTimeoutMilliseconds) = (false, patienceMilliseconds)
+    return try SQLiteStorage(directory: directory, options: options)
   }
 }

@@ -144,8 +144,8 @@ extension SQLiteStorage {
   }
 
   private static func checkVersion(_ database: Database, _ version: Int64) throws(StoreError) {
-    guard version <= Schema.versionWithFiles else {
-      throw .newerSchema(path: database.path, found: Int(version), supported: Schema.versionWithFiles)
+    guard version <= Schema.versionWithFolder else {
+      throw .newerSchema(path: database.path, found: Int(version), supported: Schema.versionWithFolder)
     }
     try checkApplication(database)
     guard version >= Schema.version else {
@@ -168,7 +168,7 @@ extension SQLiteStorage {
       try database.execute("BEGIN IMMEDIATE")
       do throws(StoreError) {
         let version = Int(try database.integer("PRAGMA user_version") ?? 0)
-        if version > max(current, Schema.versionWithFiles) {
+        if version > max(current, Schema.versionWithFolder) {
           throw .newerSchema(path: database.path, found: version, supported: current)
         }
         if version == 0 {

@@ -133,6 +133,7 @@ public final class SQLiteStorage: Storage {
     didEnd()
     guard writes else { return }
     notifier?.notify()
+    if let released = files.table?.takeReleased(), !released.isEmpty { try? removeFiles(released) }
     shortenLog()
   }
 

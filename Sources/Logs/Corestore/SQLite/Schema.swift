@@ -7,6 +7,10 @@ enum Schema {
   /// that programs which do not know of files can read all others.
   static let versionWithFiles = 2
 
+  /// The schema version of stores with a ``FileFolder``, from its first file on. The tables are those of version 2, but
+  /// programs of that version would leave the folder out of backups.
+  static let versionWithFolder = 3
+
   /// Marks the file as a hypertools store ("hypS").
   static let applicationID = 0x6879_7053
 

@@ -29,20 +29,7 @@ extension Hypercore: AppendableLog {
   public func append(
     _ blocks: [[UInt8]], maximumLength: UInt64?, signature: [UInt8]? = nil, keyPair: KeyPair? = nil
   ) throws -> UInt64 {
-    try append(blocks, maximumLength: maximumLength, signature: signature, keyPair: keyPair) { _ in nil }
-  }
-
-  /// - Parameter place: where the bytes of the new blocks lie; nil when they are to be stored.
-  func append(
-    _ blocks: [[UInt8]], maximumLength: UInt64?, signature: [UInt8]? = nil, keyPair: KeyPair? = nil,
-    _ place: (Range<UInt64>) -> FiledBlocks?
-  ) throws -> UInt64 {
-    if !isClosed {
-      // Throw before taking the write lock, which a reader may have no permission to take.
-      guard !isReadOnly, !isSnapshot, name != nil || signature != nil || (keyPair ?? self.keyPair) != nil else {
-        throw SessionError.notWritable
-      }
-    }
+    try checkAppend(signature, keyPair)
     return try write("append") {
       let (length, blockSizeLimit) = (state.length, Self.maximumBlockSize - padding)
       if let large = blocks.first(where: { $0.count > blockSizeLimit }) {
@@ -50,24 +37,37 @@ extension Hypercore: AppendableLog {
       }
       let newLength = length + UInt64(blocks.count)
       if blocks.isEmpty || newLength > maximumLength ?? .max { return length }
-      if name == nil { try core.verifier.prologue?.checkAppend(to: newLength) }
-      if core.record.isFrozen && name == nil { throw SessionError.frozen }
       var stored = blocks
       if let encryption {
         let fork = try mainState.fork
         stored = try blocks.enumerated().map { try encryption.encrypt($1, at: length + UInt64($0), fork: fork) }
       }
-      let signing = try signing(of: stored, signature, keyPair ?? self.keyPair)
-      try state.append(stored, lyingIn: place(length..<newLength), signing)
+      let signing = try signing(to: newLength, signature, keyPair ?? self.keyPair) { $0.append(contentsOf: stored) }
+      try state.append(stored, signing)
       return newLength
     }
   }
 
-  private func signing(of blocks: [[UInt8]], _ signature: [UInt8]?, _ keyPair: KeyPair?) throws -> LogState.Signing {
+  /// Throws before the write lock is taken, which a reader may have no permission to take.
+  func checkAppend(_ signature: [UInt8]?, _ keyPair: KeyPair?) throws {
+    guard !isClosed else { return }
+    guard !isReadOnly, !isSnapshot, name != nil || signature != nil || (keyPair ?? self.keyPair) != nil else {
+      throw SessionError.notWritable
+    }
+  }
+
+  /// How the log is signed once it has grown to `length`.
+  ///
+  /// - Parameter grow: appends the new blocks to a batch, if a signature has to be checked.
+  func signing(
+    to length: UInt64, _ signature: [UInt8]?, _ keyPair: KeyPair?, grow: (inout MerkleBatch) -> Void
+  ) throws -> LogState.Signing {
     if name != nil { return .keep }
     let verifier = core.verifier
+    try verifier.prologue?.checkAppend(to: length)
+    if core.record.isFrozen { throw SessionError.frozen }
     if signature == nil, let keyPair {
-      if let prologue = verifier.prologue, state.length + UInt64(blocks.count) == prologue.length { return .given(nil) }
+      if let prologue = verifier.prologue, length == prologue.length { return .given(nil) }
       // Throw now instead of at the commit when the key pair does not belong to a signer, or when one signer is not
       // enough.
       guard verifier.quorum <= 1 else { throw SessionError.notWritable }
@@ -77,7 +77,7 @@ extension Hypercore: AppendableLog {
       return .sign(verifier, keyPair)
     }
     var batch = MerkleBatch(state.tree)
-    batch.append(contentsOf: blocks)
+    grow(&batch)
     guard verifier.accepts(batch.tree, signature: signature) else { throw SessionError.invalidSignature }
     return .given(signature)
   }

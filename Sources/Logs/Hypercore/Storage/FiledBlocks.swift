@@ -20,6 +20,8 @@ public struct BlockFile: Hashable, Sendable {
   public var blockByteCount: UInt64
   /// What the file system said of the complete file. Nil while it is being written.
   public var stamp: Stamp?
+  /// Whether the file is in the store's own folder. Nothing changes it there, so its time does not count.
+  package var isOwned = false
 
   /// Creates the description of a file.
   public init(path: String, blockByteCount: UInt64, stamp: Stamp?) {

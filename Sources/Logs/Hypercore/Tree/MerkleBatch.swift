@@ -54,6 +54,14 @@ public struct MerkleBatch: Sendable {
     for block in blocks { append(block) }
   }
 
+  /// Appends blocks that were hashed already.
+  mutating func append(_ leaves: some Sequence<Leaf>) {
+    isUpgraded = true
+    for leaf in leaves {
+      tree.append(leaf: TreeNode(index: 2 * tree.length, size: leaf.size, hash: leaf.hash), creating: &nodes)
+    }
+  }
+
   /// Truncates the tree to its first `length` blocks and sets its fork.
   ///
   /// - Throws: ``MerkleError/notATruncation(to:length:)``, ``MerkleError/missingNode(_:)`` when a root of the shorter

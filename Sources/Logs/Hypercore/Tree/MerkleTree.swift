@@ -55,7 +55,11 @@ public struct MerkleTree: Hashable, Sendable {
 extension MerkleTree {
   /// Appends a block. Appends the new nodes to `created`: the leaf, then inner nodes upwards.
   mutating func append(_ block: [UInt8], creating created: inout [TreeNode]) {
-    var node = TreeNode(block: block, at: length)
+    append(leaf: TreeNode(block: block, at: length), creating: &created)
+  }
+
+  mutating func append(leaf: TreeNode, creating created: inout [TreeNode]) {
+    var node = leaf
     length += 1
     byteLength += node.size
     created.append(node)
