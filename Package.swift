@@ -115,7 +115,7 @@ let package = Package(
     library("Data/SchemaJSON", ["ByteCoding", "JSON", "CompactEncoding", "HypercoreCrypto", "Hyperschema"]),
     library(
       "Data/Hyperdrive",
-      ["JSON", "ByteCoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
+      ["JSON", "ByteCoding", "IndexEncoder", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperbee"]),
 
     // Order: many logs, one order.
     library("Order/AutobaseOrder", ["ByteCoding", "HypercoreCrypto", "Hypercore", heap]),
@@ -221,7 +221,8 @@ let package = Package(
     tool(
       "hc-drive",
       [
-        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport", "Registry",
+        "ByteCoding", "JSON", "CStatx", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport",
+        "Registry",
         "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", systemPackage,
       ]),
     tool(

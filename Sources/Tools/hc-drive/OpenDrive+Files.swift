@@ -5,24 +5,24 @@ import StoreToolKit
 import ToolKit
 
 extension Drive {
-  /// The files outside of the store that have contents of this version.
-  func outsideFiles(of store: Corestore) throws -> [Corestore.OutsideFile] {
-    let all = try store.outsideFiles(of: contents().key)
+  /// Those of some files that have contents of this version.
+  func needed(_ all: [Corestore.OutsideFile]) throws -> [Corestore.OutsideFile] {
     guard !all.isEmpty else { return [] }
     let needed = try files().collect().compactMap { $0.entry.blob?.blocks }
     return all.filter { file in file.blocks.contains { blocks in needed.contains { $0.overlaps(blocks) } } }
   }
 
-  /// Names the files outside of the store that no longer have their contents.
+  /// Names the files that no longer have their contents.
   func warnOfLostFiles(of store: Corestore) throws {
-    let lost = try outsideFiles(of: store).filter { $0.condition != .sound }
+    let lost = try needed(store.lostFiles(of: contents().key))
     for problem in lost.prefix(5).compactMap(\.problem) { Messages.warning(problem) }
     if lost.count > 5 { Messages.warning("and \(counted(lost.count - 5, "more file"))") }
-    if lost.contains(where: { $0.condition == .damaged }) {
+    let folder = try store.fileFolder().path("")
+    if lost.contains(where: { $0.condition == .damaged || $0.path.hasPrefix(folder) }) {
       Messages.hint(
         isOwn
-          ? "put a good copy in its place, and import it again"
-          : "`hc-log clear --damaged` forgets these bytes, so that peers can send them again")
+          ? "`hc-drive import FOLDER DRIVE` mends it with a good copy from that folder"
+          : "`hc-drive get --peer KEY@ADDRESS DRIVE` fetches it again")
     } else if !lost.isEmpty {
       Messages.hint(
         isOwn
@@ -35,6 +35,30 @@ extension Drive {
 
 extension OpenDrive {
   func warnOfLostFiles() throws { try drive.warnOfLostFiles(of: store) }
+
+  /// The runs of a content's blocks that lie in files.
+  func places(of content: Content) throws -> [FiledBlocks] {
+    try store.places(of: content.blob.blocks, in: drive.contents())
+  }
+
+  /// Leaves a content to a file of the user that has the same bytes, and gives back the space that it took in the store.
+  ///
+  /// - Returns: false when the blocks do not fit into a file.
+  func leave(_ content: Content, to path: String, _ stamp: FileStamp) throws -> Bool {
+    let wasInDatabase = try places(of: content).isEmpty
+    try store.deletesInPlace()
+    guard try content.leave(to: path, stamp.blockStamp) else { return false }
+    if wasInDatabase { try store.free([], of: drive.contents()) }
+    return true
+  }
+
+  /// A reader that takes a damaged block for a missing one.
+  func reader(of content: Content, _ range: Range<UInt64> = 0..<(.max)) throws -> ContentReader {
+    var reader = try content.reader(range)
+    // The store checks blocks in files itself.
+    reader.checksBlocks = try content.blob.isBlockMap || places(of: content).map(\.blocks) != [content.blob.blocks]
+    return reader
+  }
 }
 
 extension ToolError {

@@ -12,7 +12,7 @@ struct OpenDrive {
   let store: Corestore
   private let text: String
   private let peers: DrivePeers?
-  private let lock: WriterLock?
+  private let lock: StoreLock?
 
   /// Opens a drive to read it. With peers, first fetches its newest list of files from them.
   ///
@@ -89,7 +89,7 @@ struct OpenDrive {
     let directory = try options.location.resolve().path
     let key = try options.drive.key(in: options.location)
     store = try options.location.open()
-    lock = try WriterLock(storeDirectory: directory)
+    lock = try StoreLock(writing: directory)
     text = options.drive.text
     peers = nil
     drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
@@ -114,27 +114,33 @@ struct OpenDrive {
     return try drive.checkout(version)
   }
 
+  var hasPeers: Bool { peers != nil }
+
   /// Fetches the contents of files, as far as they are missing.
-  ///
-  /// - Parameter needsStore: whether a file will need space in the store.
-  func fetch(_ files: [DriveFile], needsStore: (DriveFile) -> Bool = { _ in true }) throws {
+  func fetch(_ files: [DriveFile]) throws {
     // A list of pieces is needed before the pieces themselves are known.
     try fetch(files.compactMap(\.entry.blob).filter(\.isBlockMap).map(\.blocks))
-    let missing = try files.filter { try $0.content?.isStored() == false }
-    let sizes = try missing.map { try $0.content.map(missingByteCount) ?? 0 }
-    peers?.checkSpace(for: zip(missing, sizes).reduce(0) { $0 + (needsStore($1.0) ? $1.1 : 0) })
-    try fetch(missing.flatMap { try $0.content?.blocks() ?? [] }, byteCount: sizes.reduce(0, +))
+    let missing = try files.compactMap { try $0.content }.filter { try !$0.isStored() }
+    try fetch(missing.flatMap { try $0.blocks() }, byteCount: missingByteCount(missing))
   }
 
-  /// About how much of a file is missing: a cut download has left a part of it.
-  private func missingByteCount(_ content: Content) throws -> UInt64 {
-    let contents = try drive.contents()
-    var (all, missing) = (0, 0)
-    for range in try content.blocks() {
-      all += range.count
-      missing += try contents.has(range) ? 0 : range.count { try !contents.has($0) }
+  /// About how much of some contents is missing: a cut download has left a part of them.
+  func missingByteCount(_ contents: [Content]) throws -> UInt64 {
+    let log = try drive.contents()
+    var seen: Set<Blob> = []
+    return try contents.filter { seen.insert($0.blob).inserted }.reduce(0) { sum, content in
+      guard let ranges = try? content.blocks(), !ranges.isEmpty else { return sum }
+      let stored = try ranges.reduce(0.0) { try $0 + Double(log.storedBlockIndexes(in: $1, limit: .max).count) }
+      let share = 1 - stored / ranges.reduce(0.0) { $0 + Double($1.count) }
+      return try sum.addingWithoutOverflow(UInt64(Double(min(content.byteCount(), 1 << 62)) * share))
     }
-    return try all == 0 ? 0 : UInt64(Double(content.byteCount()) * Double(missing) / Double(all))
+  }
+
+  /// Forgets the blocks of a file that do not have their hashes, so that peers send them again.
+  func forgetDamage(in file: DriveFile) throws {
+    let log = try drive.contents()
+    let damaged = try (file.content?.blocks() ?? []).joined().filter { try log.soundBlock($0) == nil }
+    try store.write { for range in damaged.map({ $0..<$0 + 1 }).joiningNeighbours() { try log.clear(range) } }
   }
 
   /// Fetches the blocks that hold a part of a file.
@@ -178,4 +184,9 @@ struct OpenDrive {
     }
     throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(name) /` lists all files")
   }
+}
+
+extension UInt64 {
+  /// The writer of a drive chooses its sizes.
+  func addingWithoutOverflow(_ other: UInt64) -> UInt64 { self + Swift.min(other, .max - self) }
 }

@@ -28,7 +28,7 @@ struct VerifyCommand: ParsableCommand {
       let name = names[log.key] ?? options.text(log.key)
       if !check.problems.isEmpty { bad.append(name) }
       if log.isFrozen { forked += 1 }
-      for file in try store.outsideFiles(of: log.key) where file.condition != .damaged {
+      for file in try store.lostFiles(of: log.key) where file.condition != .damaged {
         if let problem = file.problem { Messages.warning("\(name): \(problem)") }
       }
       if options.json {

@@ -12,20 +12,26 @@ extension Content {
   public func isEqual(to next: () throws -> [UInt8]?) throws -> Bool {
     guard fitsFiles else { return false }
     var rest: ArraySlice<UInt8> = []
-    for index in blob.blocks {
-      guard let leaf = try log.treeNode(at: 2 * index) else { return false }
-      while rest.count < leaf.size {
-        guard let more = try next() else { return false }
-        if rest.isEmpty { rest = more[...] } else { rest += more }
+    // Blocks are hashed faster together.
+    for start in stride(from: blob.blocks.lowerBound, to: blob.blocks.upperBound, by: 4) {
+      var (nodes, blocks) = ([TreeNode](), [ArraySlice<UInt8>]())
+      for index in (start..<blob.blocks.upperBound).prefix(4) {
+        guard let leaf = try log.treeNode(at: 2 * index), leaf.size <= Hypercore.maximumBlockSize else { return false }
+        while rest.count < leaf.size {
+          guard let more = try next() else { return false }
+          if rest.isEmpty { rest = more[...] } else { rest += more }
+        }
+        nodes.append(leaf)
+        blocks.append(rest.prefix(Int(leaf.size)))
+        rest = rest.dropFirst(Int(leaf.size))
       }
-      guard TreeNode(block: rest.prefix(Int(leaf.size)), at: index) == leaf else { return false }
-      rest = rest.dropFirst(Int(leaf.size))
+      guard zip(Leaf.all(blocks), nodes).allSatisfy({ $0.matches($1) }) else { return false }
     }
     return try rest.isEmpty && next() == nil
   }
 
   /// The size of all blocks except the last one; nil when they differ, or when hashes are missing.
-  private func blockByteCount() throws -> UInt64? {
+  package func blockByteCount() throws -> UInt64? {
     guard let size = try log.treeNode(at: 2 * blob.blockOffset)?.size else { return nil }
     for index in blob.blocks.dropFirst() {
       guard let next = try log.treeNode(at: 2 * index)?.size else { return nil }

@@ -5,7 +5,7 @@ import Hypercore
 /// A block that is not stored makes reading throw `LogError.blockNotAvailable`. Fetch it, and read again.
 public struct Content {
   let log: Hypercore
-  let blob: Blob
+  package let blob: Blob
   private let path: DrivePath
 
   init(_ blob: Blob, of path: DrivePath, in log: Hypercore) {
@@ -88,6 +88,8 @@ public struct ContentReader {
   private var remaining: UInt64
   /// Whether to go to the end of the last block. Blocks can be empty.
   private let isWhole: Bool
+  /// Whether a block counts as missing unless it has its hash. The storage sees to that only for blocks in files.
+  package var checksBlocks = false
 
   fileprivate init(
     _ log: Hypercore, _ path: DrivePath, _ blob: Blob, from block: UInt64, skipping offset: UInt64,
@@ -130,6 +132,14 @@ public struct ContentReader {
     return block
   }
 
+  private func block(_ index: UInt64) throws -> [UInt8] {
+    guard checksBlocks else { return try log.block(at: index) }
+    guard let block = try log.soundBlock(index) else {
+      throw LogError.blockNotAvailable(index: index, length: log.length)
+    }
+    return try log.encryption?.decrypt(block, at: index) ?? block
+  }
+
   private mutating func nextBlock() throws -> [UInt8]? {
     switch blocks {
     case .following(let path, let next, let end):
@@ -139,17 +149,25 @@ public struct ContentReader {
         }
         return nil
       }
-      let block = try log.block(at: next)
+      let block = try block(next)
       blocks = .following(path: path, next: next + 1, end: end)
       return block
     case .named(let pieces, let next):
       guard next < pieces.count else { return nil }
-      let block = try log.block(at: pieces[next].block)
+      let block = try block(pieces[next].block)
       guard UInt64(block.count) == pieces[next].byteCount else {
         throw DriveError.damagedBlockMap(reason: "block \(pieces[next].block) has another size than it says")
       }
       blocks = .named(pieces, next: next + 1)
       return block
     }
+  }
+}
+
+extension Hypercore {
+  /// A block in its stored form; nil when it is missing, or does not have its hash.
+  package func soundBlock(_ index: UInt64) throws -> [UInt8]? {
+    guard let block = try storedBlock(index) else { return nil }
+    return try TreeNode(block: block[...], at: index) == treeNode(at: 2 * index) ? block : nil
   }
 }

@@ -56,10 +56,11 @@ public struct ContentWriter {
   private let appender: ContentAppender
   private(set) var blob: Blob
 
-  init(_ appender: ContentAppender) {
+  /// - Parameter begun: the first blocks of the file, if the log ends with them.
+  init(_ appender: ContentAppender, continuing begun: Blob? = nil) {
     self.appender = appender
     let place = appender.nextPlace()
-    blob = Blob(blockOffset: place.block, byteOffset: place.byte, blockLength: 0, byteLength: 0)
+    blob = begun ?? Blob(blockOffset: place.block, byteOffset: place.byte, blockLength: 0, byteLength: 0)
   }
 
   /// Adds one block to the file, whatever its size.

@@ -1,6 +1,6 @@
 import Corestore
 import Hyperbee
-import Hypercore
+package import Hypercore
 public import JSON
 
 extension Drive {
@@ -58,7 +58,7 @@ extension Drive {
 public final class DriveBatch {
   private let drive: Drive
   fileprivate let entries: Batch
-  fileprivate let contents: ContentAppender
+  let contents: ContentAppender
 
   init(_ drive: Drive, _ entries: Batch, _ contents: ContentAppender) {
     self.drive = drive
@@ -101,6 +101,21 @@ public final class DriveBatch {
     var writer = try PieceWriter(contents, previous: file(path)?.content)
     while let piece = try next() { try writer.write(piece) }
     try put(path, DriveEntry(isExecutable: isExecutable, blob: writer.finish(), metadata: metadata))
+  }
+
+  /// Appends the content of a file that stays out of the database.
+  package func append(_ leaves: [Leaf], lyingIn file: BlockFile) throws -> Blob {
+    try contents.flush()
+    let log = contents.log
+    return try log.writing {
+      let (block, byte) = contents.nextPlace()
+      // The nodes of one append are in memory together.
+      for start in stride(from: 0, to: leaves.count, by: 4096) {
+        try log.append(leaves: leaves[start...].prefix(4096), lyingIn: file, at: UInt64(start) * file.blockByteCount)
+      }
+      return Blob(
+        blockOffset: block, byteOffset: byte, blockLength: log.length - block, byteLength: log.byteLength - byte)
+    }
   }
 
   /// Writes an entry over content that is there already.

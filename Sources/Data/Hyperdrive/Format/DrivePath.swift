@@ -75,7 +75,7 @@ public struct DrivePath: Hashable, Sendable {
   }
 
   /// The member of this folder with a name.
-  func appending(_ name: some Sequence<UInt8>) -> DrivePath {
+  package func appending(_ name: some Sequence<UInt8>) -> DrivePath {
     DrivePath(unchecked: bytes + [UInt8(ascii: "/")] + name)
   }
 }
@@ -104,5 +104,34 @@ extension DrivePath {
       if part.count > 255 { return "it has a part of more than 255 bytes" }
     }
     return nil
+  }
+}
+
+extension DrivePath {
+  /// Where a link at this path leads on a disk, which follows the links on the way; nil when that is out of the root.
+  ///
+  /// - Parameters:
+  ///   - link: the text of the link.
+  ///   - links: the text of the link at another path; nil when there is none.
+  package func destination(of link: String, links: (DrivePath) throws -> String?) rethrows -> DrivePath? {
+    let slash = UInt8(ascii: "/")
+    var (place, ahead, next) = (folder, [ArraySlice<UInt8>](), Optional(link))
+    // Linux gives up after 40 links, so a longer way leads nowhere.
+    var linkCount = 0
+    while true {
+      if let text = next.take() {
+        guard text.utf8.first != slash else { return nil }
+        ahead += Array(text.utf8).split(separator: slash).reversed()
+        linkCount += 1
+      }
+      guard let part = ahead.popLast() else { return place }
+      if part.elementsEqual("..".utf8) {
+        guard place != .root else { return nil }
+        place = place.folder
+      } else if !part.elementsEqual(".".utf8) {
+        next = try linkCount > 64 ? nil : links(place.appending(part))
+        if next == nil { place = place.appending(part) }
+      }
+    }
   }
 }

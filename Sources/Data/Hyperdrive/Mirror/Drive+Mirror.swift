@@ -46,6 +46,21 @@ public struct MirrorStep: Hashable, Sendable {
   }
 }
 
+/// Stores contents in ways of its own. Where it returns nil, the mirror does as usual.
+package protocol ContentKeeper {
+  /// Whether the drive has the bytes of a file, which has the size of that content.
+  ///
+  /// - Parameter isKnown: whether the file has not changed since it was copied.
+  func holds(_ file: SourceFile, _ old: Content, isKnown: Bool) throws -> Bool?
+  /// Stores the content of a file.
+  func blob(of file: SourceFile, in batch: DriveBatch) throws -> Blob?
+}
+
+/// Thrown when a file of the source is opened that is no longer there. The mirror leaves its path as it is.
+package struct VanishedFile: Error {
+  package init() {}
+}
+
 extension Drive {
   /// Copies files into the drive. Files that are equal already are left alone; all their bytes are compared.
   ///
@@ -55,9 +70,18 @@ extension Drive {
   public func mirror(
     _ source: some MirrorSource, _ options: MirrorOptions = .init(), onStep: (MirrorStep) throws -> Void = { _ in }
   ) throws -> Int {
+    try mirror(source, options, keeper: nil, onStep: onStep)
+  }
+
+  @discardableResult
+  package func mirror(
+    _ source: some MirrorSource, _ options: MirrorOptions, keeper: (any ContentKeeper)?,
+    onStep: (MirrorStep) throws -> Void
+  ) throws -> Int {
     try withoutActuallyEscaping(onStep) { onStep in
       func run(_ change: @escaping ((DriveBatch) throws -> Void) throws -> Void) throws -> Int {
-        var mirror = Mirror(source: source, drive: self, options: options, onStep: onStep, change: change)
+        var mirror = Mirror(
+          source: source, drive: self, options: options, keeper: keeper, onStep: onStep, change: change)
         return try mirror.run()
       }
       if options.isDryRun { return try run { _ in } }
@@ -71,21 +95,13 @@ private struct Mirror<Source: MirrorSource> {
   let source: Source
   let drive: Drive
   let options: MirrorOptions
+  let keeper: (any ContentKeeper)?
   let onStep: (MirrorStep) throws -> Void
   let change: ((DriveBatch) throws -> Void) throws -> Void
   /// What was removed. Until all changes are committed, the drive still has it.
-  private var removed: Set<DrivePath> = []
-
-  init(
-    source: Source, drive: Drive, options: MirrorOptions, onStep: @escaping (MirrorStep) throws -> Void,
-    change: @escaping ((DriveBatch) throws -> Void) throws -> Void
-  ) {
-    self.source = source
-    self.drive = drive
-    self.options = options
-    self.onStep = onStep
-    self.change = change
-  }
+  var removed: Set<DrivePath> = []
+  /// The folders whose names no file has any more.
+  var freed: Set<DrivePath> = [.root]
 
   mutating func run() throws -> Int {
     if options.removes {
@@ -95,7 +111,7 @@ private struct Mirror<Source: MirrorSource> {
     }
     var files = try source.sourceFiles(in: options.path)
     if options.path != .root, let file = try source.sourceFile(options.path) { files.append(file) }
-    for file in files { try copy(file) }
+    for file in files { do { try copy(file) } catch is VanishedFile {} }
     return files.count
   }
 
@@ -110,7 +126,7 @@ private struct Mirror<Source: MirrorSource> {
     guard !options.removes else { return }
     for file in try drive.files(in: path).collect() { try remove(file) }
     var folder = path.folder
-    while folder != .root {
+    while freed.insert(folder).inserted {
       if let file = try drive.file(folder) { try remove(file) }
       folder = folder.folder
     }
@@ -143,6 +159,9 @@ private struct Mirror<Source: MirrorSource> {
       return try batch.put(
         file.path, DriveEntry(isExecutable: file.isExecutable, link: file.link, metadata: metadata))
     }
+    if let blob = try keeper?.blob(of: file, in: batch) {
+      return try batch.put(file.path, DriveEntry(isExecutable: file.isExecutable, blob: blob, metadata: metadata))
+    }
     let next = try file.open()
     if options.sharesPieces {
       var cutter = PieceCutter()
@@ -164,10 +183,11 @@ private struct Mirror<Source: MirrorSource> {
       return new.utf8.elementsEqual(old.utf8)
     }
     let isKnown = new.knownSequence == old.sequence
-    if isKnown, new.file == nil { return true }
+    if isKnown, new.file == nil, keeper == nil { return true }
     let content = try old.content
     guard try new.byteCount == content?.byteCount() else { return false }
     guard let content else { return true }
+    if let holds = try keeper?.holds(new, content, isKnown: isKnown) { return holds }
     let isStored = try content.isStored()
     if let file = new.file, let stamp = file.stamp, try options.leavesFiles || !isStored && content.liesInFiles() {
       guard try isKnown || content.isEqual(to: new.open()) else { return false }

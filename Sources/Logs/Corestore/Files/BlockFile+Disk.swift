@@ -13,7 +13,7 @@ extension BlockFile.Stamp {
     self.init(status)
   }
 
-  init?(path: String) {
+  package init?(path: String) {
     var status = stat()
     guard stat(path, &status) == 0 else { return nil }
     self.init(status)
@@ -60,18 +60,10 @@ extension BlockFile {
     guard let found = Stamp(descriptor: descriptor), fits(found) else { return [] }
     var pieces: [[UInt8]] = []
     for offset in offsets {
-      guard let piece = Self.read(descriptor, at: offset, count: count) else { break }
+      guard let piece = try? FileDescriptor(rawValue: descriptor).bytes(count, from: offset), piece.count == count
+      else { break }
       pieces.append(piece)
     }
     return pieces
-  }
-
-  private static func read(_ descriptor: Int32, at offset: UInt64, count: Int) -> [UInt8]? {
-    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
-      filled =
-        (try? FileDescriptor(rawValue: descriptor).fill(
-          UnsafeMutableRawBufferPointer(buffer.extracting(..<count)), from: offset)) ?? 0
-    }
-    return bytes.count == count ? bytes : nil
   }
 }

@@ -25,6 +25,8 @@ public struct BlockReceiver {
 package protocol BlockTaker {
   /// Returns where the block lies now; nil to leave it to the database.
   func take(_ block: StoredBlock) throws -> FiledBlocks?
+  /// Called after the last block of a transaction.
+  func didTake() throws
 }
 
 extension BlockReceiver: BlockTaker {
@@ -35,6 +37,8 @@ extension BlockReceiver: BlockTaker {
     }
     return taken
   }
+
+  package func didTake() {}
 }
 
 extension FiledBlocks {

@@ -91,6 +91,11 @@ extension Corestore {
     }
   }
 
+  /// The paths of all files that have blocks, those that still arrive too.
+  package func pathsOfFiles() throws -> Set<String> {
+    try read { try (context.storage as? SQLiteStorage)?.fileTable()?.paths() ?? [] }
+  }
+
   /// The store's folder of files, which need not exist yet.
   package func fileFolder() throws(StoreError) -> FileFolder {
     guard let storage = context.storage as? SQLiteStorage else {
@@ -105,7 +110,7 @@ extension Corestore {
     let folder = try fileFolder()
     let names = try folder.names().filter { folder.isComplete($0) || isAbandoned($0) }
     guard !names.isEmpty else { return }
-    let unused = try Set(names.map(folder.path)).subtracting(read { try storage.fileTable()?.paths() ?? [] })
+    let unused = try Set(names.map(folder.path)).subtracting(pathsOfFiles())
     if !unused.isEmpty { try storage.removeFiles(unused) }
   }
 }

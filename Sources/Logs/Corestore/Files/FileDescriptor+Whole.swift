@@ -17,6 +17,13 @@ extension FileDescriptor {
     return filled
   }
 
+  /// The next `count` bytes, or those from an offset; fewer where the file ends.
+  package func bytes(_ count: Int, from offset: UInt64? = nil) throws -> [UInt8] {
+    try [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+      filled = try fill(UnsafeMutableRawBufferPointer(buffer.extracting(..<count)), from: offset)
+    }
+  }
+
   /// The names in an open folder, without `.` and `..`: all of them, or an error.
   package func names() throws -> [[UInt8]] {
     let copy = try duplicate()

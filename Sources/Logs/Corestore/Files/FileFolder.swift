@@ -92,6 +92,16 @@ package struct FileFolder: Sendable {
     StoreOwner.handOver(path)
   }
 
+  /// Waits until a part is on disk.
+  package func syncPart(_ name: String) throws {
+    let part = try openPart(name)
+    do { try StoreError.telling("write", path(name)) { try part.closeAfter(part.sync) } } catch {
+      // The system reports a failed write once, and its cache would show the next run the right bytes.
+      unlink(path(name))
+      throw error
+    }
+  }
+
   /// Makes a part that is on disk the file of its hash, in place of one that may be damaged. Call ``sync()`` before the
   /// transaction commits.
   package func admit(_ part: String, as hash: Fixed32) throws {

@@ -121,6 +121,7 @@ extension SQLiteStorage {
         try fileTable()?.remove(block.index..<block.index + 1, in: area)
       }
     }
+    for (wanted, receiver) in files.receivers where wanted == area { try receiver.didTake() }
     return others
   }
 

@@ -2,13 +2,13 @@ import ByteCoding
 package import Corestore
 package import Hypercore
 
-/// Names each file outside the store once, when a server finds that it no longer has its blocks.
+/// Names each file once, when a server finds that it no longer has its blocks.
 package struct LostFileReport {
   private var told: Set<String> = []
 
   package init() {}
 
   package mutating func newProblems(of log: Hypercore, in store: Corestore) -> [String] {
-    ((try? store.outsideFiles(of: log.key)) ?? []).compactMap(\.problem).filter { told.insert($0).inserted }
+    ((try? store.lostFiles(of: log.key)) ?? []).compactMap(\.problem).filter { told.insert($0).inserted }
   }
 }

@@ -16,6 +16,9 @@ extension StoreLocation {
   public func open(create: Bool = false, isReadOnly: Bool = false) throws -> Corestore {
     let (path, sync) = try resolve()
     try OutputGuard.willUse(store: path)
+    OutputGuard.protect {
+      (try? Corestore(directory: path, options: StoreOptions(create: false, isReadOnly: true)).onlyCopies()) ?? []
+    }
     if create, let foreign = ToolError.foreignStore(path) {
       Messages.warning("\(foreign.message); this command uses a store beside it, without its logs")
       for hint in foreign.hints { Messages.hint(hint) }

@@ -24,6 +24,7 @@ struct CatCommand: ParsableCommand {
     let open = try OpenDrive(reading: drive, peers, at: version.version)
     let file = try open.file(open.path(path, drive.drive))
     guard let content = try file.content else { return }
+    func fetch() throws { if let failure = try LargeFiles([file], of: open).fetch().failure { throw failure } }
     var part = UInt64(0)..<UInt64.max
     if let range {
       if file.entry.blob?.isBlockMap == true { try open.fetch(0..<1, of: file) }
@@ -34,13 +35,18 @@ struct CatCommand: ParsableCommand {
       }
       part = bytes
       try open.fetch(part, of: file)
-    } else {
-      try open.fetch([file])
+    } else if try open.hasPeers && !content.isStored() {
+      try fetch()
     }
     let output = Output.standard()
     do {
-      var reader = try content.reader(part)
-      while let block = try reader.next() { try output.writeData(block) }
+      var reader = try open.reader(of: content, part)
+      func write() throws { while let block = try reader.next() { try output.writeData(block) } }
+      do { try write() } catch is LogError where open.hasPeers && (try? content.isStored()) == true {
+        try open.forgetDamage(in: file)
+        try fetch()
+        try write()
+      }
     } catch is LogError {
       try output.flush()
       try open.warnOfLostFiles()

@@ -22,32 +22,30 @@ struct FreeCommand: ParsableCommand {
   @OptionGroup var drive: DriveOptions
 
   func run() throws {
-    let open = try OpenDrive(reading: drive)
-    let store = try drive.location.open(isReadOnly: dryRun)
-    let contents = try open.drive.contents()
+    let directory = try drive.location.resolve().path
+    let room = Room(store: directory)
+    if !dryRun { room.useReserve() }
+    let open = try OpenDrive(reading: drive, isChanging: !dryRun)
+    let log = try open.drive.contents()
     if all, open.drive.isOwn, !dryRun {
       throw ToolError(
         .refused, "this store writes the drive, and may have the only copy of its contents",
         hint: "`hc-drive rm` and `free` without --all delete what is not needed")
     }
-    let log = try store.get(key: contents.key, isReadOnly: dryRun)
+    // No version lists the blocks of a running import yet.
+    let locks = try dryRun ? [] : [StoreLock(writing: directory), StoreLock(moving: log.key, in: directory)]
+    defer { withExtendedLifetime(locks) {} }
     // Files outside of the store stay as they are.
-    let outside = try log.filedBlocks().map(\.blocks)
+    let outside = try log.filedBlocks().filter { !$0.file.isOwned }.map(\.blocks)
     let unused = try all && outside.isEmpty ? [] : open.drive.unusedBlocks()
-    let stored = all ? outside.gaps(upTo: log.length) : unused
-    var (count, size) = (0, UInt64(0))
-    for range in stored {
-      for index in range where !outside.contains(where: { $0.contains(index) }) {
-        guard let block = try log.storedBlock(index) else { continue }
-        count += 1
-        size += UInt64(block.count)
-      }
-    }
+    let stored = (outside + (all ? [] : unused.gaps(upTo: log.length))).gaps(upTo: log.length)
+    let (count, size) = try open.store.read { try Self.measure(stored, of: log) }
     let amount = "\(counted(count, "block")), \(SizeArgument.text(size))"
     if !dryRun {
       let victims = all ? "the files of all versions" : "files of earlier versions"
       if count > 0 { try confirmation.ask("delete \(victims) from this store (\(amount))") }
-      for range in stored + unused { try log.clear(range) }
+      try free(stored + unused, of: log, in: open.store)
+      room.makeReserve()
     }
     let output = Output.standard()
     if options.json {
@@ -56,5 +54,33 @@ struct FreeCommand: ParsableCommand {
       try output.line("\(dryRun ? "would delete" : "deleted") \(amount)")
     }
     try output.flush()
+  }
+
+  private static func measure(_ ranges: [Range<UInt64>], of log: Hypercore) throws -> (count: Int, size: UInt64) {
+    var (count, size) = (0, UInt64(0))
+    for var range in ranges {
+      while case let found = try log.storedBlockIndexes(in: range, limit: 4096), let last = found.last {
+        count += found.count
+        for index in found { size += try log.treeNode(at: 2 * index)?.size ?? 0 }
+        range = last + 1..<range.upperBound
+      }
+    }
+    return (count, size)
+  }
+
+  private func free(_ ranges: [Range<UInt64>], of log: Hypercore, in store: Corestore) throws {
+    let parts = LargeFiles.partPrefix(log)
+    try store.removeUnusedFiles { $0.hasPrefix(FileFolder.copyPrefix) || $0.hasPrefix(parts) }
+    let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
+    if try !store.free(ranges, of: log) {
+      Messages.warning(
+        "the store keeps some of the space for later blocks: a reader still needs it, or its disk cannot take it back")
+    }
+    // This reports a file that cannot be deleted.
+    try store.removeUnusedFiles { $0.hasPrefix(parts) }
+    let shared = try files.intersection(store.pathsOfFiles()).reduce(0) { $0 + Room.taken(by: $1) }
+    if shared > 0 {
+      Messages.note("\(SizeArgument.text(shared)) stay on the disk, since other files have the same contents")
+    }
   }
 }

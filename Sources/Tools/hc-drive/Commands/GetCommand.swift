@@ -1,4 +1,7 @@
 import ArgumentParser
+import Corestore
+import Glibc
+import Hypercore
 import Hyperdrive
 import JSON
 import ToolKit
@@ -18,6 +21,9 @@ struct GetCommand: ParsableCommand {
   @Flag(name: .customLong("delete"), help: "Remove files from the folder that the drive does not have.")
   var deletes = false
 
+  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files when the drive has none.")
+  var allowsEmpty = false
+
   @Flag(
     name: .customLong("in-place"), help: "Keep files from 64 MiB on only in the folder, without a copy in the store.")
   var inPlace = false
@@ -26,6 +32,7 @@ struct GetCommand: ParsableCommand {
     name: .shortAndLong, help: ArgumentHelp("The folder (default: .).", valueName: "folder"), completion: .directory)
   var output: String?
 
+  @OptionGroup var choice: FileChoice
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var drive: DriveOptions
 
@@ -36,56 +43,75 @@ struct GetCommand: ParsableCommand {
     if deletes, output == nil { throw ValidationError("--delete needs --output, the folder in which to remove files") }
   }
 
+  private var folder: String { output ?? "." }
+
   func run() throws {
-    let isLeaving = inPlace && !dryRun
-    let open = try OpenDrive(reading: drive, peers, at: version.version, isChanging: isLeaving)
-    if isLeaving { try checkInPlace(open) }
+    let open = try openDrive()
     let place = try open.path(path, drive.drive)
     var files = try open.drive.files(in: place).collect()
     if place != .root, let file = try open.drive.file(place) { files.append(file) }
     guard !files.isEmpty || place == .root else {
       throw ToolError(.negative, "the drive has no file or folder \(place)")
     }
-    let target = try FolderTarget(output ?? ".", creating: !dryRun)
-    let largeFiles = try isLeaving ? LargeFiles(files, of: open, in: target, output ?? ".") : nil
-    var failure: ToolError?
-    // Files that are complete are written even if others are not.
-    do { if !dryRun { try open.fetch(files) { largeFiles?.contains($0) != true } } } catch let error as ToolError
-      where error.status == .negative || error.status == .temporary
-    {
-      failure = error
-    }
-    let missing = try files.filter { try $0.content?.isStored() == false }
+    let target = try FolderTarget(folder, isChanging: !dryRun)
+    let exclusions = Exclusions(choice, in: folder)
+    let known = Set(files.map(\.path))
+    files.removeAll(where: exclusions.excludes)
+    let others = try deletes ? target.files(at: place, exclusions).filter { !known.contains($0) } : []
+    exclusions.tell("keeping")
+    try check(files, deleting: others, in: target)
     let data = Output.standard()
-    if deletes {
-      guard dryRun || missing.isEmpty else { throw Self.shortage(missing, of: files, after: failure) }
-      let known = Set(try open.drive.files().collect().map(\.path))
-      let others = try target.files().filter { !known.contains($0) && (place == .root || $0.isBelow(place)) }
-      if !dryRun, let first = others.first {
-        let more = others.count > 1 ? " and \(counted(others.count - 1, "other file"))" : ""
-        try confirmation.ask("delete \(first)\(more) from \(output ?? ".")")
-      }
+    defer { try? data.flush() }
+    let writer = FileWriter(files, of: open, into: target, isDryRun: dryRun) { try data.write($0, options) }
+    func delete() throws {
       for path in others {
         if !dryRun { try target.remove(path) }
         try data.write(.init(kind: .remove, path: path, removedByteCount: 0, addedByteCount: 0), options)
       }
     }
-    var writer = FileWriter(
-      target: target, largeFiles: largeFiles, isDryRun: dryRun,
-      total: try files.reduce(0) { try $0 + $1.knownByteCount() })
-    let incomplete = Set(missing.map(\.path))
-    for file in files where dryRun || !incomplete.contains(file.path) {
-      if let step = try writer.write(file) { try data.write(step, options) }
+    if dryRun {
+      try delete()
+      _ = try writer.write(files, nil)
+    } else {
+      let download = FolderDownload(open: open, target: target, writer: writer, inPlace: inPlace)
+      try download.run(files, deleting: deletes ? (others, delete) : nil)
     }
     try data.flush()
-    if !dryRun, !missing.isEmpty {
-      try open.warnOfLostFiles()
-      throw Self.shortage(missing, of: files, after: failure)
-    }
     if let first = writer.failures.first {
       throw ToolError(
         .refused, "\(writer.failures.count) of \(counted(files.count, "file")) cannot be written", hints: first.hints)
     }
+  }
+
+  private func openDrive() throws -> OpenDrive {
+    let isLeaving = inPlace && !dryRun
+    let open = try OpenDrive(reading: drive, peers, at: version.version, isChanging: isLeaving)
+    if isLeaving { try checkInPlace(open) }
+    // Without --in-place, the store takes a copy of the files that it has left in this folder.
+    guard open.store.isReadOnly, !dryRun, !open.drive.isOwn, let path = FullPath.resolve(folder),
+      try open.drive.contents().filedBlocks().contains(where: { !$0.file.isOwned && $0.file.path.hasPrefix(path + "/") }
+      )
+    else { return open }
+    return try OpenDrive(reading: drive, peers, at: version.version, isChanging: true)
+  }
+
+  /// Refuses, or asks, before anything is changed.
+  private func check(_ files: [DriveFile], deleting others: [DrivePath], in target: FolderTarget) throws {
+    if files.isEmpty, !others.isEmpty, !allowsEmpty {
+      throw ToolError(
+        .refused, "the drive has no files to get, so --delete would remove all files of \(folder)",
+        hint: "check that it is the right drive and version; --allow-empty removes them")
+    }
+    for path in others { try target.checkChange(of: path) }
+    for file in files {
+      guard let status = try target.status(of: file.path), OutputGuard.isOnlyCopy(FileIdentity(status)) else {
+        continue
+      }
+      if try !target.has(file) { try target.checkChange(of: file.path) }
+    }
+    guard !dryRun, let first = others.first else { return }
+    let more = others.count > 1 ? " and \(counted(others.count - 1, "other file"))" : ""
+    try confirmation.ask("delete \(first)\(more) from \(folder)")
   }
 
   private func checkInPlace(_ open: OpenDrive) throws {
@@ -95,16 +121,5 @@ struct GetCommand: ParsableCommand {
         hint: "`hc-drive import --in-place FOLDER DRIVE` makes the store use the files that the drive came from")
     }
     if drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
-  }
-
-  private static func shortage(_ missing: [DriveFile], of files: [DriveFile], after failure: ToolError?) -> ToolError {
-    if let failure, failure.status == .temporary { return failure }
-    let verb = missing.count == 1 ? "is" : "are"
-    let rest = missing.count > 1 ? " and others" : ""
-    return ToolError(
-      .negative,
-      "\(missing.count) of \(counted(files.count, "file")) \(verb) not complete here: \(missing[0].path)\(rest)",
-      hint: failure != nil
-        ? "the peers do not have the rest; another --peer may" : "--peer KEY@ADDRESS fetches the rest from a peer")
   }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Corestore
 import Hyperdrive
 import JSON
 import ToolKit
@@ -15,10 +16,17 @@ struct ImportCommand: ParsableCommand {
   @Flag(name: .customLong("delete"), help: "Remove files from the drive that the folder does not have.")
   var deletes = false
 
+  @Flag(name: .customLong("allow-empty"), help: "Let --delete remove all files when the folder has none.")
+  var allowsEmpty = false
+
   @Flag(
     name: .customLong("in-place"),
     help: "Read and serve files from 64 MiB on where they are, without a copy in the store.")
   var inPlace = false
+
+  @Flag(
+    name: [.customShort("L"), .customLong("dereference")], help: "Import the files that links lead to, not the links.")
+  var followsLinks = false
 
   @OptionGroup var choice: FileChoice
 
@@ -32,25 +40,40 @@ struct ImportCommand: ParsableCommand {
     if inPlace, drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
     let open = try dryRun ? OpenDrive(reading: drive) : OpenDrive(writing: drive)
     let table = StampTable(open.drive)
-    var progress = Progress("imported", unit: .bytes)
-    let source = try FolderSource(folder, choice, table, leavesFiles: inPlace)
+    let exclusions = Exclusions(choice, in: folder)
+    let source = try FolderSource(folder, exclusions, table, followsLinks: followsLinks)
+    exclusions.tell("leaving out")
+    if deletes, !allowsEmpty, source.files.isEmpty, try !open.drive.members().isEmpty {
+      throw ToolError(
+        .refused, "\(folder) has no files, so --delete would remove all files of the drive",
+        hint: "check that its disk is mounted; --allow-empty removes them")
+    }
+    let contents = try dryRun ? nil : ContentStore(open)
+    contents?.intake.onRead = source.didRead
+    let keeper = FolderImport(source: source, open: open, contents: contents, inPlace: inPlace)
+    try keeper.makeRoom()
     var mirror = MirrorOptions()
     mirror.removes = deletes
     mirror.fitsDisks = true
     mirror.isOneChange = true
     mirror.isDryRun = dryRun
-    mirror.leavesFiles = inPlace
+    // Nothing has changed until the version is signed.
+    var steps: [MirrorStep] = []
+    try open.drive.mirror(source, mirror, keeper: keeper) { steps.append($0) }
     let output = Output.standard()
-    try withoutActuallyEscaping({ progress.advance(by: UInt64($0)) }) { onRead in
-      source.onRead = onRead
-      defer { source.onRead = { _ in } }
-      try open.drive.mirror(source, mirror) { try output.write($0, options) }
+    for step in steps where step.kind == .remove || !source.vanished.contains(step.path) {
+      try output.write(step, options)
     }
     try output.flush()
+    if let first = source.vanished.min() {
+      let more = source.vanished.count > 1 ? " and \(source.vanished.count - 1) more" : ""
+      Messages.warning("\(folder)\(first)\(more) vanished during the import")
+    }
     warn(of: source.outwardLinks)
-    guard !dryRun else { return }
-    try table.note(source.stamps)
+    guard let contents else { return }
     if !options.json { Messages.note("version \(open.drive.version)") }
+    try table.note(source.stamps.filter { !source.vanished.contains($0.key) })
+    try contents.finish()
   }
 
   private func warn(of links: [DrivePath]) {

@@ -28,7 +28,7 @@ struct InfoCommand: ParsableCommand {
       if try content.isStored() { stored += 1 }
     }
     let contents = try open.drive.contents()
-    let outside = try open.drive.outsideFiles(of: open.store)
+    let outside = try open.drive.needed(open.store.outsideFiles(of: contents.key))
     let outsideSize = outside.reduce(0) { $0 + $1.byteCount }
     let output = Output.standard()
     if options.json {

@@ -34,10 +34,8 @@ struct PutCommand: ParsableCommand {
       folder = folder.folder
     }
     let reader = try file == "-" ? FileReader.standardInput() : FileReader(file)
-    try open.drive.batch { batch in
-      try batch.put(target, isExecutable: isExecutable) { writer in
-        while let block = try reader.next() { try writer.write(block: block) }
-      }
-    }
+    let contents = try ContentStore(open)
+    try open.drive.batch { try contents.put(reader, at: target, isExecutable: isExecutable, $0) }
+    try contents.finish()
   }
 }

@@ -15,6 +15,7 @@ struct VerifyCommand: ParsableCommand {
     for (name, log) in [("list of files", open.drive.log), ("contents", try open.drive.contents())] {
       let audit = try log.audit()
       guard audit.isSound else {
+        try? open.warnOfLostFiles()
         throw ToolError(
           .integrity, "blocks of the \(name) are damaged", hint: "`hc-log verify` names them; peers can send them again"
         )

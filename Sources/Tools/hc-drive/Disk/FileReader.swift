@@ -1,59 +1,125 @@
 import Corestore
 import Glibc
+import Hyperdrive
 import SystemPackage
 import ToolKit
 
+/// The sizes from which on files are treated differently.
+enum FileSize {
+  /// In a file of the store's folder, and not in its database.
+  static let ownFile: UInt64 = 1 << 20
+  /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
+  static let large: UInt64 = 64 << 20
+
+  static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : 1 << 16 }
+}
+
 /// Reads a file in blocks for a drive.
 final class FileReader {
-  private let descriptor: Int32
-  private let path: String
-  private let stamp: FileStamp
-  private let blockByteCount: Int
+  let descriptor: FileDescriptor
+  let path: String
+  /// What the file was like when it was opened.
+  let status: stat
 
-  /// Files from this size on get larger blocks: fewer of them to prove and to ask for.
-  static let largeByteCount = 64 << 20
-  static let largeBlockByteCount = 1 << 20
+  convenience init(_ path: String) throws {
+    let descriptor = try attempt("cannot read \(path)") {
+      try FileDescriptor.open(path, .readOnly, options: .closeOnExec)
+    }
+    try self.init(descriptor, path)
+  }
 
-  convenience init(_ path: String, _ stamp: FileStamp? = nil) throws(ToolError) {
-    try self.init(descriptor: open(path, O_RDONLY | O_CLOEXEC), path, stamp)
+  /// - Throws: `VanishedFile` when no regular file has the name.
+  convenience init(_ name: String, in folder: OpenFolder, followsLink: Bool = false) throws {
+    let path = "\(folder.path)/\(name)"
+    let descriptor = try attempt("cannot read \(path)") {
+      // Something that waits for a writer can have taken the name.
+      do { return try folder.open(name, O_RDONLY | O_NONBLOCK | (followsLink ? 0 : O_NOFOLLOW)) } catch Errno
+        .noSuchFileOrDirectory
+      {
+        throw VanishedFile()
+      }
+    }
+    try self.init(descriptor, path)
+    guard status.isRegular else { throw VanishedFile() }
   }
 
   /// Reads standard input from where it is. It can be a socket, which has no path to open.
-  static func standardInput() throws(ToolError) -> FileReader {
+  static func standardInput() throws -> FileReader {
     Messages.awaitTyping()
-    return try FileReader(descriptor: dup(0), "standard input", nil)
+    return try FileReader(
+      attempt("cannot read standard input") { try FileDescriptor.standardInput.duplicate() }, "standard input")
   }
 
-  private init(descriptor: Int32, _ path: String, _ stamp: FileStamp?) throws(ToolError) {
-    self.descriptor = descriptor
-    guard descriptor >= 0 else { throw .system("cannot read \(path)", errno) }
+  /// Takes over an open file.
+  init(_ descriptor: FileDescriptor, _ path: String) throws {
+    (self.descriptor, self.path) = (descriptor, path)
+    status = try Self.status(descriptor, path)
+  }
+
+  deinit { try? descriptor.close() }
+
+  private static func status(_ descriptor: FileDescriptor, _ path: String) throws -> stat {
     var status = stat()
-    fstat(descriptor, &status)
-    self.path = path
-    self.stamp = stamp ?? FileStamp(status)
-    blockByteCount = status.st_size >= Self.largeByteCount ? Self.largeBlockByteCount : 1 << 16
+    try attempt("cannot read \(path)") { try FileDescriptor.call { fstat(descriptor.rawValue, &status) } }
+    return status
   }
 
-  deinit { close(descriptor) }
+  var byteCount: UInt64 { UInt64(clamping: status.st_size) }
+  var stamp: FileStamp { FileStamp(status) }
+
+  var source: FileIntake.Source {
+    FileIntake.Source(descriptor, path: path, byteCount: byteCount, blockByteCount: FileSize.blockByteCount(byteCount))
+  }
 
   /// Waits until the file is on disk, so that a store never remembers more of it than a power failure leaves.
-  func sync() throws(ToolError) {
-    guard fsync(descriptor) != 0, ![EINVAL, EROFS, ENOTSUP].contains(errno) else { return }
-    throw .system("cannot read \(path)", errno)
+  func sync() throws {
+    try attempt("cannot read \(path)") { do { try descriptor.sync() } catch Errno.readOnlyFileSystem {} }
   }
 
   /// Returns the next block; nil at the end.
-  func next() throws(ToolError) -> [UInt8]? {
-    var block = [UInt8](repeating: 0, count: blockByteCount)
-    let count: Int
-    do { count = try block.withUnsafeMutableBytes { try FileDescriptor(rawValue: descriptor).fill($0) } } catch {
-      throw .system("cannot read \(path)", error.systemCode)
-    }
-    if count > 0 { return count == blockByteCount ? block : Array(block[..<count]) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0, FileStamp(status) == stamp || status.st_mode & S_IFMT != S_IFREG else {
-      throw ToolError(.temporary, "\(path) changed while it was read", hint: "run it again")
-    }
+  func next() throws -> [UInt8]? {
+    let block = try attempt("cannot read \(path)") { try descriptor.bytes(FileSize.blockByteCount(byteCount)) }
+    guard block.isEmpty else { return block }
+    try checkUnchanged()
     return nil
+  }
+
+  /// Runs something that reads the whole file.
+  func unchanged<R>(_ body: () throws -> R) throws -> R {
+    let result = Result(catching: body)
+    try checkUnchanged()
+    return try result.get()
+  }
+
+  private func checkUnchanged() throws {
+    guard status.isRegular, FileStamp(try Self.status(descriptor, path)) != stamp else { return }
+    throw ToolError(
+      .temporary, "\(path) changed while it was read", hint: "run it again, or leave it out with --exclude")
+  }
+}
+
+extension Content {
+  /// Whether a file has these bytes. Hashes are enough for that, except for encrypted and shared ones.
+  ///
+  /// - Parameter onRead: called with the number of bytes that were compared.
+  func isEqual(to file: FileReader, onRead: (Int) -> Void) throws -> Bool {
+    guard file.byteCount == (try? byteCount()) else { return false }
+    if fitsFiles {
+      return try isEqual {
+        let block = try file.next()
+        onRead(block?.count ?? 0)
+        return block
+      }
+    }
+    guard try isStored() else { return false }
+    var reader = try reader()
+    reader.checksBlocks = true
+    while let block = try reader.next() {
+      guard try attempt("cannot read \(file.path)", { try file.descriptor.bytes(block.count) }) == block else {
+        return false
+      }
+      onRead(block.count)
+    }
+    return true
   }
 }

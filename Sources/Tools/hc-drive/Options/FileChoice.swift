@@ -1,24 +1,116 @@
 import ArgumentParser
-import Glibc
 import Hyperdrive
+import ToolKit
 
-/// Which files of a folder are imported.
+/// Which files a command acts on.
 struct FileChoice: ParsableArguments {
-  @Flag(
-    name: [.customShort("L"), .customLong("dereference")], help: "Import the files that links lead to, not the links.")
-  var followsLinks = false
-
   @Option(
     name: .customLong("exclude"),
-    help: ArgumentHelp("Leave out files and folders with this name or path; repeatable.", valueName: "pattern"))
-  var patterns: [String] = []
+    help: ArgumentHelp("Leave out what matches, as in .gitignore; repeatable.", valueName: "pattern"))
+  var excluded: [String] = []
 
-  /// As in `.gitignore`, a pattern with a slash before its end begins at the root, and any other one matches a name.
-  func excludes(_ path: DrivePath) -> Bool {
-    patterns.contains { pattern in
-      let parts = pattern.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
-      let text = pattern.dropLast().contains("/") ? path.bytes.dropFirst() : path.name
-      return fnmatch(parts, String(decoding: text, as: UTF8.self), FNM_PATHNAME) == 0
+  @Option(
+    name: .customLong("include"),
+    help: ArgumentHelp("Do not leave out what matches, such as .git or .cache; repeatable.", valueName: "pattern"))
+  var included: [String] = []
+}
+
+/// Applies a choice to the paths of one folder, and remembers what the user has to be told.
+final class Exclusions {
+  private struct Rule {
+    /// The option, as it was typed.
+    let text: String
+    let patterns: [PathPattern]
+    let excludes: Bool
+    var hasMatched = false
+  }
+
+  /// What other programs keep in a folder for themselves, passwords too.
+  private static let privateNames = [".git", ".cache"]
+
+  private var rules: [Rule]
+  /// Whether each folder that was asked about is left out, or lies in one that is.
+  private var folders: [DrivePath: Bool] = [.root: false]
+  /// What was left out though no option said so.
+  private(set) var privatePaths: [DrivePath] = []
+
+  init(_ choice: FileChoice, in folder: String) {
+    func rule(_ option: String, _ text: String, excludes: Bool) -> Rule {
+      let isNegated = excludes && text.utf8.first == UInt8(ascii: "!")
+      let pattern = String(decoding: text.utf8.dropFirst(isNegated ? 1 : 0), as: UTF8.self)
+      return Rule(
+        text: "\(option) \(text)", patterns: [PathPattern(pattern)] + Self.completed(pattern, in: folder),
+        excludes: excludes && !isNegated)
+    }
+    rules =
+      choice.excluded.map { rule("--exclude", $0, excludes: true) }
+      + choice.included.map { rule("--include", $0, excludes: false) }
+  }
+
+  /// What a pattern means if it begins with a way to the folder, as the shell completes it.
+  private static func completed(_ text: String, in folder: String) -> [PathPattern] {
+    guard let root = FullPath.resolve(folder).map(PathPattern.names) else { return [] }
+    let names = PathPattern.names(text)
+    for count in names.indices.dropFirst() {
+      let start = (text.utf8.first == UInt8(ascii: "/") ? "/" : "") + names[..<count].joined(separator: "/")
+      guard let place = FullPath.resolve(start).map(PathPattern.names) else { break }
+      if place.starts(with: root) {
+        return [PathPattern(Array(place.dropFirst(root.count) + names[count...]), like: text)]
+      }
+    }
+    return []
+  }
+
+  /// Whether to leave out something on the disk, in a folder that is not left out.
+  func excludes(_ path: DrivePath, isFolder: Bool) -> Bool {
+    if let verdict = verdict(path, isFolder: isFolder) { return verdict }
+    guard Self.privateNames.contains(path.nameText) else { return false }
+    privatePaths.append(path)
+    return true
+  }
+
+  /// Whether to leave out a file of a drive.
+  func excludes(_ file: DriveFile) -> Bool {
+    guard !rules.isEmpty else { return false }
+    return excludes(folder: file.path.folder) || verdict(file.path, isFolder: file.entry.link != nil) == true
+  }
+
+  func excludes(folder: DrivePath) -> Bool {
+    var (unknown, next) = ([DrivePath](), folder)
+    while folders[next] == nil {
+      unknown.append(next)
+      next = next.folder
+    }
+    var isExcluded = folders[next] == true
+    for folder in unknown.reversed() {
+      isExcluded = isExcluded || verdict(folder, isFolder: true) == true
+      folders[folder] = isExcluded
+    }
+    return isExcluded
+  }
+
+  /// What the last rule that matches says.
+  private func verdict(_ path: DrivePath, isFolder: Bool) -> Bool? {
+    guard !rules.isEmpty else { return nil }
+    let names = path.parts.map { String(decoding: $0, as: UTF8.self) }
+    var verdict: Bool?
+    for index in rules.indices where rules[index].patterns.contains(where: { $0.matches(names, isFolder: isFolder) }) {
+      rules[index].hasMatched = true
+      verdict = rules[index].excludes
+    }
+    return verdict
+  }
+
+  /// Names patterns that matched nothing, and what was left out without one.
+  ///
+  /// - Parameter deed: what happened to that.
+  func tell(_ deed: String) {
+    for rule in rules where !rule.hasMatched { Messages.warning("\(rule.text) matches nothing") }
+    for name in Self.privateNames {
+      let paths = privatePaths.filter { $0.nameText == name }
+      guard let first = paths.min() else { continue }
+      let more = paths.count > 1 ? " and \(paths.count - 1) more of that name" : ""
+      Messages.note("\(deed) \(first)\(more); --include \(name) changes that")
     }
   }
 }

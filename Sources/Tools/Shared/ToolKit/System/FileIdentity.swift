@@ -11,7 +11,7 @@ package struct FileIdentity: Hashable {
   }
 
   /// The file at a path, after following links; nil when it does not exist.
-  init?(path: String) {
+  package init?(path: String) {
     var status = stat()
     guard stat(path, &status) == 0 else { return nil }
     self.init(status)

@@ -2,7 +2,7 @@ internal import CStatx
 import Glibc
 import Synchronization
 
-/// Keeps a tool from overwriting its own input and the files of any store.
+/// Keeps a tool from overwriting its own input, the files of any store, and those in which its store has left blocks.
 ///
 /// Code that opens a file or store named by the user registers it here; code that writes to a path named by the user
 /// checks it here. Files are compared by device and inode, so links and other spellings of a path do not matter.
@@ -11,6 +11,9 @@ public enum OutputGuard {
     /// The input files, with the times at which they were made. After one is removed, a new file can get its inode.
     var inputs: [FileIdentity: Int64] = [:]
     var stores: Set<String> = []
+    /// List the files outside of a store that it cannot do without. Few commands need to know, so each runs late.
+    var finders: [@Sendable () -> [String]] = []
+    var onlyCopies: Set<FileIdentity> = []
   }
 
   private static let known = Mutex(Known())
@@ -35,6 +38,20 @@ public enum OutputGuard {
     }
   }
 
+  /// Registers files that may have the only copy of blocks.
+  package static func protect(_ paths: @escaping @Sendable () -> [String]) {
+    known.withLock { $0.finders.append(paths) }
+  }
+
+  package static func isOnlyCopy(_ file: FileIdentity) -> Bool {
+    known.withLock { known in
+      while let find = known.finders.popLast() {
+        known.onlyCopies.formUnion(find().compactMap { FileIdentity(path: $0) })
+      }
+      return known.onlyCopies.contains(file)
+    }
+  }
+
   /// Whether a folder is a store, whose files include secret keys. Opens none of them.
   public static func isStore(_ folder: String) -> Bool {
     if access("\(folder)/secrets/seed", F_OK) == 0 { return true }
@@ -54,6 +71,7 @@ public enum OutputGuard {
     let (inputTime, stores) = known.withLock { ($0.inputs[file], $0.stores) }
     if let inputTime, inputTime == hypertools_birth_time(target) { throw inputError(path) }
     if let store = stores.first(where: { StoreFiles.contains(file, in: $0) }) { throw storeError(path, store) }
+    if isOnlyCopy(file) { throw onlyCopyError(path) }
     if StoreFiles.isDatabase(target) { throw storeError(path, nil) }
   }
 
@@ -71,6 +89,15 @@ public enum OutputGuard {
   private static var hasInput: Bool {
     var status = stat()
     return fstat(0, &status) == 0 && lseek(0, 0, SEEK_CUR) < status.st_size
+  }
+
+  private static func onlyCopyError(_ name: String) -> ToolError {
+    ToolError(
+      .refused, "\(name) was imported in place, and may be the only copy of a file of a drive",
+      hints: [
+        "`hc-drive import FOLDER DRIVE` without --in-place gives the store a copy; or write somewhere else",
+        "`hc-drive free DRIVE` gives up files that only earlier versions have",
+      ])
   }
 
   private static func inputError(_ name: String) -> ToolError {

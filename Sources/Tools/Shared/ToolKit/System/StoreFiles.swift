@@ -4,9 +4,10 @@ import Glibc
 enum StoreFiles {
   private static let database = "store.db"
   private static let secrets = "secrets"
+  private static let files = "files"
   private static let names = [
     database, "store.db-wal", "store.db-shm", "store.db-journal", "notify", "node.lock", "node.status", secrets,
-    "node.peers", "node.order", "node.calls", "node.relay",
+    "node.peers", "node.order", "node.calls", "node.relay", "reserve", files,
   ]
   /// The first bytes of every SQLite database.
   private static let magic = Array("SQLite format 3\0".utf8)
@@ -18,6 +19,11 @@ enum StoreFiles {
     let folder = FilePlace.folder(of: path)
     let name = FilePlace.name(of: path)
     if names.contains(name), isStore(folder) { return folder }
+    if let place = FileIdentity(path: folder), place == FileIdentity(path: "\(folder)/../\(files)"),
+      isStore("\(folder)/..")
+    {
+      return FilePlace.name(of: folder) == files ? FilePlace.folder(of: folder) : folder + "/.."
+    }
     let parent = FilePlace.name(of: folder) == secrets ? FilePlace.folder(of: folder) : folder + "/.."
     if isSecret(name), let place = FileIdentity(path: folder), place == FileIdentity(path: "\(parent)/\(secrets)"),
       isStore(parent)

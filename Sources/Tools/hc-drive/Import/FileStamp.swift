@@ -26,7 +26,7 @@ struct FileStamp: Equatable {
   /// Whether a later change is sure to have another time. Clocks of file systems can be coarse.
   var isSettled: Bool { newestChange + 2 < time(nil) }
 
-  fileprivate func encoded(_ sequence: UInt64) -> [UInt8] {
+  func encoded(_ sequence: UInt64) -> [UInt8] {
     Writer.bytes { writer in
       for field in fields { writer.uint64(field) }
       writer.uint64(sequence)

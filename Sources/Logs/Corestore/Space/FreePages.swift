@@ -1,0 +1,96 @@
+internal import CStatx
+import Glibc
+import SystemPackage
+
+/// Gives the unused pages of a database back to the system, without needing any room for it.
+///
+/// SQLite can only write a smaller copy of the whole database. That is done when the rest is small; otherwise the file
+/// keeps its size and gets holes. SQLite never reads the leaves of its list of free pages (sqlite.org/fileformat.html,
+/// 1.5), so zeros in them do no harm.
+final class FreePages {
+  /// The copy is made in memory, and others cannot write meanwhile.
+  private static let largestCopyByteCount: Int64 = 16 << 20
+  private static let patience = Duration.seconds(2)
+
+  private let storage: SQLiteStorage
+  /// Stays open until the process ends: closing any descriptor of a file drops SQLite's locks on it.
+  private let file: FileDescriptor
+
+  /// - Parameter storage: a connection that nothing else uses.
+  init(_ storage: SQLiteStorage) throws {
+    self.storage = storage
+    let path = storage.database.fullPath
+    file = try StoreError.telling("open", path) { try FileDescriptor.open(path, .readWrite, options: .closeOnExec) }
+  }
+
+  /// - Returns: false when readers of an earlier state still need the pages, or the file system cannot make holes.
+  func punch() throws -> Bool {
+    let database = storage.database
+    guard try database.integer("PRAGMA freelist_count") ?? 0 > 0 else { return true }
+    try storage.makeDurable()
+    storage.copyLog(patience: Self.patience)
+    guard let index = database.walIndex, database.lock(.writer, until: .now + Self.patience) else { return false }
+    defer { database.unlock(.writer) }
+    // Then the file alone is the newest state, on disk, and no reader has an earlier one.
+    guard index.length == 0 || index.isCopied, !database.hasLostPages else { return false }
+    return try StoreError.telling("read", database.path) {
+      let header = try numbers(at: 0, count: 10)
+      let size = header[4] >> 16 == 1 ? 1 << 16 : header[4] >> 16
+      return try leaves(first: header[8], count: header[9], pageSize: size).allSatisfy {
+        hypertools_punch(file.rawValue, ($0.lowerBound - 1) * size, Int64($0.count) * size) == 0
+      }
+    }
+  }
+
+  /// Makes the file itself smaller, if that is cheap.
+  ///
+  /// - Returns: whether it did.
+  func shrink() throws -> Bool {
+    let database = storage.database
+    func number(_ name: String) throws -> Int64 { try database.integer("PRAGMA \(name)") ?? 0 }
+    let (free, size) = (try number("freelist_count"), try number("page_size"))
+    let rest = try (number("page_count") - free) * size
+    guard free * size > rest, rest <= Self.largestCopyByteCount, Room.free(database.fullPath) ?? 0 > 3 * rest,
+      (try? database.execute("VACUUM")) != nil
+    else { return false }
+    storage.copyLog(patience: Self.patience)
+    return database.walIndex?.isCopied == true
+  }
+
+  /// The runs of free pages that hold nothing, from a list that fits the header.
+  private func leaves(first: Int64, count: Int64, pageSize: Int64) throws -> [Range<Int64>] {
+    var (pages, trunk, seen) = ([UInt32](), first, Int64(0))
+    while trunk != 0, seen < count {
+      let list = try numbers(at: (trunk - 1) * pageSize, count: Int(pageSize) / 4)
+      pages += list.dropFirst(2).prefix(Int(list[1])).map { UInt32($0) }
+      (trunk, seen) = (list[0], seen + 1 + list[1])
+    }
+    guard trunk == 0, seen == count, pages.allSatisfy({ $0 > 1 }) else { throw damage }
+    pages.sort()
+    return pages.lazy.map { Int64($0)..<Int64($0) + 1 }.joiningNeighbours()
+  }
+
+  /// Numbers of four bytes, the highest first.
+  private func numbers(at offset: Int64, count: Int) throws -> [Int64] {
+    let bytes = try file.bytes(4 * count, from: UInt64(offset))
+    guard bytes.count == 4 * count else { throw damage }
+    return (0..<count).map { bytes[4 * $0..<4 * $0 + 4].reduce(0) { $0 << 8 | Int64($1) } }
+  }
+
+  private var damage: StoreError {
+    .corrupt(path: storage.database.path, detail: "its list of free pages is not valid")
+  }
+}
+
+extension Sequence {
+  /// The same ranges, with those joined that follow each other without a gap.
+  package func joiningNeighbours<Bound>() -> [Range<Bound>] where Element == Range<Bound> {
+    reduce(into: []) { joined, range in
+      if let last = joined.last, last.upperBound == range.lowerBound {
+        joined[joined.count - 1] = last.lowerBound..<range.upperBound
+      } else {
+        joined.append(range)
+      }
+    }
+  }
+}

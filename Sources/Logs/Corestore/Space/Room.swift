@@ -1,0 +1,49 @@
+import Glibc
+import SystemPackage
+
+/// The space on the disk of a store.
+package struct Room {
+  private static let reserveByteCount: UInt64 = 1 << 20
+
+  private let store: String
+
+  /// - Parameter store: the folder of the store.
+  package init(store: String) { self.store = store }
+
+  /// The bytes that this user may still write on the disk of a path; nil when the system does not say.
+  package static func free(_ path: String) -> UInt64? {
+    var disk = statvfs()
+    // Some file systems know no sizes, and say that they have no blocks at all.
+    guard statvfs(path, &disk) == 0, disk.f_blocks > 0 else { return nil }
+    return UInt64(disk.f_bavail) * UInt64(disk.f_frsize)
+  }
+
+  /// The bytes that a file takes on its disk; 0 when there is none.
+  package static func taken(by path: String) -> UInt64 {
+    var status = stat()
+    return lstat(path, &status) == 0 ? UInt64(clamping: status.st_blocks) * 512 : 0
+  }
+
+  /// The file that keeps some space free of others. A store needs space even to be opened, and to delete something.
+  package var reserve: String { store + "/reserve" }
+
+  /// Makes the reserve if there is room for it. A store works without.
+  package func makeReserve() {
+    guard Self.free(store) ?? 0 > 2 * Self.reserveByteCount,
+      let file = try? FileDescriptor.open(
+        reserve, .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
+        permissions: FilePermissions(rawValue: SQLiteStorage.mode(ofStoreIn: store)))
+    else { return }
+    StoreOwner.handOver(reserve)
+    if (try? file.closeAfter { try file.reserve(Self.reserveByteCount) }) == nil { unlink(reserve) }
+  }
+
+  /// Gives up the reserve if the disk is full.
+  package func useReserve() {
+    var status = stat()
+    guard Self.free(store) ?? .max < Self.reserveByteCount, lstat(reserve, &status) == 0,
+      status.st_size == Self.reserveByteCount
+    else { return }
+    unlink(reserve)
+  }
+}
