@@ -414,8 +414,8 @@ let package = Package(
       name: "ToolsTests",
       dependencies: [
         "TestSupport", "JSON", "ByteCoding", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Transport", "Registry", "RegistryNode",
-        "RegistryClient",
+        "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Replication", "Transport", "Registry",
+        "RegistryNode", "RegistryClient",
       ], path: "Tests/Tools/Processes", swiftSettings: settings),
     // The examples of docs/formats, and what comments cite of it.
     .testTarget(

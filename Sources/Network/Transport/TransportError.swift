@@ -51,6 +51,12 @@ public enum TransportError: Error, Equatable, Sendable {
     }
   }
 
+  /// Whether a network that is down would explain it.
+  package var isOutage: Bool {
+    guard case .connectFailed(_, let reason) = self else { return isTimeout }
+    return isTimeout || dhtFailure == .noNodes || [ENETUNREACH, EHOSTUNREACH].map(Self.text).contains(reason)
+  }
+
   /// The system's text for an error number, beginning in lower case like all our messages.
   static func text(of code: Int32) -> String {
     let text = String(cString: strerror(code))

@@ -18,13 +18,15 @@ final class DrivePeers {
   private let dht: DHTOptions
   private let keyPair: KeyPair
   private let timeoutMilliseconds: Int64
-  private var named: [ServerArgument]
-  private var found: [ServerArgument] = []
+  private let named: [ServerArgument]
+  /// The peers for the next part of the download.
+  private var dials: Dials
   /// Why no peer is left to ask.
   private var failure: ToolError?
 
   init(_ options: PeerOptions, _ store: Corestore, in storeDirectory: String) throws {
     (named, dht) = (options.peers, options.dht)
+    dials = Dials(named: named.map(\.peer))
     keyPair = try store.keyPair(named: "replicate")
     self.store = store
     self.storeDirectory = storeDirectory
@@ -38,8 +40,10 @@ final class DrivePeers {
     do throws(ToolError) {
       // A server on this store has nothing that the store lacks.
       let known = Set(named.map(\.key) + [keyPair.publicKey])
-      found = try loop.announcers(of: key, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds))
-        .filter { !known.contains($0.key) }
+      let found = try loop.announcers(
+        of: key, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), persists: named.isEmpty
+      ).filter { !known.contains($0.key) }
+      dials = Dials(named: named.map(\.peer), found: found.map(\.peer), searched: [key])
       guard named.isEmpty, found.isEmpty else { return }
       failure = ToolError(
         .temporary, "no peer announces the drive \(text) in the DHT",
@@ -75,6 +79,7 @@ final class DrivePeers {
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
       timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), now: TransportLoop.now, byteCount: byteCount)
     job.isDownload = true
+    job.dials = dials
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {
       // The peers only see that this side asks for nothing more.
@@ -82,6 +87,8 @@ final class DrivePeers {
         throw ToolError(
           .localIO, "the disk of \(storeDirectory) is full: \(shortage)", hint: Self.continuation)
       }
+      // The next part would wait for the same peers again.
+      if !job.dials.hasConnection { failure = error }
       let head = ReplicationGoal(log, text: text, isExplicit: true, policy: .head)
       guard acceptsGaps, case .done? = job.end, try head.shortfall(job.remote(head)) == nil else { throw error }
     }
@@ -92,7 +99,7 @@ final class DrivePeers {
     defer { Signals.release() }
     do {
       try NetworkReplication(
-        job: job, keyPair: keyPair, listen: [], connect: named, found: found, dht: dht, allowed: [], isLive: false,
+        job: job, keyPair: keyPair, listen: [], connect: [], dht: dht, allowed: [], isLive: false,
         timeoutMilliseconds: timeoutMilliseconds, storeDirectory: storeDirectory
       ) { _ in }.run(termination: termination) {}
     } catch let error as ToolError {
@@ -100,8 +107,6 @@ final class DrivePeers {
       throw error
     }
     if let signal = Signals.termination { throw ExitCode(128 + signal) }
-    // A download has several parts, and each would wait for these peers again.
-    named.removeAll { job.dials.unreachable.contains($0.peer) }
-    found.removeAll { job.dials.unreachable.contains($0.peer) }
+    dials = job.dials.continued
   }
 }

@@ -241,6 +241,7 @@ extension CorePeer {
     {
       pause = nil
     }
+    if case .invalid = verdict { hasSentFalseHead = true }
     isProbing = false
   }
 

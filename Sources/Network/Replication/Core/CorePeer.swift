@@ -92,6 +92,7 @@ public final class CorePeer {
   var servedNodes: [TreeNode] = []
 
   var traffic = LogTraffic()
+  var hasSentFalseHead = false
 
   init(
     number: Int, replicator: CoreReplicator, carrier: any MuxCarrier, channel: MuxChannel, expectedCapability: Fixed32

@@ -34,6 +34,8 @@ public struct CoreReplicationStatus: Hashable, Sendable {
     public var hasManifest = false
     /// Whether a check for a conflicting history is waiting for the peer's answer.
     public var isProbed: Bool
+    /// Whether it has sent, for such a check, a head that does not verify.
+    package var hasSentFalseHead = false
   }
 
   /// Why a peer gets no requests.

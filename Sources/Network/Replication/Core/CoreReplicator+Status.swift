@@ -67,6 +67,6 @@ extension CorePeer {
       fork: remote.fork, requestsInFlight: requests.count, requestsQueued: queue.count,
       blocksUploaded: traffic.blocksUploaded, blocksDownloaded: traffic.blocksDownloaded,
       bytesUploaded: traffic.bytesUploaded, bytesDownloaded: traffic.bytesDownloaded, pause: pause,
-      hasManifest: remote.hasManifest, isProbed: isProbing)
+      hasManifest: remote.hasManifest, isProbed: isProbing, hasSentFalseHead: hasSentFalseHead)
   }
 }

@@ -1,24 +1,40 @@
-package import Protomux
-package import Transport
+import Protomux
+import Transport
 
 /// Reports the events of a connection to the job. As the last part of the connection, it is called after the
 /// replication has stored new blocks.
-package final class JobPart: ConnectionPart {
+private final class JobPart: ConnectionPart {
   private let job: ReplicationJob
   private let connection: Connection
+  private let dialled: PeerAddress?
 
-  package init(_ job: ReplicationJob, on connection: Connection) {
+  init(_ job: ReplicationJob, on connection: Connection, dialled: PeerAddress?) {
     self.job = job
     self.connection = connection
-    job.connected(at: connection.now)
+    self.dialled = dialled
+    job.connected(to: dialled, at: connection.now)
   }
 
-  package func answer(_ key: PairKey, on connection: Connection) -> Bool { false }
-  package func owns(_ channel: MuxChannel) -> Bool { false }
-  package func handle(_ event: MuxEvent, on connection: Connection) {}
-  package func readCompleted(on connection: Connection) { job.look(at: connection.now) }
-  package func outputTaken(on connection: Connection) { job.look(at: connection.now) }
-  package var nextDeadline: UInt64? { job.nextDeadline }
-  package func expire(at now: UInt64, on connection: Connection) { job.expire(at: now) }
-  package func closed(_ reason: TransportError) { job.disconnected("\(reason)", at: connection.now) }
+  func answer(_ key: PairKey, on connection: Connection) -> Bool { false }
+  func owns(_ channel: MuxChannel) -> Bool { false }
+  func handle(_ event: MuxEvent, on connection: Connection) {}
+  func readCompleted(on connection: Connection) { job.look(at: connection.now) }
+  func outputTaken(on connection: Connection) { job.look(at: connection.now) }
+  var nextDeadline: UInt64? { job.nextDeadline }
+  func expire(at now: UInt64, on connection: Connection) { job.expire(at: now) }
+
+  func closed(_ reason: TransportError) {
+    job.lost(connection.peer?.publicKey, dialled: dialled, reason, at: connection.now)
+  }
+}
+
+extension ReplicationJob {
+  /// Lets a new connection take part.
+  ///
+  /// - Parameter dialled: the peer among the ``Dials`` that it leads to.
+  func session(with peer: Peer, on connection: Connection, dialled: PeerAddress? = nil) -> ConnectionRouter {
+    ConnectionRouter([
+      ReplicationPart(replicator, on: connection, with: peer), JobPart(self, on: connection, dialled: dialled),
+    ])
+  }
 }

@@ -1,6 +1,7 @@
 package import ByteCoding
 import Corestore
 import Glibc
+import Hypercore
 package import HypercoreCrypto
 import Synchronization
 package import ToolKit
@@ -14,8 +15,6 @@ package struct NetworkReplication {
   package let keyPair: KeyPair
   package let listen: [TransportAddress]
   package let connect: [ServerArgument]
-  /// The peers that a search in the DHT has found.
-  private let found: [ServerArgument]
   /// The logs whose peers are looked for in the DHT, and that find this side there.
   package let announced: [Fixed32]
   /// The keys of peers that may connect; empty to admit all.
@@ -26,10 +25,12 @@ package struct NetworkReplication {
   /// Prints an address that the tool listens on.
   package let announce: @Sendable (TransportAddress) -> Void
   private let loop: TransportLoop
+  private let refusals = PeerWarnings(of: "refused peers")
 
+  /// Without `connect` and `announced`, a run that is not live dials the peers that the job has already.
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
-    found: [ServerArgument] = [], announced: [Fixed32] = [], dht: DHTOptions, allowed: Set<Fixed32>, isLive: Bool,
+    announced: [Fixed32] = [], dht: DHTOptions, allowed: Set<Fixed32>, isLive: Bool,
     timeoutMilliseconds: Int64,
     storeDirectory: String, announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
@@ -39,17 +40,20 @@ package struct NetworkReplication {
       guard !nodes.isEmpty else { throw .noDHT() }
       try loop.join(nodes, isServing: true)
     }
-    try loop.find(connect + found, in: dht)
+    try loop.find(connect + job.dials.addresses.map { ServerArgument($0) }, in: dht)
+    if loop.dht == nil, !job.dials.searched.isEmpty { try loop.join(dht.nodes()) }
     self.job = job
     self.keyPair = keyPair
     self.listen = listen
     self.connect = connect
-    let found =
-      try found + Self.peers(of: isLive ? [] : announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
-    self.found = found.filter { allowed.isEmpty || allowed.contains($0.key) }
-    if connect.isEmpty, self.found.isEmpty, !found.isEmpty {
+    let found = try Self.peers(of: isLive ? [] : announced, on: loop, dht, timeoutMilliseconds: timeoutMilliseconds)
+    let admitted = found.filter { allowed.isEmpty || allowed.contains($0.key) }
+    if connect.isEmpty, admitted.isEmpty, !found.isEmpty {
       throw ToolError(
         .temporary, "--allow names none of the peers that announce the logs", hint: "`dht-node lookup KEY` lists them")
+    }
+    if !isLive, job.dials.addresses.isEmpty {
+      job.dials = Dials(named: connect.map(\.peer), found: admitted.map(\.peer), searched: announced)
     }
     self.announced = announced
     self.allowed = allowed
@@ -64,17 +68,17 @@ package struct NetworkReplication {
     of logs: [Fixed32], on loop: TransportLoop, _ dht: DHTOptions, timeoutMilliseconds: Int64
   ) throws(ToolError) -> [ServerArgument] {
     var peers: [Fixed32: ServerArgument] = [:]
-    var failure: ToolError?
+    let time = UInt64(clamping: timeoutMilliseconds)
     for log in logs {
       do throws(ToolError) {
-        let found = try loop.peers(
-          of: log, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), option: "--connect")
-        for peer in found { peers[peer.key] = peer }
+        for peer in try loop.announcers(of: log, in: dht, timeoutMilliseconds: time, persists: peers.isEmpty) {
+          peers[peer.key] = peer
+        }
       } catch {
-        failure = error
+        if peers.isEmpty { throw error }
       }
     }
-    if peers.isEmpty, let failure { throw failure }
+    if peers.isEmpty, let log = logs.last { throw .notAnnounced(log, option: "--connect") }
     return peers.values.sorted { $0.key < $1.key }
   }
 
@@ -85,26 +89,34 @@ package struct NetworkReplication {
     let watcher = StoreWatcher(directory: storeDirectory)
     let done = try Wakeup()
     job.onEnd = { done.signal() }
-    if !isLive { job.dials = Dials(named: connect.map(\.peer), found: found.map(\.peer)) }
     let keeper = isLive ? makeKeeper(settings) : nil
     let listener = try startListening(settings, keeper)
     for address in listener?.addresses ?? [] { announce(address) }
-    if listen.contains(.dht), let dht = loop.dht { listener?.listen(through: dht, admits: admits, onChange: tell) }
+    if listen.contains(.dht), let dht = loop.dht { listener?.listen(through: dht, admits: accepts, onChange: tell) }
     ready()
     if isLive { Messages.goOnUnread() }
     keeper?.start(makeSession)
-    if let keeper { join(keeper) } else { dial(settings) }
-    wait(termination, done, watcher)
+    if let keeper { join(keeper) }
+    let dialler = Dialler(job, on: loop, keyPair: keyPair, settings: settings, admits: admits)
+    wait(termination, done, watcher, dialler)
     waiting {
       await keeper?.drain(timeoutMilliseconds: Self.drainMilliseconds)
       await listener?.drain(timeoutMilliseconds: Self.drainMilliseconds)
     }
     close()
-    if let failure = job.dials.failure { throw ToolError(failure) }
+    if job.connectionCount == 0, case .failed(let error)? = job.end { throw error }
   }
 
   /// Whether a peer with this key may connect.
   private var admits: @Sendable (Fixed32) -> Bool { { [allowed] in allowed.isEmpty || allowed.contains($0) } }
+
+  /// The same for a peer that tries to, whose refusal is told.
+  private var accepts: @Sendable (Fixed32) -> Bool {
+    { [admits, refusals] key in
+      if !admits(key) { refusals.warn("refused \(KeyIdentifier.encode(key)): --allow does not name this key") }
+      return admits(key)
+    }
+  }
 
   /// Tells whether peers can find this side by its key.
   private func tell(_ failure: DHTFailure?) {
@@ -115,11 +127,14 @@ package struct NetworkReplication {
 
   /// Connects to the peers that announce the logs, and announces the logs here.
   private func join(_ keeper: PeerKeeper) {
-    guard !announced.isEmpty, let dht = loop.dht else { return }
-    loop.execute { [keyPair, announced, admits] in
-      for log in announced {
+    guard listen.contains(.dht), let dht = loop.dht else { return }
+    loop.execute { [job, keyPair, announced, admits] in
+      func join(_ log: Fixed32) {
         dht.join(discoveryKey(of: log), as: keyPair, onPeer: { if admits($0) { keeper.found($0) } })
       }
+      announced.forEach(join)
+      job.goals.filter(\.isAnnounced).map(\.log.key).forEach(join)
+      job.onNewGoal = { if $0.isAnnounced { join($0.log.key) } }
     }
   }
 
@@ -134,23 +149,18 @@ package struct NetworkReplication {
     return settings
   }
 
-  private var makeSession: PeerKeeper.MakeSession {
-    { [job] peer, connection in
-      let replication = ReplicationPart(job.replicator, on: connection, with: peer)
-      return ConnectionRouter([replication, JobPart(job, on: connection)])
-    }
-  }
+  private var makeSession: PeerKeeper.MakeSession { { [job] in job.session(with: $0, on: $1) } }
 
   private func startListening(_ settings: TransportSettings, _ keeper: PeerKeeper?) throws -> Listener? {
     guard !listen.isEmpty else { return nil }
     let (loop, keyPair, addresses, makeSession) = (loop, keyPair, listen.filter { $0 != .dht }, makeSession)
-    let result: Result<Listener, TransportError> = waiting { [admits] in
+    let result: Result<Listener, TransportError> = waiting { [accepts] in
       do throws(TransportError) {
         return .success(
           try await Listener.start(
             on: loop, addresses: addresses, keyPair: keyPair, settings: settings, logger: .messages
           ) { peer, connection in
-            guard admits(peer.publicKey) else { return nil }
+            guard accepts(peer.publicKey) else { return nil }
             // A named peer may run several commands on one store, which all prove the same key.
             if let keeper, !keeper.isNamed(peer.publicKey), !keeper.admits(connection, with: peer) { return nil }
             return makeSession(peer, connection)
@@ -168,36 +178,12 @@ package struct NetworkReplication {
     }
   }
 
-  private func dial(_ settings: TransportSettings) {
-    let (job, makeSession) = (job, makeSession)
-    let peers = Set((connect + found).map(\.peer))
-    var settings = settings
-    // Among several peers, one that is gone would hold the others up.
-    if connect.count == 1, peers.count == 1 { settings.persistenceMilliseconds = UInt64(clamping: timeoutMilliseconds) }
-    for peer in peers {
-      Connector.dial(peer, on: loop, keyPair: keyPair, settings: settings) { remote, connection in
-        guard !job.isOver else { return nil }
-        job.dialEnded(peer, nil, at: Self.now)
-        return makeSession(remote, connection)
-      } onFailure: { error in
-        guard !job.isOver else { return }
-        if peers.count > 1 { Messages.warning(Self.text(error, of: peer)) }
-        job.dialEnded(peer, error, at: Self.now)
-      }
-    }
-  }
-
-  /// The error, with the peer in front unless it names the address already.
-  private static func text(_ error: TransportError, of peer: PeerAddress) -> String {
-    switch error {
-    case .connectFailed where peer.address != .dht, .connectTimeout where peer.address != .dht: "\(error)"
-    default: "\(peer): \(error)"
-    }
-  }
-
   /// Waits until the job ends or a signal arrives. Meanwhile reports commits of other processes to the job.
-  private func wait(_ termination: Int32, _ done: Wakeup, _ watcher: StoreWatcher) {
-    loop.execute { [job] in job.look(at: Self.now) }
+  private func wait(_ termination: Int32, _ done: Wakeup, _ watcher: StoreWatcher, _ dialler: Dialler) {
+    loop.execute { [job] in
+      dialler.advance(to: Self.now)
+      job.look(at: Self.now)
+    }
     while true {
       var items = [
         pollfd(fd: termination, events: Int16(POLLIN), revents: 0),
@@ -213,7 +199,10 @@ package struct NetworkReplication {
         poll(&items, 2, isLive ? 2 : Self.patienceMilliseconds)
       }
       // Without a connection nothing else checks the job's deadlines.
-      loop.execute { [job] in job.expire(at: Self.now) }
+      loop.execute { [job] in
+        job.expire(at: Self.now)
+        dialler.advance(to: Self.now)
+      }
     }
   }
 

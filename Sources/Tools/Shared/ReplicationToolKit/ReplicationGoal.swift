@@ -11,6 +11,8 @@ package struct ReplicationGoal {
   package let isExplicit: Bool
   package let policy: DownloadPolicy
   package let initialLength: UInt64
+  /// Whether a server in a DHT announces the log when it takes it up.
+  package var isAnnounced = false
 
   package init(_ log: Hypercore, text: String, isExplicit: Bool, policy: DownloadPolicy) {
     self.log = log
@@ -85,7 +87,8 @@ package struct RemoteLog {
   package func hasEmptied(_ log: Hypercore) -> Bool { newestForkLength == 0 && newestFork > log.fork && log.length > 0 }
 
   package mutating func note(_ status: CoreReplicationStatus) {
-    length = max(length, status.remoteLength)
+    // A peer may have reported its length and left since the last look.
+    length = max(length, status.remoteLength, status.newestFork == status.fork ? status.newestForkLength : 0)
     (newestFork, newestForkLength) = (status.newestFork, status.newestForkLength)
     outdatedLength = status.outdatedLength
     isKnown = isKnown || status.peers.contains(where: \.hasManifest)

@@ -33,6 +33,10 @@ package final class ReplicationJob: @unchecked Sendable {
   private let timeoutMilliseconds: UInt64
   /// Whether the run only fetches, and so need not wait until the peers have all that they want.
   package var isDownload = false
+  /// Makes a live run a server, which gets the logs that are new in the store from this function. It only warns of a
+  /// frozen log and of invalid data, since it has other logs and peers.
+  package var newGoals: (() throws -> [ReplicationGoal])?
+  var onNewGoal: ((ReplicationGoal) -> Void)?
   /// Called once, when the run has ended.
   package var onEnd: (() -> Void)?
   package private(set) var end: End?
@@ -44,21 +48,28 @@ package final class ReplicationJob: @unchecked Sendable {
   private var remoteContiguous: [Fixed32: UInt64] = [:]
   /// Logs whose connection ended before the peer had all blocks.
   private var cutOff: Set<Fixed32> = []
+  /// Logs that a peer has rejected, or whose length it has told.
+  private var answered: Set<Fixed32> = []
+  /// The peers that have closed channels, and whether they may have more for this side.
+  private var leaving: [Fixed32?: Bool] = [:]
+  /// Until when the run waits for the end of such a connection, to dial the peer again.
+  private var farewellEnd: UInt64 = 0
+  /// When ``newGoals`` may be asked again, and whether the store has changed since the last time.
+  private var adoption = (time: UInt64(0), isDue: true)
   package private(set) var connectionCount = 0
   private var isAsking = true
   private var isClosed = false
-  package internal(set) var dials = Dials()
+  package var dials = Dials()
   /// Why the last connection ended, while no other one is open.
   private var loss: String?
-  /// Invalid data from a peer, and the time until which the peer may show that it has another history.
-  private var suspicion: (text: String, end: UInt64)?
+  private var misconduct = Misconduct()
   private var nextStep: UInt64?
   private var progress: ReplicationProgress
 
   /// A peer that requests nothing for this time does not want the blocks that it lacks.
   private static let idleMilliseconds: UInt64 = TimeScale.scaled(2_000)
-  /// How long a peer may take to prove its history.
-  private static let probeMilliseconds: UInt64 = TimeScale.scaled(5_000)
+  /// A server that stops closes its channels, and its connections within this time.
+  private static let farewellMilliseconds: UInt64 = 3_000
   /// A peer that has fetched blocks of a log, but requests nothing for this time, has all that it wants.
   private static let quietMilliseconds: UInt64 = TimeScale.scaled(8_000)
   /// How often to check whether the run is complete. Less often with many logs, so that the checks do not take all the
@@ -93,30 +104,45 @@ package final class ReplicationJob: @unchecked Sendable {
 
   var isOver: Bool { end != nil || isClosed }
 
-  func dialEnded(_ peer: PeerAddress, _ error: TransportError?, at now: UInt64) {
-    dials.ended(peer, error, at: now)
-    if let failure = dials.failure { return finish(.failed(ToolError(failure))) }
-    progress.lastChange = now
-    look(at: now)
-  }
+  func isStalled(at now: UInt64) -> Bool { progress.isStalled(at: now) }
 
-  package func connected(at now: UInt64) {
+  package func connected(at now: UInt64) { connected(to: nil, at: now) }
+
+  func connected(to dialled: PeerAddress?, at now: UInt64) {
+    if dialled.flatMap({ dials[$0] })?.isFirst ?? true { progress.lastGain = now }
+    if let dialled { dials.connected(dialled, at: now) }
     connectionCount += 1
     loss = nil
     progress.lastChange = now
     look(at: now)
   }
 
+  func lost(_ key: Fixed32?, dialled: PeerAddress?, _ reason: TransportError, at now: UInt64) {
+    guard !isOver else { return }
+    if leaving.removeValue(forKey: key) == false { dials.giveUp(key) }
+    if let dialled { dials.lost(dialled, reason, lastGain: progress.lastGain, at: now) }
+    if leaving.isEmpty { farewellEnd = 0 }
+    disconnected("\(reason)", at: now)
+  }
+
   package func disconnected(_ reason: String, at now: UInt64) {
-    guard end == nil, !isLive, !isClosed else { return }
-    if let problem = problem(at: now) { return finish(.bad(problem)) }
+    guard !isOver, !isLive else { return }
+    let status = replicator.coreReplicators.map(\.status)
+    if let problem = misconduct.problem(in: status, at: now) { return finish(.bad(problem)) }
     guard replicator.streams.isEmpty else { return look(at: now) }
     loss = reason
-    if dials.isAwaited(for: need, at: now) { look(at: now) } else { finish(afterLoss: reason) }
+    if dials.addresses.isEmpty { finish(afterLoss: reason) } else { look(at: now) }
   }
 
   private func finish(afterLoss reason: String) {
+    if let failure = dials.failure, isLacking { return finish(.failed(ToolError(failure))) }
     finish(connectionCount > 0 && (hasAll || !isAsking) && cutOff.isEmpty ? .done : .lost(reason))
+  }
+
+  /// Whether a peer that comes back could change the result.
+  private var isLacking: Bool {
+    if connectionCount == 0 || loss != nil && !cutOff.isEmpty { return true }
+    return isAsking && !(hasAll && goals.allSatisfy { answered.contains($0.log.discoveryKey) })
   }
 
   private var need: Dials.Need {
@@ -136,11 +162,29 @@ package final class ReplicationJob: @unchecked Sendable {
 
   /// A peer began or ended the replication of a log.
   private func peerChanged(_ stream: ReplicationStream, _ core: CoreReplicator, _ change: CorePeerChange) {
-    // A peer that closes the channel of a log has all that it wants, unless the whole connection has ended.
-    guard case .closed(let length) = change, stream.isClosed else { return }
+    let (peer, key) = (stream.remotePublicKey, core.log.discoveryKey)
+    switch change {
+    case .opened:
+      dials.answered(peer, .sharing)
+      cutOff.remove(key)
+    case .rejected:
+      guard !stream.isClosed else { return }
+      dials.answered(peer, .lacking)
+      answered.insert(key)
+    case .closed(let length):
+      let hasMore = stream.isClosed || isDownload || length > core.log.contiguousLength
+      if !isLive { leaving[peer] = hasMore || leaving[peer] == true }
+      // A peer that closes the channel of a log has all that it wants, unless the whole connection has ended.
+      guard !stream.isClosed else { return channelCut(core, length: length) }
+      answered.insert(key)
+      if hasMore, !dials.addresses.isEmpty { farewellEnd = TransportLoop.now + Self.farewellMilliseconds }
+    }
+  }
+
+  private func channelCut(_ core: CoreReplicator, length: UInt64) {
     // The peer may have reported its length and left before the next check.
     note(core.status)
-    if remotes[core.log.discoveryKey]?.hasEmptied(core.log) == true { return }
+    if isDownload || remotes[core.log.discoveryKey]?.hasEmptied(core.log) == true { return }
     if max(length, remoteContiguous[core.log.discoveryKey] ?? 0) < core.log.contiguousLength {
       cutOff.insert(core.log.discoveryKey)
     }
@@ -156,6 +200,8 @@ package final class ReplicationJob: @unchecked Sendable {
   /// Another process may have committed changes.
   package func storeChanged(at now: UInt64) {
     guard end == nil else { return }
+    adoption.isDue = true
+    if let newGoals { adopt(from: newGoals, at: now) }
     do {
       if isWhole { try adoptNewLogs() }
       try replicator.logsChanged()
@@ -172,11 +218,25 @@ package final class ReplicationJob: @unchecked Sendable {
     let names = try LogNames(store)
     for key in new {
       guard let log = try store.log(discoveryKey: key) else { continue }
-      let goal = ReplicationGoal(
-        log, text: names[log.key] ?? KeyIdentifier.encode(log.key), isExplicit: false, policy: policy)
-      goals.append(goal)
-      replicator.activate(log, policy: policy)
+      adopt(
+        ReplicationGoal(log, text: names[log.key] ?? KeyIdentifier.encode(log.key), isExplicit: false, policy: policy))
     }
+  }
+
+  private func adopt(_ goal: ReplicationGoal) {
+    goals.append(goal)
+    replicator.activate(goal.log, policy: goal.policy)
+    onNewGoal?(goal)
+  }
+
+  /// Looking for new logs reads many, so it gets at most a hundredth of the time.
+  private func adopt(from newGoals: () throws -> [ReplicationGoal], at now: UInt64) {
+    guard adoption.isDue else { return }
+    guard now >= adoption.time else { return look(at: adoption.time) }
+    let start = TransportLoop.now
+    do { try newGoals().forEach(adopt) } catch { finish(.failed(Self.toolError(error))) }
+    adoption = (now + min(100 * (TransportLoop.now - start), 10_000), false)
+    replicator.flush()
   }
 
   private func finish(_ end: End) {
@@ -191,7 +251,7 @@ package final class ReplicationJob: @unchecked Sendable {
   package var nextDeadline: UInt64? {
     guard end == nil else { return nil }
     // Attempts to connect have their own timeout.
-    let patience = isLive || dials.isPending ? nil : progress.lastChange + timeoutMilliseconds
+    let patience = isLive || !dials.pending.isEmpty ? nil : progress.lastGain + timeoutMilliseconds
     return [nextStep, patience].compactMap { $0 }.min()
   }
 
@@ -205,14 +265,20 @@ package final class ReplicationJob: @unchecked Sendable {
     nextStep = nil
     let status = replicator.coreReplicators.map(\.status)
     status.forEach(note)
-    progress.update(replicator, status, at: now)
-    if let problem = problem(at: now) { return finish(.bad(problem)) }
-    if suspicion != nil { return look(at: now + 45) }
+    progress.update(replicator, status, gains: gains(status), remark: dials.remark, at: now)
+    if let newGoals {
+      misconduct.tell(of: status, goals)
+      return adopt(from: newGoals, at: now)
+    }
+    if let problem = misconduct.problem(in: status, at: now) { return finish(.bad(problem)) }
+    if misconduct.isSuspected { return look(at: now + 45) }
     guard !isLive else { return }
     // A terminal is to show what the run waits for, even when nothing arrives.
     look(at: now + 250)
     if dials.isAwaited(for: need, at: now) { return }
+    if dials.missed != nil || now < farewellEnd, isLacking { return checkTime(status, at: now) }
     if let loss { return finish(afterLoss: loss) }
+    if connectionCount == 0, let failure = dials.lastError { return finish(.failed(ToolError(failure))) }
     let silent = replicator.streams.filter(\.isAwaitingPeers)
     if connectionCount > 0, isSettled, silent.allSatisfy({ givesUp(on: $0, at: now) }) {
       if isAsking { stopAsking(without: silent) }
@@ -221,18 +287,34 @@ package final class ReplicationJob: @unchecked Sendable {
       }
       look(at: now + 45)
     }
-    guard now >= progress.lastChange + timeoutMilliseconds else { return }
-    let waits = status.flatMap(\.waits).first.map { "\($0)" }
-    let name = silent.first?.remotePublicKey.map { KeyIdentifier.encode($0) + " " } ?? ""
-    finish(.timedOut(connectionCount == 0 ? "no peer connected" : waits ?? "the peer \(name)went silent"))
+    checkTime(status, at: now)
+  }
+
+  private func gains(_ status: [CoreReplicationStatus]) -> [UInt64] {
+    let blockCount = replicator.traffic.values.reduce(0) {
+      $0 + $1.blocksDownloaded + (isDownload ? 0 : $1.blocksUploaded)
+    }
+    let theirs = isDownload ? 0 : remoteContiguous.values.reduce(0, &+)
+    return [blockCount, theirs, UInt64(answered.count)] + status.flatMap { [$0.length, $0.contiguousLength, $0.fork] }
+  }
+
+  private func isTimeOver(at now: UInt64) -> Bool { now >= progress.lastGain + timeoutMilliseconds }
+
+  private func checkTime(_ status: [CoreReplicationStatus], at now: UInt64) {
+    guard isTimeOver(at: now) else { return }
+    if connectionCount == 0, let failure = dials.failure { return finish(.failed(ToolError(failure))) }
+    let waits = status.flatMap(\.waits).first?.description
+    let silent = replicator.streams.first(where: \.isAwaitingPeers)
+    let name = silent?.remotePublicKey.map { KeyIdentifier.encode($0) + " " } ?? ""
+    let cause = connectionCount == 0 ? "no peer connected" : waits ?? "the peer \(name)went silent"
+    finish(.timedOut(dials.story(since: progress.lastGain) ?? cause))
   }
 
   /// Whether the run may end without a connected peer that does not answer, since others have.
   private func givesUp(on stream: ReplicationStream, at now: UInt64) -> Bool {
     guard replicator.streams.contains(where: { !$0.isAwaitingPeers }) else { return false }
-    let silence = now - min(now, progress.lastChange)
-    guard dials.isFound(stream.remotePublicKey) else { return isDownload && silence >= timeoutMilliseconds }
-    return !isAsking || silence >= min(need.patienceMilliseconds, timeoutMilliseconds)
+    guard dials.isOptional(stream.remotePublicKey) else { return isDownload && isTimeOver(at: now) }
+    return !isAsking || isTimeOver(at: now) || now - min(now, progress.lastChange) >= need.patienceMilliseconds
   }
 
   /// Records the lengths of the peers' logs while they are connected.
@@ -243,28 +325,8 @@ package final class ReplicationJob: @unchecked Sendable {
   private func note(_ status: CoreReplicationStatus) {
     let key = discoveryKey(of: status.key)
     remotes[key, default: RemoteLog()].note(status)
+    if status.peers.contains(where: \.hasSynced) { answered.insert(key) }
     for peer in status.peers { remoteContiguous[key, default: 0].raise(to: peer.contiguousLength) }
-  }
-
-  /// Misbehaviour of a peer. Invalid data may also come from a peer with another history, so the peer is first asked to
-  /// prove its own.
-  private func problem(at now: UInt64) -> String? {
-    for core in replicator.coreReplicators.map(\.status) {
-      if core.isFrozen { return "\(KeyIdentifier.encode(core.key)) has two signed histories: its writer forked it" }
-      for peer in core.peers {
-        guard case .invalidData(let reason) = peer.pause else { continue }
-        let text = "a peer sent invalid data for \(KeyIdentifier.encode(core.key)): \(reason)"
-        guard peer.isProbed else { return text }
-        suspicion = suspicion ?? (text, now + Self.probeMilliseconds)
-      }
-    }
-    guard let (text, end) = suspicion else { return nil }
-    let isOpen = replicator.coreReplicators.contains { $0.status.peers.contains(where: \.isProbed) }
-    if isOpen && now < end { return nil }
-    // A peer that closed the channel or took too long has not shown that it was a mistake.
-    let isGone = !replicator.coreReplicators.contains { !$0.status.peers.isEmpty }
-    suspicion = nil
-    return isOpen || isGone ? text : nil
   }
 
   /// Whether the peers that have answered can provide nothing more.
@@ -283,8 +345,8 @@ package final class ReplicationJob: @unchecked Sendable {
   /// Tells the peers that this side requests nothing more. They close the channels when they need nothing either.
   private func stopAsking(without silent: [ReplicationStream]) {
     isAsking = false
-    for stream in silent { dials.wentSilent(stream.remotePublicKey) }
-    let keys = silent.compactMap(\.remotePublicKey) + dials.pending.map(\.publicKey)
+    for stream in silent { dials.giveUp(stream.remotePublicKey) }
+    let keys = silent.compactMap(\.remotePublicKey) + dials.pending.map(\.address.publicKey)
     if let first = keys.min(), need != .nothing {
       let others = keys.count > 1 ? " and \(keys.count - 1) more" : ""
       Messages.warning(

@@ -5,7 +5,10 @@ import ToolKit
 struct ReplicationProgress: ~Copyable {
   /// When a peer connected, or a log or a peer last changed.
   var lastChange: UInt64
+  /// When the run last got something that it did not have. A peer that comes back again and again does not move it.
+  var lastGain: UInt64
   private var mark: [UInt64] = []
+  private var gains: [UInt64] = []
   private var line: Progress
   private let countsBytes: Bool
   private var count: UInt64 = 0
@@ -15,12 +18,21 @@ struct ReplicationProgress: ~Copyable {
 
   /// - Parameter byteCount: the size of a download; nil to show the number of blocks.
   init(byteCount: UInt64?, now: UInt64) {
-    lastChange = now
+    (lastChange, lastGain) = (now, now)
     countsBytes = byteCount != nil
     line = byteCount == nil ? Progress("replicated") : Progress("fetched", total: byteCount, unit: .bytes)
   }
 
-  mutating func update(_ replicator: StoreReplicator, _ logs: [CoreReplicationStatus], at now: UInt64) {
+  func isStalled(at now: UInt64) -> Bool { now >= lastGain + Self.stallMilliseconds }
+
+  /// - Parameters:
+  ///   - gains: numbers that change when the run gets on, and only then.
+  ///   - remark: what the run waits for, if that is a connection.
+  mutating func update(
+    _ replicator: StoreReplicator, _ logs: [CoreReplicationStatus], gains: [UInt64], remark: @autoclosure () -> String?,
+    at now: UInt64
+  ) {
+    if gains != self.gains { (self.gains, lastGain) = (gains, now) }
     var new = replicator.streams.map { UInt64($0.coreCount) }
     for log in logs {
       new += [log.length, log.contiguousLength, log.fork]
@@ -29,8 +41,8 @@ struct ReplicationProgress: ~Copyable {
     if new != mark { (mark, lastChange) = (new, now) }
 
     let peerCount = replicator.streams.count
-    if now >= lastChange + Self.stallMilliseconds, let wait = logs.lazy.flatMap(\.waits).first {
-      line.remark = .stalled("\(wait)")
+    if isStalled(at: now), let wait = remark() ?? logs.lazy.flatMap(\.waits).first?.description {
+      line.remark = .stalled(wait)
     } else {
       line.remark = .running(counted(peerCount, "peer"))
     }

@@ -1,4 +1,5 @@
 public import ByteCoding
+import Glibc
 import HypercoreCrypto
 public import ToolKit
 public import Transport
@@ -13,14 +14,14 @@ extension TransportLoop {
   ) throws(ToolError) -> [ServerArgument] {
     let peers = try announcers(of: log, in: options, timeoutMilliseconds: timeoutMilliseconds)
     guard peers.isEmpty else { return peers }
-    throw ToolError(
-      .temporary, "no peer announces the log \(KeyIdentifier.encode(log)) in the DHT",
-      hint: "the nodes of a registry announce its key and that of its view; \(option) KEY names a node")
+    throw .notAnnounced(log, option: option)
   }
 
   /// The peers that announce a log in the DHT, which may be none.
+  ///
+  /// - Parameter persists: whether to go on until the timeout while no node answers.
   package func announcers(
-    of log: Fixed32, in options: DHTOptions, timeoutMilliseconds: UInt64
+    of log: Fixed32, in options: DHTOptions, timeoutMilliseconds: UInt64, persists: Bool = false
   ) throws(ToolError) -> [ServerArgument] {
     if dht == nil {
       let nodes = try options.nodes()
@@ -28,10 +29,29 @@ extension TransportLoop {
       try join(nodes)
     }
     guard let dht else { throw .noDHT() }
-    let topic = discoveryKey(of: log)
-    switch waiting(for: { await dht.peers(ofTopic: topic, timeoutMilliseconds: timeoutMilliseconds) }) {
-    case .failure(let failure): throw ToolError(.temporary, "\(failure)", hint: failure.nextStep)
-    case .success(let keys): return keys.map { ServerArgument(PeerAddress(publicKey: $0, address: .dht)) }
+    let (topic, start) = (discoveryKey(of: log), now)
+    var line = Progress("fetched")
+    while true {
+      let rest = timeoutMilliseconds - min(timeoutMilliseconds, now - start)
+      switch waiting(for: { await dht.peers(ofTopic: topic, timeoutMilliseconds: rest) }) {
+      case .success(let keys): return keys.map { ServerArgument(PeerAddress(publicKey: $0, address: .dht)) }
+      case .failure(let failure):
+        guard persists, now - start < timeoutMilliseconds else {
+          throw ToolError(.temporary, "\(failure)", hint: failure.nextStep)
+        }
+        line.remark = .stalled("searches again: \(failure)")
+        line.advance(by: 0)
+        usleep(100_000)
+      }
     }
+  }
+}
+
+extension ToolError {
+  /// - Parameter option: names a peer instead.
+  package static func notAnnounced(_ log: Fixed32, option: String) -> ToolError {
+    ToolError(
+      .temporary, "no peer announces the log \(KeyIdentifier.encode(log)) in the DHT",
+      hint: "the nodes of a registry announce its key and that of its view; \(option) KEY names a node")
   }
 }
