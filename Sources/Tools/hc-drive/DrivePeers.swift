@@ -55,14 +55,6 @@ final class DrivePeers {
 
   static let continuation = "what was fetched is kept: free some space, and run the same command again"
 
-  /// Says when a download will not fit on the disk of the store.
-  func checkSpace(for byteCount: UInt64) {
-    guard let free = DiskSpace.free(storeDirectory), free < byteCount else { return }
-    Messages.warning(
-      "\(SizeArgument.text(byteCount)) are to be fetched, but the disk of \(storeDirectory) has only "
-        + "\(SizeArgument.text(free)) free")
-  }
-
   /// Fetches blocks of a log, and its newest head.
   ///
   /// - Parameters:
