@@ -63,6 +63,7 @@ public struct SecretStream: Sendable {
   /// Seals a message into `target`, which must be 17 bytes longer and must not overlap it.
   mutating func seal(_ message: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) {
     precondition(target.count == message.count + Self.overhead, "a sealed message is 17 bytes longer")
+    if let large = LargeMessage(state, byteCount: message.count) { return large.seal(message, into: target, &state) }
     let source = message.baseAddress?.assumingMemoryBound(to: UInt8.self)
     _ = crypto_secretstream_xchacha20poly1305_push(
       &state, target.octets, nil, source, UInt64(message.count), nil, 0, 0)
@@ -79,7 +80,9 @@ public struct SecretStream: Sendable {
     let message = [UInt8](unsafeUninitializedCapacity: sealed.count - Self.overhead) { target, count in
       var tag: UInt8 = 0
       var none: UInt8 = 0
-      if let base = target.baseAddress {
+      if let large = LargeMessage(state, byteCount: sealed.count - Self.overhead) {
+        result = large.open(sealed, into: target.baseAddress, &state) ? 0 : -1
+      } else if let base = target.baseAddress {
         result = crypto_secretstream_xchacha20poly1305_pull(
           &state, base, nil, &tag, sealed.octets, UInt64(sealed.count), nil, 0)
       } else {

@@ -4,7 +4,7 @@ import Testing
 /// Disks that are full or read-only. Not every machine lets a test mount one.
 @Suite struct DiskTests {
   /// The command prefix with which a test can mount a file system: as root or in a user namespace; nil when it cannot.
-  private static let mount: String? = ["unshare -m", "unshare -Urm"].first { way in
+  static let mount: String? = ["unshare -m", "unshare -Urm"].first { way in
     let folder = TemporaryDirectory()
     defer { withExtendedLifetime(folder) {} }
     return (try? Command("sh", ["-c", "\(way) mount -t tmpfs none ."], folder: folder.path).run().status) == 0

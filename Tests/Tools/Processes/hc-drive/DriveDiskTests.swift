@@ -1,0 +1,58 @@
+import TestSupport
+import Testing
+
+/// Drives on a small disk.
+@Suite(.enabled(if: DiskTests.mount != nil, "mounting needs root or user name spaces")) struct DriveDiskTests {
+  /// Runs a script with a store on a disk of 30 MiB, the folder `m` with a file of 20, and a drive.
+  private func run(_ script: String) throws -> Command.Result {
+    let store = Store()
+    let start = """
+      mkdir disk m; mount -t tmpfs -o size=30m none disk
+      export HYPERTOOLS_STORE=disk/store HYPERTOOLS_TIMEOUT=2m
+      head -c 20M /dev/urandom >m/w; key=$(hc-drive create drive)
+      room() { df --output=avail -m disk | tail -n 1 | xargs; }
+      fill() { cat /dev/zero >disk/filler 2>/dev/null; }
+
+      """
+    try store.folder.write("script", Array((start + script).utf8))
+    return try store.shell("\(DiskTests.mount!) bash script")
+  }
+
+  @Test func importChecksForRoomFirst() throws {
+    let result = try run(
+      """
+      head -c 20M /dev/urandom >m/x; before=$(room)
+      hc-drive import m drive; echo $? $((before - $(room) <= 1))
+      cp m/w m/x; hc-drive import -q m drive | xargs
+      hc-drive create other >/dev/null; hc-drive import -q m other | xargs
+      """)
+    #expect(result.text == "7 1\n+ /w + /x\n+ /w + /x\n", "\(result.messages)")
+    #expect(result.messages.contains("is too full: 40 MiB are needed"))
+  }
+
+  @Test func getChecksForRoomFirst() throws {
+    let result = try run(
+      """
+      . "\(checkout)/Tests/Tools/functions"
+      key=$(hc-drive create -s origin drive); hc-drive import -q -s origin m drive >/dev/null
+      serve hc-drive serve -s origin
+      hc-drive get $key --peer $peer -o disk/out; echo $? $(($(room) >= 28))
+      hc-drive get $key -s copy --peer $peer -o disk/out && cmp m/w disk/out/w
+      stop
+      """)
+    #expect(result.text == "7 1\n+ /w\n", "\(result.messages)")
+    #expect(result.messages.contains("is too full: 40 MiB are needed"))
+  }
+
+  @Test(arguments: ["", "split -b 500k m/w m/part-; rm m/w"])
+  func freeWorksOnAFullDisk(preparation: String) throws {
+    let result = try run(
+      """
+      \(preparation)
+      mount -o remount,size=60m disk; hc-drive import -q m drive >/dev/null; hc-drive rm -r drive /; fill
+      hc-drive free drive >/dev/null; echo $? $(($(room) >= 18))
+      hc-log verify && ls disk/store/reserve
+      """)
+    #expect(result.text == "0 1\ndisk/store/reserve\n", "\(result.messages)")
+  }
+}
