@@ -228,7 +228,8 @@ let package = Package(
       "registry-admin",
       [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
-        "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "HypercoreArchive", "Registry", "RegistryNode",
+        "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
+        "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "JavaScriptFiles",
       ]),
     tool(

@@ -23,7 +23,7 @@ struct OpenDrive {
     let reference = options.drive
     let peers = try peers?.completed(for: reference)
     let key = try reference.key(in: options.location, asking: peers)
-    let searches = try peers?.searches(for: reference) == true
+    let searches = try peers?.searches(for: reference) == true || peers?.searchesLostEnd(of: key, options) == true
     let hasPeers = searches || peers?.peers.isEmpty == false
     store =
       try hasPeers
@@ -37,13 +37,12 @@ struct OpenDrive {
     lock = nil
     let drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
     var isNewest = false
-    if let peers, !peers.peers.isEmpty || searches && !drive.isOwn {
+    if let peers, try !peers.peers.isEmpty || searches && (!drive.isOwn || store.isInDoubt(about: drive.log)) {
       let found = try DrivePeers(peers, store, in: options.location.resolve().path)
       self.peers = found
       if searches { try found.search(for: key, text) }
       do {
-        // JavaScript peers have only those blocks of the list that they have read.
-        try found.fetch(drive.log, .everything, text, acceptsGaps: true)
+        try found.fetchList(of: drive, in: store, text)
         isNewest = true
         // From now on, the store knows the log of contents, and can be read without peers.
         if drive.log.length > 0 { _ = try drive.contents() }
@@ -93,7 +92,7 @@ struct OpenDrive {
     text = options.drive.text
     peers = nil
     drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
-    guard drive.isWritable else { throw DriveError.notWritable }
+    try admitWriting(options)
   }
 
   private static func choose(_ version: UInt64?, _ reference: DriveReference, of drive: Drive) throws -> Drive {

@@ -11,6 +11,6 @@ struct HcLog: ToolCommand {
     subcommands: [
       CreateCommand.self, AppendCommand.self, CatCommand.self, ListCommand.self, InfoCommand.self, VerifyCommand.self,
       ProofCommand.self, TruncateCommand.self, ClearCommand.self, ReplicateCommand.self, ExportCommand.self,
-      ImportCommand.self, StreamCommand.self,
+      ImportCommand.self, StreamCommand.self, ConfirmCommand.self,
     ])
 }

@@ -22,8 +22,8 @@ extension LogReference {
   /// Finds a log in order to change it by hand.
   ///
   /// - Parameter writing: whether the change needs a new signature, which only the store with the key pair can make.
-  /// - Throws: ``ToolError``, refused when this store cannot write the log, or when an Autobase writes it: a foreign
-  ///   block in its own log would stop a node for good.
+  /// - Throws: ``ToolError``, refused when this store cannot write the log, when peers may have more of it, or when an
+  ///   Autobase writes it: a foreign block in its own log would stop a node for good.
   func findToChange(in store: Corestore, at location: StoreLocation, writing: Bool = true) throws -> Hypercore {
     let log = try find(in: store)
     if try Autobase.owns(log) {
@@ -31,7 +31,17 @@ extension LogReference {
         .refused, "\(text) belongs to an Autobase of this store, which alone may change it",
         hint: try Remedy(location).appending(toBaseIn: Self.namespace(ofBaseOf: log, in: store)))
     }
-    guard !writing || log.isWritable else { throw SessionError.notWritable }
+    guard writing else { return log }
+    let guardian = WriteGuard(store)
+    guard log.isWritable else {
+      guard try guardian.hasLostKey(of: log) else { throw SessionError.notWritable }
+      let (option, name) = (guardian.option, try guardian.word(for: log))
+      throw WriteGuard.lostKey(
+        of: text,
+        copying: "`hc-log create\(option) NEW`, then pipe `hc-log cat\(option) --length-prefixed \(name)` into "
+          + "`hc-log append\(option) --length-prefixed NEW`")
+    }
+    try guardian.admit(log)
     return log
   }
 

@@ -24,7 +24,7 @@ extension Corestore {
     return ((try? read { (log.fork, log.length) }) ?? (log.fork, log.length)) < (fork, length)
   }
 
-  private var databasePath: String? { (context.storage as? SQLiteStorage)?.database.path }
+  var databasePath: String? { (context.storage as? SQLiteStorage)?.database.path }
 
   private static func attribute(_ log: Hypercore) -> String {
     "user.hypertools." + Hex.encode(log.discoveryKey.bytes.prefix(8))

@@ -1,4 +1,5 @@
 import ByteCoding
+internal import CStatx
 import Hypercore
 
 #if canImport(Glibc)
@@ -19,7 +20,14 @@ extension Corestore {
     if let problem = try store.placeProblem(), case .linkedDatabase = problem { throw problem }
     return try store.write {
       let result = try finish(store)
-      if let place = try store.place() { try store.remember(place) }
+      guard let place = try store.place() else { return result }
+      // A folder that is older than the original database was not copied: only its database was replaced.
+      if let known = try store.knownPlace(), !known.isSameFile(as: place), known.folder == place.folder,
+        hypertools_birth_time(place.folder) <= known.birth
+      {
+        try store.beginDoubt()
+      }
+      try store.remember(place)
       return result
     }
   }
@@ -42,8 +50,13 @@ extension Corestore {
     return .linkedDatabase(path: directory, other: known.folder)
   }
 
-  /// Throws when the store must not be written. Otherwise records its place.
+  /// Throws when the store must not be written. Otherwise records its place, and whether it has lost writes.
   func claimPlace() throws {
+    try rememberPlace()
+    try noticeLostWrite()
+  }
+
+  private func rememberPlace() throws {
     guard let storage = context.storage as? SQLiteStorage,
       let place = try context.read({ try place().flatMap { try knownPlace() == $0 ? nil : $0 } })
     else { return }

@@ -34,15 +34,23 @@ public struct Restoration {
   public func asNewNode<R>(isRehearsal: Bool = false, _ finish: (Corestore) throws -> R) throws -> R {
     try restore(withSecrets: false, isRehearsal) { path in
       try Corestore.renewPrimaryKey(directory: path)
-      return try finish(Corestore(directory: path, options: StoreOptions(create: false)))
+      let store = try Corestore(directory: path, options: StoreOptions(create: false))
+      // No peer can have a log of the new key.
+      try store.endDoubt()
+      return try finish(store)
     }
   }
 
   /// Restores the store with its old identity. This is safe only if no peer has seen more of its logs than the backup
-  /// contains.
+  /// contains. The tools write to each of them only after it was fetched from a peer, or confirmed.
   public func asItWas<R>(isRehearsal: Bool = false, _ finish: (Corestore) throws -> R) throws -> R {
     // Backups of earlier versions still contain the store's old directory.
-    try restore(withSecrets: true, isRehearsal) { path in try Corestore.adopt(directory: path, finish) }
+    try restore(withSecrets: true, isRehearsal) { path in
+      try Corestore.adopt(directory: path) { store in
+        try store.beginDoubt()
+        return try finish(store)
+      }
+    }
   }
 
   private func restore<R>(

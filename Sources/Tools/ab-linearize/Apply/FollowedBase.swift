@@ -13,6 +13,8 @@ import ToolKit
 final class FollowedBase {
   let base: Autobase
   private let folder: Corestore
+  /// The session of the local log whose writes are recorded.
+  private let guardedLog: Hypercore?
   private let program: ProgramApplication?
   private let acknowledger: Acknowledger
   private let viewNames: [String]
@@ -36,6 +38,9 @@ final class FollowedBase {
     viewNames = application.viewNames
     try Self.check(folder, key: key, isFounding: isFounding)
     if encryptionKey != nil { try Self.checkEncryption(folder) }
+    // A store without secrets only follows.
+    guardedLog = try? folder.get(name: "local")
+    if let guardedLog { try WriteGuard(folder).admit(guardedLog) }
     let options = Autobase.Options(isOptimistic: isOptimistic, isStepwise: true)
     base = try Autobase(folder, application, key: key, encryptionKey: encryptionKey, options: options)
     guard encryptionKey == nil || encryptionKey == base.encryptionKey else {

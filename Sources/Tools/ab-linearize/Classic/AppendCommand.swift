@@ -57,6 +57,7 @@ struct AppendCommand: ParsableCommand {
     let logs = try OpenLogs(inputs.sources, localInput.map { [$0] } ?? [], in: store)
     guard let target = try logs.exact(name) as? Hypercore else { preconditionFailure("a store has such logs") }
     guard target.isWritable else { throw ClassicError.notWritable(target.key).toolError(logs.text) }
+    try WriteGuard(store).admit(target)
     try logs.naming {
       let base = ClassicAutobase(inputs: logs.inputs, localInput: target)
       try inputs.applyFreezes(to: base, logs)

@@ -105,7 +105,9 @@ struct ViewCommand: ParsableCommand {
   private func openLocalOutput(_ reference: LogReference) throws -> Hypercore {
     let store = try inputs.sources.location.open(create: true)
     try AppendCommand.make(reference, in: store)
-    return try reference.find(in: store)
+    let log = try reference.find(in: store)
+    try WriteGuard(store).admit(log)
+    return log
   }
 
   /// Waits for new data and adds new logs of the base; false at the end of the input.

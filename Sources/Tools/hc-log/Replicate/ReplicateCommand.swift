@@ -100,6 +100,7 @@ struct ReplicateCommand: ParsableCommand {
     let job = ReplicationJob(
       store: store, goals: try goals(in: store), isWhole: log.isEmpty, policy: download.policy, isLive: live,
       timeoutMilliseconds: UInt64(clamping: time), now: TransportLoop.now)
+    let finish = try WriteGuard(store).fetching(job.goals.map(\.log))
     if stdio {
       let replication = try StdioReplication(
         job: job, keyPair: keyPair, role: initiator ? .initiator : .responder, allowed: Set(allow.map(\.key)),
@@ -117,6 +118,7 @@ struct ReplicateCommand: ParsableCommand {
         Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")
       }.run(termination: termination) { readiness.announce() }
     }
+    try finish()
     try report(job)
   }
 

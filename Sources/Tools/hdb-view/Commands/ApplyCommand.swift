@@ -87,6 +87,7 @@ struct ApplyCommand: ParsableCommand {
     let target =
       try reference.key == nil ? reference.existing(in: store) ?? folder.get(name: name) : reference.find(in: store)
     guard target.isWritable else { throw SessionError.notWritable }
+    try WriteGuard(store).admit(target)
     return try ViewBuilder(target, as: log, in: store, programs: programs())
   }
 

@@ -28,10 +28,14 @@ extension AdoptCommand {
         guard try RegistryNode.baseKey(in: store) != nil else { return }
         // The old store may have written more after it was copied. If there are other writers, ask them first.
         let node = try RegistryNode.forTool(store)
-        if try node.hasOtherWriters() { try node.base.beginRecovery() }
+        if try node.hasOtherWriters() {
+          try node.base.beginRecovery()
+          try store.beginDoubt()
+        }
       }
     }
     try report(path, original: original)
+    if !isDryRun { try OwnLogs(location.open())?.adviseAfterAdoption(at: path) }
   }
 
   private func report(_ path: String, original: String?) throws {

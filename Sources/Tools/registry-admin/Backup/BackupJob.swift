@@ -69,6 +69,8 @@ extension BackupCommand {
       Messages.hint("save \(directory)/programs, too, or copy it from another member after a restore")
     }
     try Self.warnOfOutsideFiles(store)
+    // A damaged store may not tell its logs.
+    if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
   }
 
   /// Says which contents the backup does not have.

@@ -35,7 +35,7 @@ extension RestoreCommand {
         "--allow-damage leaves out the damaged blocks; peers can send them again",
       ]
     }
-    func restored() throws -> Restored? {
+    func restored() throws -> (Restored?, OwnLogs?) {
       do { return try restore(Restoration(reader, to: path, verdict: inspector.judge)) } catch let error as BackupError
       {
         guard isDryRun, error.isTaken else { throw error }
@@ -45,30 +45,33 @@ extension RestoreCommand {
         throw error
       }
     }
-    let restored = try restored()
+    let (restored, ownLogs) = try restored()
     try report(reader.manifest, path, restored)
+    if isResurrection { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {
       Messages.hint(Remedy(store: path).refetching(inspector.logs))
     }
   }
 
-  private func restore(_ restoration: Restoration) throws -> Restored? {
+  private func restore(_ restoration: Restoration) throws -> (Restored?, OwnLogs?) {
     switch mode {
     case .reader, .writer:
       try restoration.asNewNode(isRehearsal: isDryRun) { store in
-        guard try RegistryNode.baseKey(in: store) != nil else { return nil }
+        let ownLogs = try? OwnLogs(store)
+        guard try RegistryNode.baseKey(in: store) != nil else { return (nil, ownLogs) }
         let writers = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
         let node = try RegistryNode.forTool(store)
         if case .writer = mode { try node.follow(writers.old) }
-        return try Restored(node, follows: writers.old, options)
+        return (try Restored(node, follows: writers.old, options), ownLogs)
       }
     case .resurrect:
       try restoration.asItWas(isRehearsal: isDryRun) { store in
-        guard try RegistryNode.baseKey(in: store) != nil else { return nil }
+        let ownLogs = try? OwnLogs(store)
+        guard try RegistryNode.baseKey(in: store) != nil else { return (nil, ownLogs) }
         let node = try RegistryNode.forTool(store)
         // Even with --force: if there are other writers, ask them before the node writes.
         if try node.hasOtherWriters() { try node.base.beginRecovery() }
-        return try Restored(node, follows: nil, options)
+        return (try Restored(node, follows: nil, options), ownLogs)
       }
     }
   }
@@ -80,7 +83,8 @@ extension RestoreCommand {
     case .reader: return
     case .writer:
       if manifest.base == nil {
-        throw ToolError(.refused, "the backup holds no registry, so there is no writer to replace")
+        throw ToolError(
+          .refused, "the backup holds no registry, so there is no writer to replace", hint: WriteGuard.keepingKeys)
       }
     case .resurrect(let beyond, let isForced): try checkResurrection(manifest, beyond, isForced)
     }
@@ -88,7 +92,12 @@ extension RestoreCommand {
 
   private func checkResurrection(_ manifest: BackupManifest, _ beyond: UInt64?, _ isForced: Bool) throws {
     guard let log = manifest.localLog else {
-      throw ToolError(.refused, "the backup holds no registry, so there is no writer to bring back")
+      guard manifest.hasSecrets else {
+        throw ToolError(.refused, "the backup holds no secrets, so its logs cannot be written again")
+      }
+      guard !isForced else { return }
+      throw ToolError(
+        .refused, "bringing back a store needs --force", hint: "give it only if the old store is never written again")
     }
     guard manifest.hasSecrets else {
       throw ToolError(

@@ -33,6 +33,7 @@ struct Checkup {
     try logs(store, Remedy(location))
     // Damaged pages cause further errors, which would only repeat the finding.
     guard isSound else { return }
+    if let finding = try? OwnLogs(store)?.finding(at: directory) { try report(finding) }
     try registry(store)
   }
 

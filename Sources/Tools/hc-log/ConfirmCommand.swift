@@ -1,0 +1,54 @@
+import ArgumentParser
+import Corestore
+import Hypercore
+import JSON
+import StoreToolKit
+import ToolKit
+
+struct ConfirmCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "confirm", abstract: "After a restore, declare that no peer has more of a log, or list those in doubt."
+  )
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Flag(name: .customLong("all"), help: "Confirm all logs, including those that are not made yet.")
+  var all = false
+
+  @Argument(help: "The logs: names or keys (default: list those in doubt).")
+  var log: [LogReference] = []
+
+  func validate() throws {
+    if all, !log.isEmpty { throw ValidationError("--all takes no logs") }
+  }
+
+  func run() throws {
+    // Also for the list: only a store that is opened for writing looks for lost writes.
+    let store = try location.open()
+    let isConfirming = all || !log.isEmpty
+    let logs = try store.write {
+      let logs =
+        try log.isEmpty
+        ? WriteGuard(store).ownLogs().filter(store.isInDoubt) : log.map { try $0.find(in: store) }
+      guard logs.allSatisfy({ $0.keyPair != nil }) else { throw SessionError.notWritable }
+      if all { try store.endDoubt() } else if isConfirming { try logs.forEach(store.endDoubt) }
+      return logs
+    }
+    let (names, output) = (try LogNames(store), Output.standard())
+    for log in logs {
+      if options.json {
+        var object = JSONObject([])
+        object["name"] = names[log.key].map { .string($0) }
+        object["key"] = .string(options.text(log.key))
+        object["length"] = .integer(Int64(log.length))
+        object["confirmed"] = .bool(isConfirming)
+        try output.line(.object(object))
+      } else {
+        let name = SafeText.line(names[log.key] ?? options.text(log.key))
+        try output.line("\(name) \(isConfirming ? "ends" : "may not end") after \(counted(log.length, "block"))")
+      }
+    }
+    try output.flush()
+  }
+}

@@ -1,0 +1,77 @@
+import Corestore
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import StoreToolKit
+import ToolKit
+
+/// The drives and other logs that a store writes besides its registry, and what a backup or a copy means for them.
+struct OwnLogs {
+  /// The names of a few of them, for messages.
+  private let text: String
+  private let hasDrives, hasLogs: Bool
+  private let isInDoubt: Bool
+
+  /// Nil when the store has none.
+  init?(_ store: Corestore) throws {
+    let (all, names) = (try WriteGuard(store).ownLogs(), try LogNames(store))
+    let contents = Set(try all.compactMap { try Drive.contentKey(of: $0, in: store) })
+    let logs = all.filter { !contents.contains($0.key) }
+    guard !logs.isEmpty else { return nil }
+    let isDrive = try logs.map { try Drive.isDrive($0, in: store) }
+    let texts = zip(logs, isDrive).prefix(3).map { log, isDrive in
+      let name = names[log.key] ?? KeyIdentifier.encode(log.key)
+      return isDrive ? "the drive \(name.hasSuffix("/db") ? String(name.dropLast(3)) : name)" : "the log \(name)"
+    }
+    text = texts.joined(separator: ", ") + (logs.count > 3 ? " and \(logs.count - 3) more" : "")
+    (hasDrives, hasLogs) = (isDrive.contains(true), isDrive.contains(false))
+    isInDoubt = try logs.contains(where: store.isInDoubt)
+  }
+
+  func warnOfBackupWithoutKeys() {
+    Messages.warning("the backup has no secrets, so a store that is restored from it can never write \(text)")
+    Messages.hint("`registry-admin backup --with-secrets FILE` keeps their keys; a restore then needs --resurrect")
+  }
+
+  func warnOfLostKeys(at path: String) {
+    let store = " --store " + Remedy.word(path)
+    Messages.warning("the restored store has new secrets, so it can read but never write \(text)")
+    if hasDrives {
+      Messages.hint(
+        "to go on with a drive under a new key, which its readers then need: `hc-drive get\(store) DRIVE -o FOLDER`, "
+          + "`hc-drive create\(store) NEW`, `hc-drive import\(store) FOLDER NEW`")
+    }
+    if hasLogs {
+      Messages.hint(
+        "to go on with a log under a new key: `hc-log create\(store) NEW`, then pipe "
+          + "`hc-log cat\(store) --length-prefixed LOG` into `hc-log append\(store) --length-prefixed NEW`")
+    }
+    Messages.hint(WriteGuard.keepingKeys)
+  }
+
+  func warnOfDoubt(at path: String) {
+    Messages.warning("peers may have more of \(text): nothing is written before that is settled")
+    for hint in settling(at: path) { Messages.hint(hint) }
+  }
+
+  func adviseAfterAdoption(at path: String) {
+    guard !isInDoubt else { return warnOfDoubt(at: path) }
+    Messages.hint(
+      "if the old store wrote \(text) after the copy was made, fetch that before you write: "
+        + "`hc-log replicate --store \(Remedy.word(path)) --peer KEY@ADDRESS`")
+  }
+
+  func finding(at path: String) -> Finding? {
+    guard isInDoubt else { return nil }
+    return .warn(
+      "logs", "the store comes from a backup or an older copy, and writes no log of which peers may have more",
+      hint: "`hc-log confirm --store \(Remedy.word(path))` lists them; " + settling(at: path).joined(separator: "; "))
+  }
+
+  private func settling(at path: String) -> [String] {
+    let store = " --store " + Remedy.word(path)
+    return (hasDrives ? ["`hc-drive ls\(store) --peer KEY@ADDRESS DRIVE` fetches the newer versions of a drive"] : [])
+      + (hasLogs ? ["`hc-log replicate\(store) --peer KEY@ADDRESS LOG` fetches the newer blocks of a log"] : [])
+      + ["if no peer has more of any: `hc-log confirm\(store) --all`"]
+  }
+}
