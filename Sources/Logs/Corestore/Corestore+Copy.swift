@@ -1,4 +1,5 @@
 import ByteCoding
+import Glibc
 public import Hypercore
 import HypercoreCrypto
 
@@ -6,20 +7,19 @@ extension Corestore {
   /// Writes the current state of the store into a new database file, while others may write to the store. The file has
   /// no free pages and contains no secrets. It is not synced to disk.
   ///
-  /// - Throws: ``StoreError``, also for a store in memory.
+  /// The file also gets the blocks from the store's folder `files`, so it needs nothing beside it. Blocks in files
+  /// outside of the store are left out.
+  ///
+  /// - Throws: ``StoreError``, also for a store in memory, and when a file of the store is missing or damaged.
   public func writeSnapshot(to path: String) throws {
-    guard let storage = context.storage as? SQLiteStorage else {
-      throw StoreError.system(path: "memory", operation: "copy", detail: "a store in memory has no file")
+    let snapshot = try Snapshot(of: self, to: path)
+    for file in snapshot.files {
+      try snapshot.absorb(file, isSalvage: true)
+      guard let damage = snapshot.damage.first?.damage.first else { continue }
+      unlink(path)
+      throw StoreError.corrupt(path: file.path, detail: damage.text)
     }
-    let quoted = Database.fileName(path).split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''")
-    try storage.joinWriters()
-    // VACUUM INTO writes only to the new file, but query_only forbids that too.
-    if isReadOnly { try storage.database.execute("PRAGMA query_only = 0") }
-    defer { if isReadOnly { try? storage.database.execute("PRAGMA query_only = 1") } }
-    SQLiteStorage.makePrivateFile(path)
-    try storage.database.execute("VACUUM INTO '\(quoted)'")
-    try storage.checkStillness()
-    try SQLiteStorage.forgetPlace(in: path, fileSystem: storage.database.fileSystem)
+    try snapshot.finish()
   }
 
   /// Gives a store whose secrets are missing a new primary key. Logs written with the old key stay readable but cannot

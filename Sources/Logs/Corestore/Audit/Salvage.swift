@@ -1,23 +1,22 @@
+import ByteCoding
 internal import CSQLite
 import Hypercore
 
 extension Corestore {
   /// Copies the readable content of a store with damaged pages into a new database file, where ``writeSnapshot(to:)``
-  /// fails. Blocks on damaged pages are left out.
+  /// fails. Blocks on damaged pages, and damaged blocks of the store's files, are left out.
   ///
   /// - Throws: ``StoreError/corrupt(path:detail:)`` when even the list of logs cannot be read.
   public func writeSalvage(to path: String) throws {
-    guard let storage = context.storage as? SQLiteStorage else {
-      throw StoreError.system(path: "memory", operation: "copy", detail: "a store in memory has no file")
-    }
-    let salvage = try Salvage(of: storage.database.path, to: path)
-    try salvage.run()
+    let snapshot = try Snapshot(of: self, to: path, isSalvage: true)
+    for file in snapshot.files { try snapshot.absorb(file, isSalvage: true) }
+    try snapshot.finish()
   }
 }
 
 /// Copies the rows of a damaged database one by one. Source and copy have separate connections, because a connection
 /// that has met a damaged page refuses to write.
-private struct Salvage {
+struct Salvage {
   private let database: Database
   private let damaged: Database
 
@@ -31,9 +30,13 @@ private struct Salvage {
       """)
   }
 
-  func run() throws(StoreError) {
+  /// Returns the logs that may have lost blocks in files. An audit of the copy would take these for never fetched.
+  func run() throws(StoreError) -> [LogAudit] {
     try database.execute("BEGIN")
-    for table in SchemaObject.expected where table.type == "table" && table.name != "blocks" {
+    let objects = try SchemaObject.expected(in: damaged)
+    if objects.contains(where: { $0.name == "files" }) { try database.execute(Schema.createFiles) }
+    var knowsFiles = true
+    for table in objects where table.type == "table" && table.name != "blocks" {
       let insertion = try insertion(into: table.name)
       var isWhole = false
       // Read from both ends, each time up to the damage.
@@ -41,6 +44,7 @@ private struct Salvage {
         let rows = try Statement("SELECT * FROM \(table.name) ORDER BY 1 \(order)", in: damaged)
         isWhole = try copy(rows, insertion) { _ in }
       }
+      if table.name == "files" { knowsFiles = isWhole }
       // All other tables refer to these two.
       guard isWhole || !["cores", "areas"].contains(table.name) else {
         throw .corrupt(path: damaged.path, detail: "the list of logs cannot be read")
@@ -48,6 +52,23 @@ private struct Salvage {
     }
     try copyBlocks()
     try database.execute("COMMIT")
+    return knowsFiles ? [] : try logsWithGaps()
+  }
+
+  private func logsWithGaps() throws(StoreError) -> [LogAudit] {
+    let rows = try Statement(
+      """
+      SELECT key, length, contiguous_length FROM cores JOIN areas ON areas.id = cores.area
+      WHERE contiguous_length < length
+      """, in: database)
+    var found: [LogAudit] = []
+    while try rows.step() {
+      guard let key = try rows.fixed32(0) else { continue }
+      let damage = LogAudit.Damage(text: "the list of its blocks in files cannot be read")
+      found.append(
+        LogAudit(key: key, draft: nil, length: rows.unsigned(1), damage: [damage], firstBadBlock: rows.unsigned(2)))
+    }
+    return found
   }
 
   private func copyBlocks() throws(StoreError) {

@@ -1,5 +1,4 @@
 import ByteCoding
-internal import CStatx
 package import Hypercore
 
 /// A store that has gone back in time, by a restore or a copy, may lack the ends of the logs that it writes, and whole
@@ -55,17 +54,12 @@ extension Corestore {
   /// Records a committed write outside of the database, where it outlasts an older database that is copied over the
   /// file. Does nothing on a file system without extended attributes.
   package func noteWrite(to log: Hypercore) {
-    guard let path = databasePath else { return }
-    let text = Array("\(Hex.encode(log.discoveryKey.bytes)) \(log.fork) \(log.length)".utf8)
-    _ = hypertools_set_attribute(path, Self.writeAttribute, text, text.count)
+    setAttribute(Self.writeAttribute, "\(Hex.encode(log.discoveryKey.bytes)) \(log.fork) \(log.length)")
   }
 
   /// Begins a doubt if the database lacks the last write. That must precede any download, which could hide the loss.
   func noticeLostWrite() throws {
-    guard let path = databasePath else { return }
-    var text = [UInt8](repeating: 0, count: 128)
-    let count = hypertools_attribute(path, Self.writeAttribute, &text, text.count)
-    text = Array(text.prefix(max(count, 0)))
+    let text = attribute(Self.writeAttribute)
     func isNews(_ write: Write) throws -> Bool { try lacks(write) && property(Self.lostWriteProperty) != text }
     guard let last = Write(text), try isNews(last) else { return }
     try write {

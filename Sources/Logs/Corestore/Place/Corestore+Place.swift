@@ -1,5 +1,4 @@
 import ByteCoding
-internal import CStatx
 import Hypercore
 
 #if canImport(Glibc)
@@ -21,9 +20,9 @@ extension Corestore {
     return try store.write {
       let result = try finish(store)
       guard let place = try store.place() else { return result }
-      // A folder that is older than the original database was not copied: only its database was replaced.
+      // In a folder that was not copied, another database is an older one.
       if let known = try store.knownPlace(), !known.isSameFile(as: place), known.folder == place.folder,
-        hypertools_birth_time(place.folder) <= known.birth
+        known.hasSameFolder
       {
         try store.beginDoubt()
       }
@@ -91,14 +90,6 @@ extension Corestore {
 }
 
 extension SQLiteStorage {
-  /// Removes the recorded place from a snapshot at `path`, because a store made from the snapshot is another file. Also
-  /// forgets the files beside the store, which are not part of the snapshot.
-  static func forgetPlace(in path: String, fileSystem: String?) throws(StoreError) {
-    let copy = try Database(path: path, mode: .write, busyTimeoutMilliseconds: 0, fileSystem: fileSystem)
-    try copy.execute("PRAGMA synchronous = OFF; PRAGMA secure_delete = ON; DELETE FROM meta WHERE key = 'place'")
-    try copy.execute("DROP TABLE IF EXISTS files; PRAGMA user_version = \(Schema.version)")
-  }
-
   /// Runs `body` with writes that fail at once when another process is writing.
   func withoutWaiting(_ body: () -> Void) {
     let patience = patienceMilliseconds

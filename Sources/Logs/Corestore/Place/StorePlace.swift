@@ -48,6 +48,9 @@ struct StorePlace: Equatable {
     StorePlace(database: folder + "/" + SQLiteStorage.fileName, key: key).map { isSameFile(as: $0) } ?? false
   }
 
+  /// Whether the folder at this path is still the one in which the file was made: a copy of it would be younger.
+  var hasSameFolder: Bool { hypertools_birth_time(folder) <= birth }
+
   private static let btrfs: UInt = 0x9123_683e
   /// The file systems that store the creation time with the file, by their statfs(2) numbers: ext4, XFS, btrfs, F2FS,
   /// tmpfs, overlayfs, ZFS and bcachefs. Others ask a server, or derive it from times that change. Their answers are no

@@ -1,12 +1,15 @@
 public import ByteCoding
+internal import Corestore
 public import JSON
 
 /// The first file of a backup, `manifest.json`, which lists its contents.
 public struct BackupManifest: Sendable, Equatable {
   /// Identifies the file as a backup.
   public static let format = "hypertools-backup"
-  /// The version that this program writes.
+  /// The version that this program writes, unless the backup has files of the store's folder `files`.
   public static let version = 1
+  /// The version of a backup with such files, which earlier programs would not restore.
+  static let versionWithFiles = 2
   static let fileName = "manifest.json"
   static let maximumSize: UInt64 = 64 << 20
 
@@ -19,11 +22,15 @@ public struct BackupManifest: Sendable, Equatable {
   }
 
   public struct File: Sendable, Equatable {
-    /// `store.db`, or a name in `secrets/`.
+    /// `store.db`, or a name in `files/` or `secrets/`.
     public var name: String
     public var size: UInt64
     /// BLAKE2b-256 of its content.
     public var hash: Fixed32
+
+    var isSecret: Bool { name.hasPrefix(SecretDirectory.name + "/") }
+    /// The SHA-256 that the name of a file in `files/` promises.
+    var contentHash: Fixed32? { PinnedFile.hash(inName: name) }
   }
 
   /// Milliseconds since 1970.
@@ -40,8 +47,15 @@ public struct BackupManifest: Sendable, Equatable {
   /// The files after the manifest, in their order.
   public var files: [File]
 
-  public var hasSecrets: Bool { files.contains { $0.name != BackupManifest.storeName } }
+  public var hasSecrets: Bool { files.contains(where: \.isSecret) }
   public var localLog: Log? { logs.first { $0.key == local } }
+
+  /// The files with contents of drives.
+  package var contents: [File] { files.filter { $0.contentHash != nil } }
+  /// The bytes that a restored store takes.
+  package var storeSize: UInt64 {
+    UInt64(clamping: files.filter { !$0.isSecret }.reduce(UInt128(0)) { $0 + UInt128($1.size) })
+  }
 
   static let storeName = "store.db"
 }
@@ -49,7 +63,8 @@ public struct BackupManifest: Sendable, Equatable {
 extension BackupManifest {
   public var json: JSON {
     var object = JSONObject([
-      ("format", .string(Self.format)), ("version", .integer(Int64(Self.version))),
+      ("format", .string(Self.format)),
+      ("version", .integer(Int64(contents.isEmpty ? Self.version : Self.versionWithFiles))),
       ("created", .integer(Int64(clamping: created))), ("software", .string(software)),
     ])
     object["baseKey"] = base.map { .string($0.description) } ?? .null
@@ -78,7 +93,7 @@ extension BackupManifest {
     guard let json = try? JSON(parsing: bytes), json["format"]?.string == Self.format,
       let version = json["version"]?.integer
     else { throw .notABackup(detail: "it has no manifest of a backup") }
-    guard version <= Self.version else { throw .newer(found: Int(version), supported: Self.version) }
+    guard version <= Self.versionWithFiles else { throw .newer(found: Int(version), supported: Self.versionWithFiles) }
     func key(_ json: JSON?) -> Fixed32? { (json?.string).flatMap { Hex.decode($0) }.flatMap { Fixed32($0) } }
     guard let created = json["created"]?.unsigned else { throw bad("time") }
     self.created = created
@@ -100,7 +115,9 @@ extension BackupManifest {
         throw bad("valid list of files")
       }
       let secret = name.hasPrefix("secrets/") ? name.dropFirst("secrets/".count) : ""
-      guard name == Self.storeName || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
+      let isContent = version == Self.versionWithFiles && PinnedFile.hash(inName: name) != nil
+      guard
+        name == Self.storeName || isContent || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
         names.insert(name).inserted
       else { throw bad("valid list of files: \(name)") }
       files.append(File(name: name, size: size, hash: hash))

@@ -35,11 +35,13 @@ public struct BackupReader {
         throw frames.damaged("the file is missing or has another size")
       }
       var hash = Blake2b()
+      let content = file.contentHash.map { _ in SHA256() }
       try Self.content(of: header, frames) {
         hash.update($0)
+        content?.update($0[...])
         try body(file, $0)
       }
-      guard hash.finalize32() == file.hash else {
+      guard hash.finalize32() == file.hash, content?.finalize() == file.contentHash else {
         // The checksum of the frame locates the damage better, but it is at the frame's end.
         try frames.skipFrame()
         throw BackupError.unsound(detail: "\(file.name) does not match its hash in the manifest")

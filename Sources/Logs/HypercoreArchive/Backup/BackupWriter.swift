@@ -1,9 +1,7 @@
 public import ByteCoding
 public import Corestore
 internal import Glibc
-internal import HypercoreCrypto
 internal import JSON
-internal import SystemPackage
 
 /// Writes a backup of a store while other processes may use it.
 public struct BackupWriter {
@@ -19,8 +17,6 @@ public struct BackupWriter {
     }
   }
 
-  private static let chunkSize = 1 << 17
-
   private let store: Corestore
   private let directory: String
   private let temporaryFolder: String
@@ -30,9 +26,9 @@ public struct BackupWriter {
   /// - Parameters:
   ///   - store: open for reading or writing.
   ///   - directory: the store's directory.
-  ///   - temporaryFolder: where to keep the snapshot meanwhile. It takes as much space as the store.
+  ///   - temporaryFolder: where to keep the snapshot meanwhile. It takes as much space as the store's database.
   ///   - hasSecrets: whether to include the secrets.
-  ///   - salvages: whether to back up the readable part of a store with damaged pages, instead of failing.
+  ///   - salvages: whether to back up the readable part of a store with damaged pages or files, instead of failing.
   public init(
     _ store: Corestore, directory: String, temporaryFolder: String, hasSecrets: Bool = false, salvages: Bool = false
   ) {
@@ -60,21 +56,20 @@ public struct BackupWriter {
   ) throws -> BackupManifest {
     let folder = try TemporaryFolder(in: temporaryFolder, name: ".hypertools-snapshot-")
     defer { folder.remove() }
-    let snapshot = folder.path + "/" + BackupManifest.storeName
-    try takeSnapshot(in: folder.path)
+    let database = folder.path + "/" + BackupManifest.storeName
+    let snapshot = try takeSnapshot(in: folder.path)
+    let contents = try blamingFolder(folder.path) { try soundFiles(of: snapshot) }
     let schema = try Corestore.restoreSchema(directory: folder.path)
+    // The audit compares the files with the logs where they are. It skips those that are freed meanwhile, and all on a
+    // file system without links. Their SHA-256 is checked in any case.
+    if !contents.isEmpty { symlink(try store.fileFolder().path, folder.path + "/" + FileFolder.name) }
     // Another thread hashes the blocks while this one hashes and compresses the files.
-    let audit = SnapshotAudit(folder.path)
-    var sources = [(name: BackupManifest.storeName, path: snapshot, mode: 0o644 as UInt32)]
+    let audit = SnapshotAudit(folder.path, known: snapshot.damage)
+    var sources = [try BackupSource(BackupManifest.storeName, at: database, mode: 0o644)] + contents
     if hasSecrets {
-      for name in try Self.names(in: directory + "/" + SecretDirectory.name) {
-        sources.append((SecretDirectory.name + "/" + name, "\(directory)/\(SecretDirectory.name)/\(name)", 0o600))
+      for name in try Self.names(in: directory + "/" + SecretDirectory.name).map({ SecretDirectory.name + "/" + $0 }) {
+        sources.append(try BackupSource(name, at: directory + "/" + name, mode: 0o600))
       }
-    }
-    let files = try sources.map { source in
-      var hash = Blake2b()
-      let size = try Self.read(source.path) { hash.update($0) }
-      return BackupManifest.File(name: source.name, size: size, hash: hash.finalize32())
     }
     let copy = try Corestore(directory: folder.path, options: StoreOptions(create: false, isReadOnly: true))
     var isJudged = false
@@ -91,23 +86,24 @@ public struct BackupWriter {
     if checksFirst { try judge() }
     let manifest = BackupManifest(
       created: created, software: software, base: found.base, local: found.local, server: found.server,
-      logs: try copy.headsOfLogs(), files: files)
+      logs: try copy.headsOfLogs(), files: sources.map(\.file))
     let frames = FrameWriter(sink)
     func put(_ bytes: [UInt8]) throws { try bytes.withUnsafeBytes { try frames.write($0) } }
     func put(_ name: String, _ size: UInt64, _ mode: UInt32) throws {
       try put(TapeHeader(name: name, size: size, mode: mode, time: created / 1000).encoded())
     }
     let text = manifest.json.utf8(indentation: 1) + [UInt8(ascii: "\n")]
+    guard text.count <= BackupManifest.maximumSize else {
+      throw BackupError.system(path: directory, operation: "list all logs and files of", code: EFBIG)
+    }
     try put(BackupManifest.fileName, UInt64(text.count), 0o644)
     try put(text + [UInt8](repeating: 0, count: TapeHeader.padding(UInt64(text.count))))
     // A separate frame, so that the manifest can be read without the rest.
     try frames.endFrame()
-    for (source, file) in zip(sources, manifest.files) {
-      try put(file.name, file.size, source.mode)
-      guard try Self.read(source.path, put) == file.size else {
-        throw BackupError.unsound(detail: "\(source.path) has changed")
-      }
-      try put([UInt8](repeating: 0, count: TapeHeader.padding(file.size)))
+    for source in sources {
+      try put(source.file.name, source.file.size, source.mode)
+      try source.read { try $0.withUnsafeBytes { try frames.write($0) } }
+      try put([UInt8](repeating: 0, count: TapeHeader.padding(source.file.size)))
     }
     try judge()
     try put([UInt8](repeating: 0, count: 2 * TapeHeader.blockSize))
@@ -115,21 +111,36 @@ public struct BackupWriter {
     return manifest
   }
 
-  private func takeSnapshot(in temporary: String) throws {
+  private func takeSnapshot(in temporary: String) throws -> Snapshot {
     let path = temporary + "/" + BackupManifest.storeName
     do {
-      try blamingFolder(temporary) { try store.writeSnapshot(to: path) }
+      let snapshot = try blamingFolder(temporary) { try Snapshot(of: store, to: path) }
       // SQLite copies some damaged pages as they are.
       if salvages { try Corestore.checkPages(directory: temporary) }
+      return snapshot
     } catch StoreError.corrupt where salvages {
       unlink(path)
-      try blamingFolder(temporary) { try store.writeSalvage(to: path) }
+      return try blamingFolder(temporary) { try Snapshot(of: store, to: path, isSalvage: true) }
     }
   }
 
+  /// Finishes the snapshot. A file that does not fit its name cannot be carried, so its sound blocks go into the database.
+  private func soundFiles(of snapshot: Snapshot) throws -> [BackupSource] {
+    var sources: [BackupSource] = []
+    for file in snapshot.files {
+      if let source = try BackupSource(file) {
+        sources.append(source)
+      } else {
+        try snapshot.absorb(file, isSalvage: salvages)
+      }
+    }
+    try snapshot.finish()
+    return sources
+  }
+
   /// Names the folder that is full. It may be on another disk than the store.
-  private func blamingFolder(_ temporary: String, _ body: () throws -> Void) throws {
-    do { try body() } catch StoreError.diskFull(let path) {
+  private func blamingFolder<R>(_ temporary: String, _ body: () throws -> R) throws -> R {
+    do { return try body() } catch StoreError.diskFull(let path) {
       // SQLite also reports a full disk for some damaged pages.
       guard !TemporaryFolder.hasSpace(temporary) else {
         throw StoreError.corrupt(path: path, detail: "it cannot be copied")
@@ -145,22 +156,5 @@ public struct BackupWriter {
     }
     // Skip files that an interrupted write has left.
     return names.filter { $0.utf8.allSatisfy(BackupManifest.isPlain) }.sorted()
-  }
-
-  private static func read(_ path: String, _ body: ([UInt8]) throws -> Void) throws -> UInt64 {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw BackupError.system(path: path, operation: "read", code: errno) }
-    defer { close(descriptor) }
-    var size: UInt64 = 0
-    var buffer = [UInt8](repeating: 0, count: chunkSize)
-    while true {
-      let count: Int
-      do { count = try buffer.withUnsafeMutableBytes { try FileDescriptor(rawValue: descriptor).fill($0) } } catch {
-        throw BackupError.system(path: path, operation: "read", code: error.systemCode)
-      }
-      if count == 0 { return size }
-      size += UInt64(count)
-      try body(count == buffer.count ? buffer : Array(buffer[..<count]))
-    }
   }
 }

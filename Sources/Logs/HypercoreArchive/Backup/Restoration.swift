@@ -58,7 +58,7 @@ public struct Restoration {
   ) throws -> R {
     let work = try target.workFolder()
     do {
-      try checkSpace(withSecrets: withSecrets)
+      try checkSpace()
       try Unpacking(reader: reader, folder: work.path, withSecrets: withSecrets).run()
       try inspect(work.path)
       let result = try finish(work.path)
@@ -71,10 +71,10 @@ public struct Restoration {
   }
 
   /// Checks the free space first. Otherwise a full disk might first break other programs.
-  private func checkSpace(withSecrets: Bool) throws(BackupError) {
+  private func checkSpace() throws(BackupError) {
     var disk = statvfs()
     guard statvfs(target.folder, &disk) == 0 else { return }
-    let needed = manifest.files.first?.size ?? 0
+    let needed = manifest.storeSize
     guard UInt64(disk.f_bavail) * UInt64(disk.f_frsize) < needed else { return }
     throw .system(path: target.folder, operation: "write a store of \(needed >> 20) MiB into", code: ENOSPC)
   }
@@ -82,6 +82,10 @@ public struct Restoration {
   /// Restores the schema before anything else is written, and checks every block.
   private func inspect(_ folder: String) throws {
     let schema = try Corestore.restoreSchema(directory: folder)
+    let carried = Dictionary(uniqueKeysWithValues: manifest.contents.map { ($0.name, $0.size) })
+    guard try Snapshot.neededFiles(in: folder) == carried else {
+      throw BackupError.unsound(detail: "the database needs other files than the backup has")
+    }
     let damage = try StoreInspection.audit(folder)
     do {
       let store = try Corestore(directory: folder, options: StoreOptions(create: false, isReadOnly: true))

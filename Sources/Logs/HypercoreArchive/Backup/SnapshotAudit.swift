@@ -6,12 +6,14 @@ final class SnapshotAudit {
   private let thread: ReadAhead<[LogAudit]>
   private var result: [LogAudit]?
 
-  /// - Parameter directory: the folder of the snapshot, which must not change.
-  init(_ directory: String) {
+  /// - Parameters:
+  ///   - directory: the folder of the snapshot, which must not change.
+  ///   - known: the damage that was found when the snapshot was made.
+  init(_ directory: String, known: [LogAudit]) {
     var isDone = false
     thread = ReadAhead {
       defer { isDone = true }
-      return isDone ? nil : try StoreInspection.audit(directory)
+      return isDone ? nil : try known + StoreInspection.audit(directory)
     }
   }
 

@@ -18,7 +18,8 @@ struct StoreTarget {
     if waits {
       folder = path
       let left = TemporaryFolder.abandoned(in: path, name: Self.name(path))
-      let others = TemporaryFolder.names(in: path).filter { $0 != "lost+found" && !left.contains("\(path)/\($0)") }
+      let known = left + left.flatMap(Self.movedOut)
+      let others = TemporaryFolder.names(in: path).filter { $0 != "lost+found" && !known.contains("\(path)/\($0)") }
       var info = stat()
       guard stat(path, &info) == 0, info.st_mode & S_IFMT == S_IFDIR, others.isEmpty else {
         throw .system(path: path, operation: "restore to", code: others.isEmpty ? EEXIST : ENOTEMPTY)
@@ -55,7 +56,23 @@ struct StoreTarget {
 
   /// Makes the temporary folder, on the same disk as the store's directory.
   func workFolder() throws(BackupError) -> TemporaryFolder {
-    try TemporaryFolder(in: folder, name: Self.name(path))
+    for left in TemporaryFolder.abandoned(in: path, name: Self.name(path)) {
+      for moved in Self.movedOut(of: left) { TemporaryFolder.remove(moved) }
+    }
+    return try TemporaryFolder(in: folder, name: Self.name(path))
+  }
+
+  /// Begins the name of an empty file in the temporary folder, which says that the rest of the name is being moved out.
+  private static let movingMark = ".moving-"
+
+  /// What a killed process had moved out of its temporary folder, before the database could follow.
+  private static func movedOut(of work: String) -> [String] {
+    let (names, store) = (TemporaryFolder.names(in: work), parent(work))
+    guard names.contains(BackupManifest.storeName), access("\(store)/\(BackupManifest.storeName)", F_OK) != 0 else {
+      return []
+    }
+    return names.filter { $0.hasPrefix(movingMark) }.map { String($0.dropFirst(movingMark.count)) }
+      .filter { !["", ".", ".."].contains($0) && !names.contains($0) }.map { "\(store)/\($0)" }
   }
 
   /// Temporary folders that a killed process has left.
@@ -73,6 +90,7 @@ struct StoreTarget {
         .sorted { ($0.hasPrefix("store.db") ? 1 : 0, $1) < ($1.hasPrefix("store.db") ? 1 : 0, $0) }
       for name in names {
         let inner = TemporaryFolder.names(in: "\(work.path)/\(name)").map { "\(name)/\($0)" }
+        mknod("\(work.path)/\(Self.movingMark)\(name)", S_IFREG | 0o600, 0)
         try move("\(work.path)/\(name)", to: "\(path)/\(name)")
         for file in [name] + inner { StoreOwner.handOver("\(path)/\(file)") }
       }

@@ -44,7 +44,7 @@ final class TemporaryFolder {
   /// The names in a folder; empty when it cannot be read.
   static func names(in folder: String) -> [String] { Folder.names(in: folder) ?? [] }
 
-  private static func remove(_ path: String) {
+  static func remove(_ path: String) {
     if unlink(path) == 0 { return }
     for name in names(in: path) { remove(path + "/" + name) }
     rmdir(path)

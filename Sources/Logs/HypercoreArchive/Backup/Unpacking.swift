@@ -9,18 +9,20 @@ struct Unpacking {
   let withSecrets: Bool
 
   func run() throws {
-    if withSecrets, mkdir(folder + "/" + SecretDirectory.name, 0o700) != 0 {
+    let folders =
+      (withSecrets ? [SecretDirectory.name] : []) + (reader.manifest.contents.isEmpty ? [] : [FileFolder.name])
+    for name in folders where mkdir(folder + "/" + name, 0o700) != 0 {
       throw BackupError.system(path: folder, operation: "write into", code: errno)
     }
     var current: (name: String, descriptor: Int32)?
     defer { if let current { close(current.descriptor) } }
     try reader.read { file, bytes in
-      if file.name != BackupManifest.storeName, !withSecrets { return }
+      if file.isSecret, !withSecrets { return }
       let path = folder + "/" + file.name
       if current?.name != file.name {
         if let current { close(current.descriptor) }
         current = nil
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file.contentHash == nil ? 0o600 : 0o400)
         guard descriptor >= 0 else { throw BackupError.system(path: path, operation: "write", code: errno) }
         current = (file.name, descriptor)
       }

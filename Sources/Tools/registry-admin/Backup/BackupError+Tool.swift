@@ -16,8 +16,8 @@ extension BackupError: ToolErrorConvertible {
       ToolError.system(
         "cannot \(operation) \(path)", code,
         hint:
-          "a backup needs as much free space as the store takes, in the folder of its file or, for -, in $TMPDIR; a restored "
-          + "store needs it in its own folder")
+          "a backup needs as much free space as the store takes, in the folder of its file or, for -, as its database "
+          + "takes in $TMPDIR; a restored store needs it in its own folder")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }
   }

@@ -24,8 +24,11 @@ extension BackupCommand {
     let store = try location.openNode(isReadOnly: true)
     let directory = try location.resolve().path
     let remedy = try Remedy(location)
+    Self.allowManyOpenFiles()
     let inspector = Inspector(allowsDamage: allowsDamage, options) {
-      remedy.hints(for: $0) + ["`registry-admin backup --allow-damage` saves what can be read"]
+      ((try? Self.hints(forLostFilesOf: store)) ?? []) + remedy.hints(for: $0) + [
+        "`registry-admin backup --allow-damage` saves what can be read"
+      ]
     }
     let writer = BackupWriter(
       store, directory: directory, temporaryFolder: temporaryFolder(directory), hasSecrets: hasSecrets,
@@ -73,6 +76,32 @@ extension BackupCommand {
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
   }
 
+  /// The files of the store are held open, so that they can be read even if they are freed meanwhile.
+  private static func allowManyOpenFiles() {
+    var limit = rlimit()
+    let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+    guard getrlimit(resource, &limit) == 0 else { return }
+    limit.rlim_cur = limit.rlim_max
+    setrlimit(resource, &limit)
+  }
+
+  /// What to do about the first file of the store's folder that is gone or cut, which is no damage to `hc-log`.
+  private static func hints(forLostFilesOf store: Corestore) throws -> [String] {
+    let guardian = WriteGuard(store)
+    for record in try store.cores() {
+      let outside = try store.outsideFiles(of: record.key)
+      guard let file = try store.lostFiles(of: record.key).first(where: { !outside.contains($0) }),
+        let blocks = file.blocks.first
+      else { continue }
+      let log = try guardian.word(for: store.get(key: record.key))
+      return [
+        "`hc-drive import` of a good copy, or `hc-drive get --peer KEY@ADDRESS DRIVE`, brings back a file of the store; "
+          + "`hc-log clear\(guardian.option) \(log) \(blocks.lowerBound)..\(blocks.upperBound)` gives it up"
+      ]
+    }
+    return []
+  }
+
   /// Says which contents the backup does not have.
   private static func warnOfOutsideFiles(_ store: Corestore) throws {
     let files = try store.cores().flatMap { try store.outsideFiles(of: $0.key) }
@@ -115,7 +144,8 @@ extension BackupCommand {
       let output = Output.standard()
       try output.line([
         "file": .string(Setup.absolute(file)), "size": .integer(Int64(size)),
-        "storeSize": .integer(Int64(manifest.files[0].size)), "logs": .integer(Int64(manifest.logs.count)),
+        "storeSize": .integer(Int64(clamping: manifest.storeSize)), "logs": .integer(Int64(manifest.logs.count)),
+        "files": .integer(Int64(manifest.contents.count)),
         "baseKey": manifest.base.map { .string(options.text($0)) } ?? .null,
         "localKey": manifest.local.map { .string(options.text($0)) } ?? .null,
         "localLength": manifest.localLog.map { .integer(Int64($0.length)) } ?? .null,
@@ -125,7 +155,7 @@ extension BackupCommand {
       return try output.flush()
     }
     let text =
-      "\(counted(manifest.logs.count, "log")), \(SizeArgument.text(manifest.files[0].size)) in \(SizeArgument.text(size))"
+      "\(manifest.summary) in \(SizeArgument.text(size))"
       + (manifest.hasSecrets ? ", with secrets" : "")
     if isStandardOutput { return Messages.note("wrote \(text)") }
     let output = Output.standard()

@@ -46,8 +46,10 @@ final class Inspector {
     let names = try LogNames(store)
     for audit in audits {
       let name = names[audit.key] ?? options.text(audit.key)
-      if logs.last?.isExactly(name) != true { logs.append(name) }
-      damage.append(audit.subject(in: name))
+      if !logs.contains(where: { $0.isExactly(name) }) { logs.append(name) }
+      // A file is of more use than a block to somebody who looks for a good copy.
+      let file = audit.damage.first { $0.text.hasPrefix("/") }.map { " (\(SafeText.line($0.text)))" }
+      damage.append(audit.subject(in: name) + (file ?? ""))
     }
   }
 

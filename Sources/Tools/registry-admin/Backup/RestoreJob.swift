@@ -143,12 +143,13 @@ extension RestoreCommand {
       object["oldLocalKey"] = manifest.local.map { .string(options.text($0)) } ?? .null
       object["oldRpcKey"] = manifest.server.map { .string(options.text($0)) } ?? .null
       object["logs"] = .integer(Int64(manifest.logs.count))
+      object["files"] = .integer(Int64(manifest.contents.count))
       object["created"] = .integer(Int64(manifest.created))
       try output.line(.object(object))
     } else {
       let age = Age.text(since: manifest.created)
       try output.line(
-        "\(counted(manifest.logs.count, "log")), \(SizeArgument.text(manifest.files[0].size)), backed up \(age)")
+        "\(manifest.summary), backed up \(age)")
       if isDryRun { try output.line("the archive is sound") }
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }

@@ -136,7 +136,7 @@ struct Checkup {
               "\(name) is frozen: two conflicting signatures were seen, and it accepts no more blocks",
               hint: "`hc-log verify \(name)` shows more; restore a backup"))
         }
-        for file in try store.outsideFiles(of: record.key) where file.condition != .damaged {
+        for file in try store.lostFiles(of: record.key) where file.condition != .damaged {
           guard let problem = file.problem else { continue }
           try report(.warn("log", "\(name): \(problem)", hint: "`hc-drive info` says how the store finds it again"))
         }
