@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test func fileThatIsFreedMeanwhileIsSaved() throws {
-    let bytes = try backup { try log.clear(0..<8) }
+    let bytes = try backup(meanwhile: { try log.clear(0..<8) })
     #expect(access(directory.file("store/" + name), F_OK) != 0)
     #expect(try restored(bytes) == all)
   }

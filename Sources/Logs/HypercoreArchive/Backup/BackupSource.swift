@@ -13,7 +13,7 @@ struct BackupSource {
 
   init(_ name: String, at path: String, mode: UInt32) throws {
     var hash = Blake2b()
-    let size = try Self.read(path) { $0.withUnsafeBytes { hash.update($0) } }
+    let size = try Self.read(path) { hash.update(Array($0)) }
     file = BackupManifest.File(name: name, size: size, hash: hash.finalize32())
     self.mode = mode
     reread = { try Self.read(path, $0) == size }
@@ -22,7 +22,7 @@ struct BackupSource {
   /// Nil when the file is missing, or has another content than its name says.
   init?(_ pinned: PinnedFile) throws {
     var hash = Blake2b()
-    guard try pinned.read({ $0.withUnsafeBytes { hash.update($0) } }) else { return nil }
+    guard try pinned.read({ hash.update(Array($0)) }) else { return nil }
     file = BackupManifest.File(name: pinned.name, size: pinned.byteCount, hash: hash.finalize32())
     mode = 0o444
     reread = pinned.read

@@ -10,6 +10,24 @@ import Testing
     return (try? Command("sh", ["-c", "\(way) mount -t tmpfs none ."], folder: folder.path).run().status) == 0
   }
 
+  /// The database would fit, but not the files of the store.
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func backupAndRestoreLeaveNothingOnAFullDisk() throws {
+    let result = try Store().shell(
+      """
+      mkdir disk m; head -c 6000000 /dev/urandom >m/big
+      { hc-drive create d; hc-drive import m d; registry-admin backup x; } >/dev/null 2>&1
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=3m none disk
+        registry-admin backup disk/x 2>messages; echo $? $(grep -c "error.*no space" messages)
+        registry-admin restore --store disk/new x 2>messages; echo $? $(grep -c "error.*no space" messages)
+        ls -A disk
+        TMPDIR=disk registry-admin backup - 2>/dev/null | registry-admin restore --store new - >/dev/null 2>&1; echo $?
+      '
+      """)
+    #expect(result.text == "7 1\n7 1\n0\n")
+  }
+
   @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
   func fullDiskLosesNothing() throws {
     let store = Store()
