@@ -65,7 +65,8 @@ import Testing
   }
 
   private func copied() throws -> [[UInt8]?] {
-    let copy = try Corestore(directory: directory.file("copy"), options: StoreOptions(isReadOnly: true)).get(key: log.key)
+    let copy = try Corestore(directory: directory.file("copy"), options: StoreOptions(isReadOnly: true)).get(
+      key: log.key)
     return try (0..<copy.length).map { try copy.get($0) }
   }
 

@@ -8,8 +8,8 @@ enum AbandonedFiles {
   /// What follows the target's name in the name of a temporary file, before the process id.
   static let mark = ".new."
 
-  /// Seconds after which an unlocked file counts as abandoned. A younger one may belong to a process that has not
-  /// locked it yet.
+  /// Seconds after which an unlocked, empty file counts as abandoned. A younger one may belong to a process that has
+  /// not locked it yet.
   private static let age = 60
 
   static func remove(for target: String) {
@@ -21,8 +21,8 @@ enum AbandonedFiles {
       let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
       guard descriptor >= 0 else { continue }
       var info = stat()
-      let isOld = fstat(descriptor, &info) == 0 && info.st_mtim.tv_sec < time(nil) - age
-      if isOld || process == getpid(), flock(descriptor, LOCK_EX | LOCK_NB) == 0 { unlink(path) }
+      let hadLock = fstat(descriptor, &info) == 0 && (info.st_size > 0 || info.st_mtim.tv_sec < time(nil) - age)
+      if hadLock || process == getpid(), flock(descriptor, LOCK_EX | LOCK_NB) == 0 { unlink(path) }
       close(descriptor)
     }
   }
