@@ -19,7 +19,14 @@ extension Corestore {
     if let problem = try store.placeProblem(), case .linkedDatabase = problem { throw problem }
     return try store.write {
       let result = try finish(store)
-      if let place = try store.place() { try store.remember(place) }
+      guard let place = try store.place() else { return result }
+      // In a folder that was not copied, another database is an older one.
+      if let known = try store.knownPlace(), !known.isSameFile(as: place), known.folder == place.folder,
+        known.hasSameFolder
+      {
+        try store.beginDoubt()
+      }
+      try store.remember(place)
       return result
     }
   }
@@ -42,8 +49,13 @@ extension Corestore {
     return .linkedDatabase(path: directory, other: known.folder)
   }
 
-  /// Throws when the store must not be written. Otherwise records its place.
+  /// Throws when the store must not be written. Otherwise records its place, and whether it has lost writes.
   func claimPlace() throws {
+    try rememberPlace()
+    try noticeLostWrite()
+  }
+
+  private func rememberPlace() throws {
     guard let storage = context.storage as? SQLiteStorage,
       let place = try context.read({ try place().flatMap { try knownPlace() == $0 ? nil : $0 } })
     else { return }
@@ -78,14 +90,6 @@ extension Corestore {
 }
 
 extension SQLiteStorage {
-  /// Removes the recorded place from a snapshot at `path`, because a store made from the snapshot is another file. Also
-  /// forgets the files beside the store, which are not part of the snapshot.
-  static func forgetPlace(in path: String, fileSystem: String?) throws(StoreError) {
-    let copy = try Database(path: path, mode: .write, busyTimeoutMilliseconds: 0, fileSystem: fileSystem)
-    try copy.execute("PRAGMA synchronous = OFF; PRAGMA secure_delete = ON; DELETE FROM meta WHERE key = 'place'")
-    try copy.execute("DROP TABLE IF EXISTS files; PRAGMA user_version = \(Schema.version)")
-  }
-
   /// Runs `body` with writes that fail at once when another process is writing.
   func withoutWaiting(_ body: () -> Void) {
     let patience = patienceMilliseconds
