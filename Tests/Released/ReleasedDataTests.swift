@@ -38,21 +38,23 @@ import Testing
     #expect(try run("hdb-view", ["scan", "--json"], in: folder) == entries)
   }
 
-  /// A store of format 1 stays one that the first release can read, until a file is left outside of it.
+  /// A store of format 1 stays one that the first release can read, until a file lies outside of its database.
   @Test func storeKeepsItsVersionUntilFilesLieOutside() throws {
     let folder = TemporaryDirectory()
     try copy(Release(name: "5c7c3a2"), into: folder)
     func version() throws -> String {
       try Command("sqlite3", ["-readonly", folder.file("store/store.db"), "PRAGMA user_version"]).run().text
     }
-    let made = try Command("/bin/sh", ["-c", "mkdir big && seq 9000000 >big/file"], folder: folder.path).run()
-    #expect(made.status == 0)
+    let script = "mkdir small big && seq 100000 >small/a && seq 9000000 >big/file"
+    #expect(try Command("/bin/sh", ["-c", script], folder: folder.path).run().status == 0)
     _ = try run("registry-admin", ["adopt"], in: folder)
     _ = try run("hc-drive", ["create", "drive"], in: folder)
-    #expect(try run("hc-drive", ["import", "big", "drive"], in: folder) == "+ /file\n")
+    #expect(try run("hc-drive", ["import", "small", "drive"], in: folder) == "+ /a\n")
     #expect(try version() == "1\n")
-    #expect(try run("hc-drive", ["import", "--in-place", "big", "drive"], in: folder) == "")
+    #expect(try run("hc-drive", ["import", "--in-place", "big", "drive"], in: folder) == "+ /file\n")
     #expect(try version() == "2\n")
+    #expect(try run("hc-drive", ["import", "big", "drive"], in: folder) == "")
+    #expect(try version() == "3\n")
     #expect(try run("hc-log", ["cat", "events"], in: folder) == "one\ntwo\nthree\n")
     _ = try run("hc-log", ["verify"], in: folder)
   }

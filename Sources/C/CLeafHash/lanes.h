@@ -5,13 +5,14 @@
 
 typedef unsigned long long hypertools_lanes __attribute__((vector_size(32)));
 
+/* Compiled anew for the processor of each caller. */
+#define HYPERTOOLS_INLINE __attribute__((target("avx2"), always_inline)) static inline
+
 #define HYPERTOOLS_ROTATE(x, bits) ((x) >> (bits) | (x) << (64 - (bits)))
 
 /* The function F of RFC 7693, section 3.2. `count` includes the bytes of these chunks. */
-__attribute__((target("avx2"))) static inline void hypertools_compress(hypertools_lanes state[8],
-                                                                       const unsigned long long iv[8],
-                                                                       const unsigned char *const chunks[4],
-                                                                       unsigned long long count, int isLast) {
+HYPERTOOLS_INLINE void hypertools_compress(hypertools_lanes state[8], const unsigned long long iv[8],
+                                           const unsigned char *const chunks[4], unsigned long long count, int isLast) {
   static const unsigned char sigma[10][16] = {
       {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15}, {14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3},
       {11, 8, 12, 0, 5, 2, 15, 13, 10, 14, 3, 6, 7, 1, 9, 4}, {7, 9, 3, 1, 13, 12, 11, 14, 2, 6, 5, 10, 4, 0, 15, 8},
@@ -52,10 +53,8 @@ __attribute__((target("avx2"))) static inline void hypertools_compress(hypertool
   for (int i = 0; i < 8; i++) state[i] ^= v[i] ^ v[i + 8];
 }
 
-/* Writes H(00, size, block) of four blocks of one size, at least 128 bytes, into the 128 bytes of `hashes`. The caller
- * checks that the processor has AVX2. */
-__attribute__((target("avx2"))) static inline void hypertools_hash_leaves(const unsigned char *const blocks[4],
-                                                                          unsigned long long size, void *hashes) {
+/* Writes H(00, size, block) of four blocks of one size, at least 128 bytes, into the 128 bytes of `hashes`. */
+HYPERTOOLS_INLINE void hypertools_leaves(const unsigned char *const blocks[4], unsigned long long size, void *hashes) {
   enum { prefix = 9, chunk = 128 };
   static const unsigned long long iv[8] = {0x6a09e667f3bcc908, 0xbb67ae8584caa73b, 0x3c6ef372fe94f82b,
                                            0xa54ff53a5f1d36f1, 0x510e527fade682d1, 0x9b05688c2b3e6c1f,
@@ -88,6 +87,25 @@ __attribute__((target("avx2"))) static inline void hypertools_hash_leaves(const 
     unsigned long long word = state[i % 4][i / 4];
     __builtin_memcpy((unsigned char *)hashes + 8 * i, &word, 8);
   }
+}
+
+/* The caller checks that the processor has AVX2. */
+__attribute__((target("avx2"), noinline)) static void hypertools_hash_leaves(const unsigned char *const blocks[4],
+                                                                             unsigned long long size, void *hashes) {
+  hypertools_leaves(blocks, size, hashes);
+}
+
+/* The same with AVX-512, which rotates in one step and has registers for the whole state. */
+__attribute__((target("avx2,avx512vl"), noinline)) static void hypertools_hash_leaves_512(
+    const unsigned char *const blocks[4], unsigned long long size, void *hashes) {
+  hypertools_leaves(blocks, size, hashes);
+}
+
+/* Whether a processor with AVX-512 has its instructions for short registers, too. */
+static inline int hypertools_has_short_registers(void) {
+  unsigned leaf = 7, features, level = 0, unused;
+  __asm__("cpuid" : "+a"(leaf), "=b"(features), "+c"(level), "=d"(unused));
+  return features >> 31;
 }
 
 #endif

@@ -36,6 +36,8 @@ extension MerkleHash {
   }
 
   #if arch(x86_64)
+  private static let hasAVX512 = sodium_runtime_has_avx512f() != 0 && hypertools_has_short_registers() != 0
+
   /// Returns four hashes. Spare lanes repeat blocks.
   ///
   /// - Parameter lanes: the addresses so far. Each is valid only inside its closure, hence the recursion.
@@ -44,7 +46,8 @@ extension MerkleHash {
       return blocks[lanes.count % blocks.count].withUnsafeBufferPointer { inLanes(blocks, lanes + [$0.baseAddress]) }
     }
     return [Fixed32](unsafeUninitializedCapacity: laneCount) { hashes, count in
-      hypertools_hash_leaves(lanes, UInt64(blocks[0].count), hashes.baseAddress)
+      (hasAVX512 ? hypertools_hash_leaves_512 : hypertools_hash_leaves)(
+        lanes, UInt64(blocks[0].count), hashes.baseAddress)
       count = laneCount
     }
   }

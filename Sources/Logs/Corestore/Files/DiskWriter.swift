@@ -47,13 +47,17 @@ package final class DiskWriter {
   /// Joins pieces that follow each other in memory that is aligned as a disk needs it.
   private final class Output {
     private static let alignment = 4096
+    /// The system hands one such page to the disk much faster than 512 small ones.
+    private static let hugePage = 2 << 20
     /// A write that passes the cache by waits for the disk, which is not worth it for less.
     private static let leastDirectByteCount = 256 << 10
 
-    private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 4 << 20, alignment: alignment)
+    private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: hugePage, alignment: hugePage)
     private var file: (path: String, descriptor: FileDescriptor)?
     private var offset: UInt64 = 0
     private var count = 0
+
+    init() { madvise(buffer.baseAddress, buffer.count, MADV_HUGEPAGE) }
 
     deinit {
       try? file?.descriptor.close()

@@ -30,7 +30,7 @@ extension CoreReplicator {
 
   func storeGathered() {
     settleProcessed()
-    guard !gathered.isEmpty || mayDropWaiting && !waiting.isEmpty else { return }
+    guard !awaitsMore(), !gathered.isEmpty || mayDropWaiting && !waiting.isEmpty else { return }
     guard !log.context.isWrittenByOthers else {
       // Do not block: this side answers peers meanwhile, but sends no requests.
       storeFailure = ("another process is writing to it", now + settings.turnMilliseconds)
@@ -45,6 +45,17 @@ extension CoreReplicator {
       (processed, gathered, gatheredNodes, gatheredByteCount) = (nil, [], [], 0)
     }
     settleProcessed()
+  }
+
+  /// Whether large blocks wait for requested ones, to fill the lanes in which they are hashed.
+  private func awaitsMore() -> Bool {
+    let end = gatheringEnd.take() ?? now + settings.gatheringMilliseconds
+    guard now < end, gatheredByteCount < (gathered.count % 4 == 0 ? 2 << 20 : 8 << 20),
+      peers.contains(where: { $0.requests.blockCount > 0 }), !gathered.isEmpty,
+      gathered.allSatisfy({ $0.block?.value.count ?? 0 >= 1 << 16 })
+    else { return false }
+    gatheringEnd = end
+    return true
   }
 
   /// Checks all queued answers and stores the valid ones in the open write transaction. After its commit,

@@ -42,6 +42,7 @@ extension CoreReplicator {
     for peer in peers { if let time = peer.nextDeadline { earliest = min(earliest, time) } }
     if let storeFailure { earliest = min(earliest, storeFailure.retry) }
     if let time = frozen.nextDeadline { earliest = min(earliest, time) }
+    if let gatheringEnd { earliest = min(earliest, gatheringEnd) }
     if let time = foreign.time { earliest = min(earliest, time) }
     if let hotswapDeadline { earliest = min(earliest, hotswapDeadline) }
     if let stalled, stalled + settings.hotswapMilliseconds > now {

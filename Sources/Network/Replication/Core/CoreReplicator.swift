@@ -72,6 +72,8 @@ public final class CoreReplicator {
 
   var gathered: [Gathered] = []
   var gatheredNodes: [TreeNode] = []
+  /// Until when the answers wait for more.
+  var gatheringEnd: UInt64?
   var gatheredByteCount = 0
   /// Answers that were processed in a transaction, until peers are told of the result.
   var processed: ProcessedAnswers?

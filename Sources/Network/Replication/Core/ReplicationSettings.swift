@@ -24,6 +24,8 @@ public struct ReplicationSettings: Sendable {
   public var storeRetryMilliseconds: UInt64 = 1_000
   /// Time between attempts to store answers while another process writes to the store, in milliseconds.
   public var turnMilliseconds: UInt64 = 10
+  /// How long large blocks may wait for those that follow them, with which they are hashed and stored faster.
+  package var gatheringMilliseconds: UInt64 = 0
   /// Whether to follow a fork that is higher than ours.
   public var followsForks = true
   /// Whether to accept blocks that were not requested.

@@ -90,7 +90,7 @@ package final class ReplicationJob: @unchecked Sendable {
     self.timeoutMilliseconds = timeoutMilliseconds
     var settings = StoreReplicationSettings()
     // The peer must not run out of requests while this side stores what several large reads have brought.
-    if !isLive { settings.core.maximumBytesInFlight = 16 << 20 }
+    if !isLive { (settings.core.maximumBytesInFlight, settings.core.gatheringMilliseconds) = (16 << 20, 50) }
     replicator = StoreReplicator(store: store, settings: settings)
     if !isWhole {
       let keys = Set(goals.map { $0.log.discoveryKey })
