@@ -23,6 +23,8 @@ final class DrivePeers {
   private var dials: Dials
   /// Why no peer is left to ask.
   private var failure: ToolError?
+  /// See ``ReplicationJob/obstacle``.
+  var obstacle: () -> (any Error)? = { nil }
 
   init(_ options: PeerOptions, _ store: Corestore, in storeDirectory: String) throws {
     (named, dht) = (options.peers, options.dht)
@@ -71,7 +73,7 @@ final class DrivePeers {
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
       timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), now: TransportLoop.now, byteCount: byteCount)
     job.isDownload = true
-    job.dials = dials
+    (job.dials, job.obstacle) = (dials, obstacle)
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {
       // The peers only see that this side asks for nothing more.

@@ -41,6 +41,12 @@ extension OpenDrive {
     try store.places(of: content.blob.blocks, in: drive.contents())
   }
 
+  /// Whether an earlier download has left blocks in place in a folder into which files are now written without that.
+  func wantsCopy(of file: BlockFile, in folder: String?) -> Bool {
+    guard let folder else { return false }
+    return !drive.isOwn && !file.isOwned && file.path.utf8.starts(with: (folder + "/").utf8)
+  }
+
   /// Leaves a content to a file of the user that has the same bytes, and gives back the space that it took in the store.
   ///
   /// - Returns: false when the blocks do not fit into a file.

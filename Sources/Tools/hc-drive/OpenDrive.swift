@@ -116,7 +116,11 @@ struct OpenDrive {
   var hasPeers: Bool { peers != nil }
 
   /// Fetches the contents of files, as far as they are missing.
-  func fetch(_ files: [DriveFile]) throws {
+  ///
+  /// - Parameter obstacle: returns an error that ends this at once.
+  func fetch(_ files: [DriveFile], obstacle: @escaping () -> (any Error)?) throws {
+    peers?.obstacle = obstacle
+    defer { peers?.obstacle = { nil } }
     // A list of pieces is needed before the pieces themselves are known.
     try fetch(files.compactMap(\.entry.blob).filter(\.isBlockMap).map(\.blocks))
     let missing = try files.compactMap { try $0.content }.filter { try !$0.isStored() }

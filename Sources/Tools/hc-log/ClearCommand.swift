@@ -35,6 +35,8 @@ struct ClearCommand: ParsableCommand {
   }
 
   func run() throws {
+    let room = Room(store: try location.resolve().path)
+    if !dryRun { room.useReserve() }
     let store = try location.open()
     guard let log, let range else {
       return try DamageRemoval(store: store, location: location, options: options, isDryRun: dryRun).run(log)
@@ -50,7 +52,7 @@ struct ClearCommand: ParsableCommand {
     }
     if !dryRun {
       if count > 0 { try confirmation.ask("delete \(counted(count, "block")) of \(log.text) from this store") }
-      try store.write { try target.clear(blocks) }
+      try store.free([blocks], of: target)
     }
     let output = Output.standard()
     if options.json {

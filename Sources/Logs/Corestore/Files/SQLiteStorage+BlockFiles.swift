@@ -1,4 +1,5 @@
 public import Hypercore
+import SystemPackage
 
 /// Blocks that lie in files beside the database.
 extension SQLiteStorage {
@@ -14,6 +15,8 @@ extension SQLiteStorage {
     /// before it.
     var arrived: [AreaID: Range<UInt64>] = [:]
     var reader = BlockReader()
+    /// The database, for ``FreePages``. It is never closed: that would drop the locks of all connections of the process.
+    var database: FileDescriptor?
 
     /// Forgets the table, which another connection or a rollback may have changed.
     mutating func forget() { (table, versionWithout, arrived) = (nil, nil, [:]) }

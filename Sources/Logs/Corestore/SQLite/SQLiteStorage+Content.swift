@@ -32,16 +32,29 @@ extension SQLiteStorage {
   }
 
   public func firstMissingBlock(from start: UInt64, in area: AreaID) throws -> UInt64 {
-    var next = try firstBlockElsewhere(from: start, in: area)
-    while let place = try fileTable()?.place(of: next, in: area), place.file.condition == .sound {
-      next = try firstBlockElsewhere(from: place.blocks.upperBound, in: area)
+    try firstMissingBlock(from: start, before: BlockID.limit, in: area)
+  }
+
+  public func hasBlocks(_ range: Range<UInt64>, in area: AreaID) throws -> Bool {
+    try firstMissingBlock(from: range.lowerBound, before: range.upperBound, in: area) >= range.upperBound
+  }
+
+  /// Stops at `end`, or at the end of a file that reaches beyond it.
+  private func firstMissingBlock(from start: UInt64, before end: UInt64, in area: AreaID) throws -> UInt64 {
+    var next = try firstBlockElsewhere(from: start, before: end, in: area)
+    while next < end, let place = try fileTable()?.place(of: next, in: area), place.file.condition == .sound {
+      next = try firstBlockElsewhere(from: place.blocks.upperBound, before: end, in: area)
     }
     return next
   }
 
   public func firstBlockElsewhere(from start: UInt64, in area: AreaID) throws -> UInt64 {
+    try firstBlockElsewhere(from: start, before: BlockID.limit, in: area)
+  }
+
+  private func firstBlockElsewhere(from start: UInt64, before end: UInt64, in area: AreaID) throws -> UInt64 {
     // The query stops at the first row without a block, instead of looking for the next one with a block.
-    bind(start..<max(start, BlockID.limit), in: area, sql.entries)
+    bind(start..<max(start, end), in: area, sql.entries)
     defer { sql.entries.reset() }
     var expected = start
     while try sql.entries.step(), BlockID.index(sql.entries.unsigned(0)) == expected, sql.entries.integer(1) == 0 {

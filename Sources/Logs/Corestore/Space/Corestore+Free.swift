@@ -17,7 +17,7 @@ extension Corestore {
   package func free(_ ranges: [Range<UInt64>], of log: Hypercore) throws -> Bool {
     guard let storage = context.storage as? SQLiteStorage else { return true }
     try deletesInPlace()
-    let pages = try FreePages(storage.sibling())
+    let pages = try FreePages(storage)
     /// Runs transactions that each delete at most so many files or blocks, until one finds nothing.
     func inSteps(_ step: (_ limit: Int) throws -> Bool) throws {
       while true {

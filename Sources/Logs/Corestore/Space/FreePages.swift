@@ -13,14 +13,18 @@ final class FreePages {
   private static let patience = Duration.seconds(2)
 
   private let storage: SQLiteStorage
-  /// Stays open until the process ends: closing any descriptor of a file drops SQLite's locks on it.
   private let file: FileDescriptor
 
-  /// - Parameter storage: a connection that nothing else uses.
-  init(_ storage: SQLiteStorage) throws {
-    self.storage = storage
+  /// - Parameter owner: the connection whose store it is. The work is done on another one.
+  init(_ owner: SQLiteStorage) throws {
+    storage = try owner.sibling()
     let path = storage.database.fullPath
-    file = try StoreError.telling("open", path) { try FileDescriptor.open(path, .readWrite, options: .closeOnExec) }
+    file =
+      try owner.files.database
+      ?? StoreError.telling("open", path) {
+        try FileDescriptor.open(path, .readWrite, options: .closeOnExec)
+      }
+    owner.files.database = file
   }
 
   /// - Returns: false when readers of an earlier state still need the pages, or the file system cannot make holes.

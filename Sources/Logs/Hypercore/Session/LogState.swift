@@ -106,7 +106,7 @@ final class LogState: NodeReader {
       return try hasBlocks(shared.upperBound..<range.upperBound)
     }
     if area.name == nil && range.upperBound <= area.contiguousLength { return true }
-    return try storage.firstMissingBlock(from: first, in: id) >= range.upperBound
+    return try storage.hasBlocks(range, in: id)
   }
 
   func node(at index: UInt64) throws -> TreeNode? {

@@ -101,6 +101,8 @@ public protocol Storage: AnyObject {
   func blockIndexes(_ range: Range<UInt64>, in area: AreaID, limit: Int) throws -> [UInt64]
   /// The first index from `start` on without a stored block.
   func firstMissingBlock(from start: UInt64, in area: AreaID) throws -> UInt64
+  /// Whether all blocks of a range are stored. Need not look beyond it.
+  func hasBlocks(_ range: Range<UInt64>, in area: AreaID) throws -> Bool
   /// The tree node with a flat-tree index.
   func node(_ index: UInt64, in area: AreaID) throws -> TreeNode?
   /// Flat-tree indexes of the stored nodes of the entries in `range`, ascending.
@@ -158,6 +160,11 @@ extension Storage {
   public func putEntries(_ blocks: [StoredBlock], nodes: [TreeNode], in area: AreaID) throws {
     for block in blocks { try putBlock(Array(block.bytes), at: block.index, in: area) }
     try putNodes(nodes.filter { try node($0.index, in: area) == nil }, in: area)
+  }
+
+  /// Looks for the first missing block.
+  public func hasBlocks(_ range: Range<UInt64>, in area: AreaID) throws -> Bool {
+    try firstMissingBlock(from: range.lowerBound, in: area) >= range.upperBound
   }
 
   /// Throws: such a storage keeps all blocks itself.

@@ -37,6 +37,8 @@ package final class ReplicationJob: @unchecked Sendable {
   /// frozen log and of invalid data, since it has other logs and peers.
   package var newGoals: (() throws -> [ReplicationGoal])?
   var onNewGoal: ((ReplicationGoal) -> Void)?
+  /// Returns what keeps any further block from being stored, so that waiting is of no use.
+  package var obstacle: () -> (any Error)? = { nil }
   /// Called once, when the run has ended.
   package var onEnd: (() -> Void)?
   package private(set) var end: End?
@@ -263,6 +265,7 @@ package final class ReplicationJob: @unchecked Sendable {
   private func step(at now: UInt64) {
     guard end == nil else { return }
     nextStep = nil
+    if let error = obstacle() { return finish(.failed(Self.toolError(error))) }
     let status = replicator.coreReplicators.map(\.status)
     status.forEach(note)
     progress.update(replicator, status, gains: gains(status), remark: dials.remark, at: now)

@@ -87,10 +87,8 @@ struct GetCommand: ParsableCommand {
     let isLeaving = inPlace && !dryRun
     let open = try OpenDrive(reading: drive, peers, at: version.version, isChanging: isLeaving)
     if isLeaving { try checkInPlace(open) }
-    // Without --in-place, the store takes a copy of the files that it has left in this folder.
-    guard open.store.isReadOnly, !dryRun, !open.drive.isOwn, let path = FullPath.resolve(folder),
-      try open.drive.contents().filedBlocks().contains(where: { !$0.file.isOwned && $0.file.path.hasPrefix(path + "/") }
-      )
+    guard open.store.isReadOnly, !dryRun, case let path = FullPath.resolve(folder),
+      try open.drive.contents().filedBlocks().contains(where: { open.wantsCopy(of: $0.file, in: path) })
     else { return open }
     return try OpenDrive(reading: drive, peers, at: version.version, isChanging: true)
   }

@@ -79,7 +79,8 @@ final class FileReader {
   /// Returns the next block; nil at the end.
   func next() throws -> [UInt8]? {
     let block = try attempt("cannot read \(path)") { try descriptor.bytes(FileSize.blockByteCount(byteCount)) }
-    guard block.isEmpty else { return block }
+    // A short block would keep the memory of a whole one while it waits for its transaction.
+    guard block.isEmpty else { return block.count < block.capacity / 2 ? block.withUnsafeBytes(Array.init) : block }
     try checkUnchanged()
     return nil
   }

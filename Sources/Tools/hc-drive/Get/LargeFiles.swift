@@ -60,7 +60,7 @@ final class LargeFiles {
     where content.blob.blockOffset >= end {
       if inPlace, content.blob.byteLength >= FileSize.large, FolderTarget.problem(file.path) == nil {
         try expectInPlace(file, content, &room)
-      } else if try needsCopy(file, content) {
+      } else if try needsCopy(content) {
         stored.append((file, content))
         room.addToStore(
           content.blob.byteLength - min(content.blob.byteLength, Room.taken(by: folder.path(partName(content)))))
@@ -95,11 +95,12 @@ final class LargeFiles {
 
   private func partName(_ content: Content) -> String { "\(Self.partPrefix(log))\(content.blob.blockOffset)" }
 
-  /// Whether the store lacks a file, or has it only in a part, or only in the file that the user takes for a copy.
-  private func needsCopy(_ file: DriveFile, _ content: Content) throws -> Bool {
+  /// Whether the store lacks a content, or has it only in a part, or only in the folder that the user takes for a copy.
+  private func needsCopy(_ content: Content) throws -> Bool {
     guard try content.isStored() else { return open.hasPeers }
-    let path = open.drive.isOwn ? nil : target.map { $0.fullPath + file.path.description }
-    return try open.places(of: content).contains { $0.file.stamp == nil || $0.file.path == path }
+    return try open.places(of: content).contains {
+      $0.file.stamp == nil || open.wantsCopy(of: $0.file, in: target?.fullPath)
+    }
   }
 
   /// A part as near to the file as there are folders, and so on its disk.
@@ -158,8 +159,7 @@ final class LargeFiles {
   func fetch() throws -> (failure: ToolError?, damaged: [DriveFile]) {
     if !expected.isEmpty { arrivals = try Arrivals(expected.map(\.arrival), of: log, in: open.store, onRead: didRead) }
     var failure: ToolError?
-    do { try open.fetch(files) } catch let error as ToolError {
-      if let cause = arrivals?.failure { throw cause }
+    do { try open.fetch(files) { [arrivals] in arrivals?.failure } } catch let error as ToolError {
       guard error.status == .negative || error.status == .temporary else { throw error }
       failure = error
     }

@@ -34,7 +34,12 @@ struct FolderImport: ContentKeeper {
       try staysInPlace(size) ? open.places(of: old) == [FiledBlocks(old.blob.blocks, in: place)] : isInStore(old)
     if isKnown, isRight { return true }
     // Whatever the stamp says, the store gives up no copy for bytes that it has not seen.
-    guard try old.isEqual(to: reader, onRead: source.didRead) else { return false }
+    guard try old.isEqual(to: reader, onRead: source.didRead) else {
+      guard isKnown, reader.stamp == source.stamps[file.path] else { return false }
+      throw ToolError(
+        .integrity, "\(reader.path) has other bytes than before, though nothing has written to it",
+        hint: "put a good copy in its place; after `touch`, it is imported as it is")
+    }
     guard !isRight, let contents else { return true }
     guard let blockSize = try old.blockByteCount() else { return try isInStore(old) }
     if staysInPlace(size) {
