@@ -27,8 +27,9 @@ import Testing
     #expect(try open().integer("PRAGMA user_version") == 3)
     #expect(try open().integer("SELECT count(*) FROM added") == 2)
     #expect(try open().integer("SELECT count(*) FROM blocks") == 1)
-    // The current program refuses the newer store.
-    #expect(throws: StoreError.newerSchema(path: directory.path + "/store.db", found: 3, supported: 2)) {
+    // The current program refuses a store that is newer than any of its own.
+    try SQLiteStorage.migrate(open(), to: 4, steps: [3: "INSERT INTO added VALUES(3)"])
+    #expect(throws: StoreError.newerSchema(path: directory.path + "/store.db", found: 4, supported: 3)) {
       try Corestore(directory: directory.path)
     }
   }
