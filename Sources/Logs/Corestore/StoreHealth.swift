@@ -48,8 +48,7 @@ extension Corestore {
     let problems = isThorough ? try database.texts("PRAGMA integrity_check(20)").filter { $0 != "ok" } : []
     var info = stat()
     let walSize = stat(database.path + "-wal", &info) == 0 ? Int(info.st_size) : 0
-    var disk = statvfs()
-    let freeSpace = statvfs(database.path, &disk) == 0 ? Int(disk.f_bavail) * Int(disk.f_frsize) : 0
+    let freeSpace = Int(clamping: Room.free(database.path) ?? 0)
     return StoreHealth(
       problems: problems, schemaVersion: try number("PRAGMA user_version"), pageSize: try number("PRAGMA page_size"),
       pageCount: try number("PRAGMA page_count"), freePageCount: try number("PRAGMA freelist_count"),

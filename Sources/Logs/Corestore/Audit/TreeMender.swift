@@ -26,15 +26,7 @@ struct TreeMender {
   /// All lost blocks, as ascending ranges without gaps between neighbours.
   var lostRanges: [Range<UInt64>] {
     let lost = lostBlocks.map { $0..<$0 + 1 } + lostSubtrees.map { FlatTree.entries(below: $0.index) }
-    var ranges: [Range<UInt64>] = []
-    for range in lost.sorted(by: { $0.lowerBound < $1.lowerBound }) {
-      if let last = ranges.last, last.upperBound == range.lowerBound {
-        ranges[ranges.count - 1] = last.lowerBound..<range.upperBound
-      } else {
-        ranges.append(range)
-      }
-    }
-    return ranges
+    return lost.sorted { $0.lowerBound < $1.lowerBound }.joiningNeighbours()
   }
 
   /// The roots of a log of `length` blocks that `isSigned` accepts. Nil when none can be found.

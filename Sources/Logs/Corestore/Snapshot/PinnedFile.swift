@@ -57,8 +57,7 @@ package final class PinnedFile {
   /// Nil where the file is too short, or the disk cannot read it.
   func piece(at offset: UInt64, count: Int) throws -> [UInt8]? {
     func read(_ file: FileDescriptor) -> [UInt8]? {
-      var bytes = [UInt8](repeating: 0, count: count)
-      return (try? bytes.withUnsafeMutableBytes { try file.fill($0, from: offset) }) == count ? bytes : nil
+      (try? file.bytes(count, from: offset)).flatMap { $0.count == count ? $0 : nil }
     }
     switch state {
     case .missing: return nil

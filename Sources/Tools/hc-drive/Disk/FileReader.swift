@@ -11,7 +11,7 @@ enum FileSize {
   /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
   static let large: UInt64 = 64 << 20
 
-  static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : 1 << 16 }
+  static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount }
 }
 
 /// Reads a file in blocks for a drive.

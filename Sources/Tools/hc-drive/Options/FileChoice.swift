@@ -92,7 +92,7 @@ final class Exclusions {
   /// What the last rule that matches says.
   private func verdict(_ path: DrivePath, isFolder: Bool) -> Bool? {
     guard !rules.isEmpty else { return nil }
-    let names = path.parts.map { String(decoding: $0, as: UTF8.self) }
+    let names = path.parts.map(\.text)
     var verdict: Bool?
     for index in rules.indices where rules[index].patterns.contains(where: { $0.matches(names, isFolder: isFolder) }) {
       rules[index].hasMatched = true

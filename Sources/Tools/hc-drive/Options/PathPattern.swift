@@ -22,7 +22,7 @@ struct PathPattern {
   }
 
   static func names(_ text: some StringProtocol) -> [String] {
-    Array(text.utf8).split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+    Array(text.utf8).split(separator: UInt8(ascii: "/")).map(\.text)
   }
 
   /// - Parameter names: those of the folders, and of the file or folder itself.
