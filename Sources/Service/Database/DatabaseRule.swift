@@ -56,6 +56,7 @@ package struct DatabaseRule {
       case .write(let changes): try write(changes, to: view)
       case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
       case .reindex: try reindex(view)
+      case .model(let operation): try ModelRule(view).apply(operation, from: origin?.ticket.writer)
       case .setSchema(let parent, let text):
         if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
         guard definition.isRegistry || parent == definition.hash else { throw WriteRefusal(.staleSchema) }
@@ -123,6 +124,9 @@ package struct DatabaseRule {
       }
     }
     try database.flush()
+    for change in changes where change.kind == .delete {
+      if try view.definition().isRegistry { try ModelRule(view).forget(change.value["name"].string ?? "") }
+    }
   }
 
   private func replace(_ old: Definition, by new: Definition, in view: DatabaseView) throws {

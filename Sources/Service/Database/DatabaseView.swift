@@ -14,6 +14,7 @@ package import Hypercore
 /// | `definition` | the text of the ``Definition`` |
 /// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
+/// | `model/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
   package let bee: Hyperbee
   private let initial: Definition
@@ -34,7 +35,7 @@ package final class DatabaseView {
 
   /// 15 MB for tree nodes: all of about 40,000 records, or the upper levels of some million.
   private static let cachedNodes = 10_000
-  private static let notePrefix: UInt8 = 0xfb
+  static let notePrefix: UInt8 = 0xfb
 
   /// - Parameter initial: the definition of a log that holds none.
   package convenience init(_ log: any ReadableLog, initial: Definition) {

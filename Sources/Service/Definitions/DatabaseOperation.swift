@@ -41,6 +41,8 @@ package enum DatabaseOperation: Sendable {
   /// One step of putting old records into new indexes.
   case reindex
   case program(Definition.Program, request: [UInt8])
+  /// Only the registry has these.
+  case model(ModelOperation)
 
   package func encoded() throws -> [UInt8] {
     func message(_ id: Common, _ parts: [UInt8]...) -> [UInt8] { prefixed(id.rawValue, Array(parts.joined())) }
@@ -67,6 +69,7 @@ package enum DatabaseOperation: Sendable {
     case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
+    case .model(let operation): return operation.encoded()
     }
   }
 }
@@ -86,6 +89,8 @@ extension Definition {
     case .write: return .write(try changes(from: &reader))
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .reindex: return .reindex
+    case nil where isRegistry && ModelOperation.Kind(rawValue: id) != nil:
+      return .model(try ModelOperation(decoding: message))
     case nil:
       guard let program = programs.first(where: { $0.id == id }) else { return try change(message).map { .change($0) } }
       let request = Array(message[reader.position...])
@@ -165,6 +170,7 @@ extension Definition {
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .program(let program, let request): return (program.operation, try json(request, of: program))
+    case .model(let operation): return (operation.kind.name, operation.json)
     }
   }
 }

@@ -20,7 +20,8 @@ public enum RegistryOperation: Sendable, Hashable {
   case deleteEntry(EntryName)
 
   /// The ids of all operations, including ``IndexerReplacement`` and the others that every database has.
-  public static let ids: [UInt64] = ([1, 3] + DatabaseOperation.Common.allCases.map(\.rawValue)).sorted()
+  public static let ids: [UInt64] =
+    ([1, 3] + DatabaseOperation.Common.allCases.map(\.rawValue) + ModelOperation.Kind.allCases.map(\.rawValue)).sorted()
 
   /// The number at the start of the message.
   public var id: UInt64 {

@@ -1,0 +1,139 @@
+package import ByteCoding
+package import Definitions
+package import Hyperbee
+package import IndexEncoder
+
+/// The versions, branches and tags of the registry's models in one state of its view (docs/formats/models.md §2).
+package struct ModelNotes {
+  /// What the key of a note names.
+  package enum Subject: Hashable {
+    case version(VersionID)
+    case ref(String)
+    case standing(VersionID)
+  }
+
+  package struct Ref: Sendable, Hashable {
+    package let name: String
+    package let id: VersionID
+    package let isTag: Bool
+  }
+
+  package struct Standing: Sendable, Hashable {
+    /// Whether a branch or tag has ever named the version. Until then its publisher has not been told that it is safe.
+    package var isFinished = false
+    /// The members that say that they have all its files, in the order of their keys.
+    package var holders: [Fixed32] = []
+
+    package init() {}
+  }
+
+  private static let prefix = [DatabaseView.notePrefix] + "model/".utf8
+  /// The keys of all models.
+  package static let range = KeyRange(gt: prefix, lt: prefix + [0xff])
+
+  package let bee: Hyperbee
+
+  package init(_ bee: Hyperbee) { self.bee = bee }
+
+  // MARK: Keys
+
+  private static func prefix(_ name: String) -> [UInt8] { prefix + Writer.bytes { $0.string(name) } }
+
+  static func key(_ name: String, _ subject: Subject) -> [UInt8] {
+    switch subject {
+    case .version(let id): prefix(name) + "f".utf8 + id.bytes
+    case .ref(let ref): prefix(name) + "r".utf8 + ref.utf8
+    case .standing(let id): prefix(name) + "s".utf8 + id.bytes
+    }
+  }
+
+  /// Reads a key of ``range``.
+  package static func subject(of key: [UInt8]) -> (name: String, subject: Subject)? {
+    let rest = Array(key.dropFirst(prefix.count))
+    var reader = Reader(rest.span.bytes)
+    guard let name = try? reader.string(), let kind = try? reader.uint8() else { return nil }
+    let end = reader.rest()
+    return switch kind {
+    case UInt8(ascii: "f"): VersionID(end).map { (name, .version($0)) }
+    case UInt8(ascii: "r"): (name, .ref(String(decoding: end, as: UTF8.self)))
+    case UInt8(ascii: "s"): VersionID(end).map { (name, .standing($0)) }
+    default: nil
+    }
+  }
+
+  /// The notes of a model, or those whose key goes on with a letter.
+  func notes(of name: String, _ kind: String = "", limit: Int? = nil) throws -> [(subject: Subject, value: [UInt8])] {
+    let start = Self.prefix(name)
+    let end = start + [kind.utf8.first.map { $0 + 1 } ?? 0xff]
+    var (entries, notes) = (
+      try bee.range(KeyRange(gt: start + kind.utf8, lt: end), limit: limit), [(Subject, [UInt8])]()
+    )
+    while let entry = try entries.next() {
+      if let found = Self.subject(of: entry.key) { notes.append((found.subject, entry.value ?? [])) }
+    }
+    return notes
+  }
+
+  func value(_ name: String, _ subject: Subject) throws -> [UInt8]? { try bee.get(Self.key(name, subject))?.value }
+
+  // MARK: Reading
+
+  package func isEmpty() throws -> Bool { try bee.peek(Self.range) == nil }
+  package func has(_ name: String) throws -> Bool { try !notes(of: name, limit: 1).isEmpty }
+
+  /// - Throws: `DecodingError` for bytes that are no version. Applying does not look into them.
+  package func version(_ name: String, _ id: VersionID) throws -> ModelVersion? {
+    try value(name, .version(id)).map { try ModelVersion(decoding: $0) }
+  }
+
+  package func standing(_ name: String, _ id: VersionID) throws -> Standing? {
+    try value(name, .standing(id)).map { try Standing(decoding: $0) }
+  }
+
+  /// All versions of a model, in the order of their ids.
+  package func standings(of name: String) throws -> [(id: VersionID, standing: Standing)] {
+    try notes(of: name, "s").compactMap { subject, value in
+      if case .standing(let id) = subject { (id, try Standing(decoding: value)) } else { nil }
+    }
+  }
+
+  package func ref(_ name: String, _ ref: String) throws -> Ref? { try value(name, .ref(ref)).flatMap { Ref(ref, $0) } }
+
+  package func refs(of name: String) throws -> [Ref] {
+    try notes(of: name, "r").compactMap { subject, value in
+      if case .ref(let ref) = subject { Ref(ref, value) } else { nil }
+    }
+  }
+
+  /// The versions of all models that pin a log. Reads every version.
+  package func versions(pinning log: Fixed32) throws -> [(name: String, id: VersionID, version: ModelVersion)] {
+    var (entries, found) = (try bee.range(Self.range), [(String, VersionID, ModelVersion)]())
+    while let entry = try entries.next() {
+      guard case (let name, .version(let id))? = Self.subject(of: entry.key),
+        let version = try? ModelVersion(decoding: entry.value ?? []),
+        [version.drive, version.contents.key].contains(log)
+      else { continue }
+      found.append((name, id, version))
+    }
+    return found
+  }
+}
+
+extension ModelNotes.Ref {
+  fileprivate init?(_ name: String, _ value: [UInt8]) {
+    guard let id = VersionID(value.dropLast()) else { return nil }
+    self.init(name: name, id: id, isTag: value.last == 1)
+  }
+}
+
+extension ModelNotes.Standing: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.bool(isFinished)
+    writer.array(holders)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    isFinished = try reader.bool()
+    holders = try reader.array(minimumSize: 32)
+  }
+}

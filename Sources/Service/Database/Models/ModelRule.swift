@@ -1,0 +1,125 @@
+import ByteCoding
+import CompactEncoding
+package import Definitions
+import HyperDB
+import Hyperbee
+
+/// Applies the operations about versions to the view of the registry (docs/formats/models.md §3).
+package struct ModelRule {
+  private let view: DatabaseView
+  private let notes: ModelNotes
+
+  package init(_ view: DatabaseView) { (self.view, notes) = (view, ModelNotes(view.bee)) }
+
+  /// - Throws: ``WriteRefusal``, and errors of the log.
+  package func check(_ operation: ModelOperation) throws {
+    func refusal(_ position: Int, _ cause: String) -> WriteRefusal {
+      WriteRefusal(.conditionFailed, "\(position)", because: cause)
+    }
+    switch operation {
+    case .putVersion, .noteCopies: break
+    case .moveRefs(let name, let moves):
+      for (position, move) in moves.enumerated() {
+        if let cause = try obstacle(to: move, name) { throw refusal(position, cause) }
+      }
+    case .deleteVersion(let name, let id):
+      guard let branch = try notes.refs(of: name).first(where: { $0.id == id && !$0.isTag }) else { return }
+      throw refusal(0, "the branch \(branch.name) names this version")
+    case .renameModel(let name, let newName):
+      if try entry(name) == nil { throw refusal(0, "there is no entry \(name)") }
+      if try entry(newName) != nil || notes.has(newName) { throw refusal(1, "there already is a model \(newName)") }
+    }
+  }
+
+  private func obstacle(to move: ModelOperation.Move, _ name: String) throws -> String? {
+    let present = try notes.ref(name, move.ref)
+    if present?.id != move.expected { return "\(move.ref) has changed" }
+    if move.ref.isExactly(ModelOperation.main), move.isTag || move.target == nil { return "main stays a branch" }
+    guard let target = move.target else { return nil }
+    if try notes.standing(name, target) == nil { return "\(name) has no version \(target.short)" }
+    return present != nil && (present?.isTag == true || move.isTag) ? "\(move.ref) exists, and a tag never moves" : nil
+  }
+
+  /// - Parameter writer: the log that has the operation.
+  func apply(_ operation: ModelOperation, from writer: Fixed32?) throws {
+    try check(operation)
+    switch operation {
+    case .putVersion(let name, let version):
+      let id = VersionID(of: version)
+      guard try notes.standing(name, id) == nil else { return }
+      try set(name, .version(id), version)
+      try set(name, .standing(id), ModelNotes.Standing().encoded())
+    case .moveRefs(let name, let moves): for move in moves { try apply(move, name) }
+    case .deleteVersion(let name, let id):
+      for tag in try notes.refs(of: name) where tag.id == id { try set(name, .ref(tag.name), nil) }
+      for subject in [ModelNotes.Subject.standing(id), .version(id)] { try set(name, subject, nil) }
+    case .renameModel(let name, let newName): try rename(name, to: newName)
+    case .noteCopies(let copies):
+      guard let writer else { throw CannotApply.schema("a note about copies must be applied with its log entry") }
+      for copy in copies {
+        try change(copy.name, copy.id) { standing in
+          let others = standing.holders.filter { $0 != writer }
+          if copy.isHeld { standing.holders = (others + [writer]).sorted(by: <) }
+          if !copy.isHeld, others.count >= copy.least { standing.holders = others }
+        }
+      }
+    }
+  }
+
+  /// Deletes what belongs to an entry that was deleted.
+  func forget(_ name: String) throws {
+    // One by one, since the versions of a model need not fit into memory together.
+    while let note = try notes.notes(of: name, limit: 1).first { try set(name, note.subject, nil) }
+  }
+
+  private func apply(_ move: ModelOperation.Move, _ name: String) throws {
+    try set(name, .ref(move.ref), move.target.map { $0.bytes + [move.isTag ? 1 : 0] })
+    guard let id = move.target else { return }
+    try change(name, id) { $0.isFinished = true }
+    let old = try entry(name)
+    guard old == nil || move.ref.isExactly(ModelOperation.main), let version = try notes.value(name, .version(id))
+    else {
+      return
+    }
+    let owner = name.utf8.firstIndex(of: UInt8(ascii: "/")).map { String(decoding: name.utf8[..<$0], as: UTF8.self) }
+    let new = Value.object([("type", .string("model")), ("owner", owner.map { .string($0) } ?? .null)])
+    try put(old ?? new, name: name, drive: .bytes(Array(version.prefix(32))))
+  }
+
+  private func rename(_ name: String, to newName: String) throws {
+    while let note = try notes.notes(of: name, limit: 1).first {
+      try set(newName, note.subject, note.value)
+      try set(name, note.subject, nil)
+    }
+    guard let old = try entry(name) else { return }
+    try view.database().delete(Self.entries, old)
+    try view.database().flush()
+    try put(old, name: newName, drive: old["driveKey"])
+  }
+
+  // MARK: Notes and entries
+
+  private static let entries = "@registry/entry"
+
+  private func entry(_ name: String) throws -> Value? {
+    try view.database().get(Self.entries, .object([("name", .string(name))]))
+  }
+
+  private func put(_ old: Value, name: String, drive: Value) throws {
+    let others = ["type", "description", "owner"].map { ($0, old[$0]) }
+    try view.database().insert(Self.entries, .object([("name", .string(name)), ("driveKey", drive)] + others))
+    try view.database().flush()
+  }
+
+  private func change(_ name: String, _ id: VersionID, _ body: (inout ModelNotes.Standing) -> Void) throws {
+    guard var standing = try notes.standing(name, id) else { return }
+    body(&standing)
+    try set(name, .standing(id), standing.encoded())
+  }
+
+  private func set(_ name: String, _ subject: ModelNotes.Subject, _ value: [UInt8]?) throws {
+    guard try notes.value(name, subject) != value else { return }
+    let key = ModelNotes.key(name, subject)
+    if let value { try view.bee.put(key, value) } else { try view.bee.delete(key) }
+  }
+}

@@ -1,0 +1,163 @@
+package import ByteCoding
+import JSON
+
+/// An operation of the registry about the versions of a model (docs/formats/models.md §3).
+package enum ModelOperation: Sendable, Hashable {
+  package enum Kind: UInt64, CaseIterable, Sendable {
+    case putVersion = 9
+    case moveRefs, deleteVersion, renameModel, noteCopies
+
+    package var name: String {
+      switch self {
+      case .putVersion: "put-version"
+      case .moveRefs: "move-refs"
+      case .deleteVersion: "delete-version"
+      case .renameModel: "rename-model"
+      case .noteCopies: "note-copies"
+      }
+    }
+  }
+
+  /// Makes, moves or deletes a branch or a tag, if it is where it was seen.
+  package struct Move: Sendable, Hashable {
+    package let ref: String
+    package let isTag: Bool
+    package let expected: VersionID?
+    package let target: VersionID?
+
+    package init(_ ref: String, isTag: Bool = false, from expected: VersionID?, to target: VersionID?) {
+      (self.ref, self.isTag, self.expected, self.target) = (ref, isTag, expected, target)
+    }
+  }
+
+  /// What a member says about its copy of a version.
+  package struct Copy: Sendable, Hashable {
+    package let name: String
+    package let id: VersionID
+    package let isHeld: Bool
+    /// The holders that must be left. The common order then keeps two members from giving up their copies at once.
+    package let least: UInt64
+
+    package init(_ name: String, _ id: VersionID, isHeld: Bool, least: UInt64 = 0) {
+      (self.name, self.id, self.isHeld, self.least) = (name, id, isHeld, least)
+    }
+  }
+
+  /// The branch that an entry's drive follows.
+  package static let main = "main"
+
+  case putVersion(name: String, version: [UInt8])
+  case moveRefs(name: String, [Move])
+  case deleteVersion(name: String, VersionID)
+  case renameModel(name: String, newName: String)
+  case noteCopies([Copy])
+
+  package var kind: Kind {
+    switch self {
+    case .putVersion: .putVersion
+    case .moveRefs: .moveRefs
+    case .deleteVersion: .deleteVersion
+    case .renameModel: .renameModel
+    case .noteCopies: .noteCopies
+    }
+  }
+
+  /// The request, for people.
+  var json: JSON {
+    func text(_ id: VersionID?) -> JSON { id.map { .string("\($0)") } ?? .null }
+    switch self {
+    case .putVersion(let name, let version): return ["name": .string(name), "id": text(VersionID(of: version))]
+    case .moveRefs(let name, let moves):
+      let items = moves.map { move -> JSON in
+        ["ref": .string(move.ref), "tag": .bool(move.isTag), "from": text(move.expected), "to": text(move.target)]
+      }
+      return ["name": .string(name), "moves": .array(items)]
+    case .deleteVersion(let name, let id): return ["name": .string(name), "id": text(id)]
+    case .renameModel(let name, let newName): return ["name": .string(name), "newName": .string(newName)]
+    case .noteCopies(let copies):
+      return ["copies": .array(copies.map { ["name": .string($0.name), "id": text($0.id), "held": .bool($0.isHeld)] })]
+    }
+  }
+}
+
+extension ModelOperation: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.uint(kind.rawValue)
+    switch self {
+    case .putVersion(let name, let version):
+      writer.string(name)
+      writer.buffer(version)
+    case .moveRefs(let name, let moves):
+      writer.string(name)
+      writer.uint(UInt64(moves.count))
+      for move in moves {
+        writer.string(move.ref)
+        writer.bool(move.isTag)
+        for id in [move.expected, move.target] { writer.buffer(id?.bytes ?? []) }
+      }
+    case .deleteVersion(let name, let id):
+      writer.string(name)
+      writer.buffer(id.bytes)
+    case .renameModel(let name, let newName): for text in [name, newName] { writer.string(text) }
+    case .noteCopies(let copies):
+      writer.uint(UInt64(copies.count))
+      for copy in copies {
+        writer.string(copy.name)
+        writer.buffer(copy.id.bytes)
+        writer.bool(copy.isHeld)
+        writer.uint(copy.least)
+      }
+    }
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    let number = try reader.uint()
+    switch Kind(rawValue: number) {
+    case nil: throw .unknown(what: "operation", value: number)
+    case .putVersion:
+      let (name, version) = (try reader.name(), try reader.buffer())
+      guard (32...ModelVersion.maximumSize).contains(version.count) else {
+        throw .invalid("A version has \(version.count) bytes")
+      }
+      self = .putVersion(name: name, version: version)
+    case .moveRefs:
+      let name = try reader.name()
+      var moves: [Move] = []
+      for _ in 0..<(try reader.count(minimumSize: 4)) {
+        moves.append(
+          Move(try reader.name(), isTag: try reader.bool(), from: try reader.optionalID(), to: try reader.optionalID()))
+      }
+      guard Set(moves.map { ExactText($0.ref) }).count == moves.count else { throw .invalid("Two moves of one ref") }
+      self = .moveRefs(name: name, moves)
+    case .deleteVersion: self = .deleteVersion(name: try reader.name(), try reader.id())
+    case .renameModel: self = .renameModel(name: try reader.name(), newName: try reader.name())
+    case .noteCopies:
+      var copies: [Copy] = []
+      for _ in 0..<(try reader.count(minimumSize: 4)) {
+        copies.append(Copy(try reader.name(), try reader.id(), isHeld: try reader.bool(), least: try reader.uint()))
+      }
+      self = .noteCopies(copies)
+    }
+  }
+}
+
+extension Reader {
+  fileprivate mutating func name() throws(DecodingError) -> String {
+    let text = try string()
+    guard (1...RecordCollection.maximumKeySize).contains(text.utf8.count) else {
+      throw .invalid("A name has \(text.utf8.count) bytes, not 1 to \(RecordCollection.maximumKeySize)")
+    }
+    return text
+  }
+
+  fileprivate mutating func optionalID() throws(DecodingError) -> VersionID? {
+    let bytes = try buffer()
+    guard bytes.isEmpty || bytes.count == VersionID.byteCount else { throw .invalid("An id has \(bytes.count) bytes") }
+    return VersionID(bytes)
+  }
+
+  fileprivate mutating func id() throws(DecodingError) -> VersionID {
+    guard let id = try optionalID() else { throw .invalid("An id is empty") }
+    return id
+  }
+}
