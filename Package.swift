@@ -205,6 +205,9 @@ let package = Package(
         "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     library(
+      "Tools/Shared/ViewToolKit",
+      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit"]),
+    library(
       "Tools/Shared/NodeToolKit",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "ProtomuxRPC",
@@ -216,14 +219,15 @@ let package = Package(
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "HypercoreArchive", "Protomux",
         "Replication", "Transport", "Hyperbee", "Hyperdrive", "RegistryNode", "RecordStream", "StoreToolKit",
-        "TransportToolKit", "ReplicationToolKit", "NodeToolKit",
+        "TransportToolKit", "ReplicationToolKit", "RegistryToolKit", "NodeToolKit",
       ]),
     tool(
       "hc-drive",
       [
         "ByteCoding", "JSON", "CStatx", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport",
         "Registry",
-        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", systemPackage,
+        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", "ViewToolKit",
+        systemPackage,
       ]),
     tool(
       "registry-admin",
@@ -246,7 +250,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram",
+        "ApplyProgram", "ViewToolKit",
       ]),
     tool(
       "rpc-serve",

@@ -8,6 +8,11 @@ final class Box<Value: ~Copyable & Sendable>: Sendable {
   init(_ value: consuming Value) { self.value = value }
 }
 
+package enum Priority {
+  /// Lets the system run all other threads before this one.
+  package static func giveWay() { _ = nice(15) }
+}
+
 final class Semaphore: Sendable {
   private nonisolated(unsafe) let handle: UnsafeMutablePointer<sem_t>
 

@@ -36,8 +36,9 @@ public final class NodeDriver {
     public var turnMilliseconds: UInt64 = 10
     /// The logs of the store that peers may read besides those of the registry.
     public var sharedLogs = SharedLogs.some([])
-    /// Whether peers may read the stored drives that entries of the registry name.
+    /// Whether peers may read the drives that entries of the registry name. The node then keeps copies of them.
     public var sharesDrives = false
+    package var copies = CopyKeeper.Settings()
     public var name = NodeName(nearest: "")
     /// Name and version of the program.
     public var software = "hypertools"
@@ -186,12 +187,16 @@ public final class NodeDriver {
   public var nextDeadline: UInt64? {
     let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
     // After a failure, the base does nothing before the retry.
-    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline].compactMap { $0 }.min()
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, copies?.nextDeadline].compactMap { $0 }.min()
   }
 
   public func expire(at now: UInt64) {
     if let time = replicator.nextDeadline, time <= now { replicator.expire(at: now) }
-    for event in peers?.cards.expire(at: now) ?? [] { onEvent?(event) }
+    for event in peers?.cards.expire(at: now) ?? [] {
+      onEvent?(event)
+      copies?.membersChanged()
+    }
+    if copies?.expire(at: now) == true { committed(at: now) }
     if let time = retryTime, time <= now { return advance(at: now) }
     guard retryTime == nil, let order else { return }
     if order.advanceTime ?? .max <= now { advance(at: now) }
@@ -280,6 +285,7 @@ public final class NodeDriver {
     let own = order?.report()
     if let peers {
       peers.cards.noteWrites(at: now)
+      peers.copies.look(at: now)
       do {
         if try !peers.serve(own ?? notedNeeds()) { retryTime = retryTime ?? now + settings.turnMilliseconds }
       } catch {
@@ -344,8 +350,11 @@ public final class NodeDriver {
   /// How many connections the stage for peers has, if this is another stage.
   package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
 
-  /// The drives of the store that an entry of the registry names.
-  package func drivesOfEntries() throws -> Set<Fixed32> {
-    try Sharing(node: node, settings: settings).drivesOfEntries()
+  /// Nil in a stage that has no peers.
+  package var copies: CopyKeeper? { peers?.copies }
+
+  /// The drives of the store that an entry of the registry names, and those of the versions that it has.
+  package func servedDrives() throws -> Set<Fixed32> {
+    try Sharing(node: node, settings: settings).drivesOfEntries().union(copies?.drivesOfVersions ?? [])
   }
 }

@@ -1,8 +1,12 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
+import Hyperdrive
+import Registry
+import RegistryNode
 import Replication
 import ReplicationToolKit
 import StoreToolKit
@@ -18,6 +22,11 @@ final class DrivePeers {
   private let dht: DHTOptions
   private let keyPair: KeyPair
   private let timeoutMilliseconds: Int64
+  /// The version that is read, whose logs must not follow a later truncation.
+  private let version: ModelVersion?
+  private let lender: Lender
+  /// Whether the node of the store can fetch what the peers do not give.
+  private let hasNode: Bool
   private let named: [ServerArgument]
   /// The peers for the next part of the download.
   private var dials: Dials
@@ -26,7 +35,17 @@ final class DrivePeers {
   /// See ``ReplicationJob/obstacle``.
   var obstacle: () -> (any Error)? = { nil }
 
-  init(_ options: PeerOptions, _ store: Corestore, in storeDirectory: String) throws {
+  init(
+    _ options: PeerOptions, _ store: Corestore, in storeDirectory: String, drive: Fixed32, _ version: ModelVersion?,
+    _ member: StoreMember?
+  ) throws {
+    self.version = version
+    let own = member.map { member in { try member.link(options, writes: false) } }
+    lender = Lender(
+      drive,
+      nodes: [own].compactMap(\.self) + options.peers.map { peer in { try NodeLink([peer], options, persists: false) } }
+    )
+    hasNode = member != nil
     (named, dht) = (options.peers, options.dht)
     dials = Dials(named: named.map(\.peer))
     keyPair = try store.keyPair(named: "replicate")
@@ -57,7 +76,29 @@ final class DrivePeers {
 
   static let continuation = "what was fetched is kept: free some space, and run the same command again"
 
-  /// Fetches blocks of a log, and its newest head.
+  /// Fetches the list of files: that of the version, or else the newest.
+  ///
+  /// - Returns: whether peers have told of it.
+  func fetchList(of drive: Drive, _ text: String, searches: Bool) throws -> Bool {
+    if let pin = version?.list, try drive.hasList(at: pin) { return false }
+    do {
+      try fetchNewestList(of: drive, in: store, text)
+      // The peers may be behind the view, or have only a part.
+      if let pin = version?.list, try !drive.hasList(at: pin) { _ = try borrow(drive.log, .everything, text) }
+      // From now on, the store knows the log of contents, and can be read without peers.
+      if drive.log.length > 0 { _ = try drive.contents() }
+      return true
+    } catch var error as ToolError {
+      if error.status == .negative, !searches {
+        error.hints.append("another --peer may have it, or one that --dht NODES finds")
+      }
+      guard drive.log.length > 0, error.status == .temporary, version == nil else { throw error }
+      Messages.warning("\(error.message): reading version \(drive.version), which is stored here")
+      return false
+    }
+  }
+
+  /// Fetches blocks of a log, and its newest head. Nodes that lack them are asked to fetch them first.
   ///
   /// - Parameters:
   ///   - text: names the log in messages.
@@ -67,12 +108,50 @@ final class DrivePeers {
   func fetch(
     _ log: Hypercore, _ policy: DownloadPolicy, _ text: String, byteCount: UInt64? = nil, acceptsGaps: Bool = false
   ) throws {
+    do { try replicate(log, policy, text, byteCount: byteCount, acceptsGaps: acceptsGaps) } catch let error as ToolError
+    {
+      let mayHelp = error.status == .negative || error.status == .temporary && hasNode
+      guard mayHelp, policy != .head, try borrow(log, policy, text, byteCount: byteCount) else { throw error }
+    }
+  }
+
+  /// - Returns: whether the store has the blocks now.
+  private func borrow(
+    _ log: Hypercore, _ policy: DownloadPolicy, _ text: String, byteCount: UInt64? = nil
+  ) throws -> Bool {
+    func missing() throws -> [Range<UInt64>] {
+      guard case .ranges(let ranges) = policy else { return [] }
+      return try ranges.filter { try !log.has($0) }.map { try log.firstMissingBlock(in: $0)..<$0.upperBound }
+    }
+    var before = try missing()
+    while let node = lender.lend(before) {
+      if !node.isOfStore {
+        (failure, dials) = (nil, Dials(named: [node.server.peer]))
+        do {
+          try replicate(log, policy, text, byteCount: byteCount, acceptsGaps: false)
+          return true
+        } catch let error as ToolError where error.status == .negative {}
+      }
+      let after = try missing()
+      guard !after.isEmpty, after != before else { return after.isEmpty && node.isOfStore }
+      before = after
+    }
+    return false
+  }
+
+  private func replicate(
+    _ log: Hypercore, _ policy: DownloadPolicy, _ text: String, byteCount: UInt64?, acceptsGaps: Bool
+  ) throws {
     if let failure { throw failure }
+    guard !dials.addresses.isEmpty || !hasNode else { throw ToolError(.negative, "no peer of this node has \(text)") }
     let goal = ReplicationGoal(log, text: text, isExplicit: true, policy: policy)
     let job = ReplicationJob(
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
       timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), now: TransportLoop.now, byteCount: byteCount)
     job.isDownload = true
+    if let pin = version.map({ log.key == $0.drive ? $0.list : $0.contents }) {
+      job.replicator.core(log.discoveryKey)?.forkLimit = pin.fork
+    }
     (job.dials, job.obstacle) = (dials, obstacle)
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {
@@ -102,5 +181,25 @@ final class DrivePeers {
     }
     if let signal = Signals.termination { throw ExitCode(128 + signal) }
     dials = job.dials.continued
+  }
+}
+
+extension Drive {
+  /// Whether the store has the list of files that a version pins.
+  func hasList(at pin: ModelVersion.Pin) throws -> Bool {
+    do {
+      guard try log.has(0), try pin.isComparable(with: log) else { return false }
+      _ = try checkout(pin.length).files().collect()
+      return true
+    } catch LogError.blockNotAvailable { return false }
+  }
+
+  /// Whether the store has all files: of the state that a version pins, or else of the newest that it knows.
+  func isWhole(at pin: ModelVersion.Pin?) throws -> Bool {
+    guard try pin.map(hasList) ?? (log.length > 0 && log.contiguousLength == log.length) else { return false }
+    // An encrypted list tells nothing.
+    do {
+      return try checkout(pin?.length ?? version).files().collect().allSatisfy { try $0.content?.isStored() != false }
+    } catch is BeeError { return true }
   }
 }

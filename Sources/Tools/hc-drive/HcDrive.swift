@@ -11,6 +11,7 @@ struct HcDrive: ToolCommand {
     subcommands: [
       CreateCommand.self, ImportCommand.self, PutCommand.self, LinkCommand.self, RemoveCommand.self, ListCommand.self,
       CatCommand.self, GetCommand.self, InfoCommand.self, DiffCommand.self, VerifyCommand.self, FreeCommand.self,
-      ServeCommand.self,
+      ServeCommand.self, PublishCommand.self, PinCommand.self, VersionsCommand.self, TagCommand.self,
+      DeleteCommand.self,
     ])
 }

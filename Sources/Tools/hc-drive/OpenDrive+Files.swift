@@ -1,6 +1,7 @@
 import Corestore
 import Hypercore
 import Hyperdrive
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -36,9 +37,16 @@ extension Drive {
 extension OpenDrive {
   func warnOfLostFiles() throws { try drive.warnOfLostFiles(of: store) }
 
+  /// Whether large files may lie outside of the store alone. Not if other nodes count on its copy.
+  func allowsInPlace(_ location: StoreLocation) throws -> Bool {
+    guard try Pins(of: drive.log, in: store, directory: location.resolve().path).isHolder else { return true }
+    Messages.note("--in-place has no effect: the node of this store keeps a copy of the drive's versions")
+    return false
+  }
+
   /// The runs of a content's blocks that lie in files.
   func places(of content: Content) throws -> [FiledBlocks] {
-    try store.places(of: content.blob.blocks, in: drive.contents())
+    try content.places(in: store)
   }
 
   /// Whether an earlier download has left blocks in place in a folder into which files are now written without that.

@@ -46,7 +46,7 @@ extension OpenDrive {
 extension DrivePeers {
   /// Fetches the newest list of files. For a drive that this store writes and may have lost the end of, also learns
   /// where its contents end.
-  func fetchList(of drive: Drive, in store: Corestore, _ text: String) throws {
+  func fetchNewestList(of drive: Drive, in store: Corestore, _ text: String) throws {
     let finish = try WriteGuard(store).fetching([drive.log])
     // JavaScript peers have only those blocks of the list that they have read.
     try fetch(drive.log, .everything, text, acceptsGaps: true)

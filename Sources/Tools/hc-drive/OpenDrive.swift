@@ -2,6 +2,8 @@ import ByteCoding
 import Corestore
 import Hypercore
 import Hyperdrive
+import Registry
+import RegistryNode
 import Replication
 import StoreToolKit
 import ToolKit
@@ -13,18 +15,39 @@ struct OpenDrive {
   private let text: String
   private let peers: DrivePeers?
   private let lock: StoreLock?
+  /// Nil unless it was named as a model.
+  private(set) var model: FoundModel?
+  /// Nil unless a version of a model pins the files.
+  private(set) var version: VersionCheck?
 
-  /// Opens a drive to read it. With peers, first fetches its newest list of files from them.
+  init(_ drive: Drive, in store: Corestore, text: String) {
+    (self.drive, self.store, self.text, peers, lock) = (drive, store, text, nil, nil)
+  }
+
+  /// Opens a drive to read it. With peers, first fetches its newest list of files from them, or that of the version.
   ///
-  /// - Parameter isChanging: whether the store will be told where contents lie.
+  /// - Parameters:
+  ///   - isChanging: whether the store will be told where contents lie.
+  ///   - asksRegistry: whether the node of the store is asked for a drive that is not named as a model, too.
+  ///   - ignoresPin: whether a model stands for the newest state of its drive.
   init(
-    reading options: DriveOptions, _ peers: PeerOptions? = nil, at version: UInt64? = nil, isChanging: Bool = false
+    reading options: DriveOptions, _ peers: PeerOptions? = nil, at version: UInt64? = nil, isChanging: Bool = false,
+    asksRegistry: Bool = false, ignoresPin: Bool = false
   ) throws {
     let reference = options.drive
-    let peers = try peers?.completed(for: reference)
-    let key = try reference.key(in: options.location, asking: peers)
+    var peers = try peers?.completed(for: reference)
+    let model = try reference.model(in: options.location, asking: peers)
+    let key = try model?.drive ?? reference.key(in: options.location)
+    let pinned = ignoresPin || version != nil ? nil : model?.pinned
+    if version != nil, let pinned = model?.pinned {
+      Messages.warning("nothing pins these files: --at names a state of the drive, and not \(pinned.text)")
+    }
     let searches = try peers?.searches(for: reference) == true || peers?.searchesLostEnd(of: key, options) == true
-    let hasPeers = searches || peers?.peers.isEmpty == false
+    let member =
+      try peers != nil && (model != nil || asksRegistry)
+      ? StoreMember.lending(key, pinned?.version, options.location) : nil
+    if let member, let named = peers, named.peers.isEmpty { peers?.peers = try member.peers(named.dht) }
+    let hasPeers = searches || peers?.peers.isEmpty == false || member != nil
     store =
       try hasPeers
       ? options.location.open(create: true) : isChanging ? options.location.open() : options.location.openDrives()
@@ -33,38 +56,35 @@ struct OpenDrive {
         .negative, "the store does not have the drive \(reference.text)",
         hint: "`hc-drive get --peer KEY@ADDRESS \(Remedy.word(reference.text))` fetches it; --dht NODES finds peers")
     }
-    text = reference.text
-    lock = nil
+    (text, lock, self.model) = (reference.text, nil, model)
     let drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
+    // The nodes have the files of a version that this store has published and given up.
+    let needsPeers = try pinned != nil || !drive.isOwn || store.isInDoubt(about: drive.log)
     var isNewest = false
-    if let peers, try !peers.peers.isEmpty || searches && (!drive.isOwn || store.isInDoubt(about: drive.log)) {
-      let found = try DrivePeers(peers, store, in: options.location.resolve().path)
+    if let peers, !peers.peers.isEmpty || hasPeers && needsPeers {
+      let found = try DrivePeers(peers, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
       self.peers = found
-      if searches { try found.search(for: key, text) }
-      do {
-        try found.fetchList(of: drive, in: store, text)
-        isNewest = true
-        // From now on, the store knows the log of contents, and can be read without peers.
-        if drive.log.length > 0 { _ = try drive.contents() }
-      } catch var error as ToolError {
-        if error.status == .negative, !searches {
-          error.hints.append("another --peer may have it, or one that --dht NODES finds")
-        }
-        guard drive.log.length > 0, error.status == .temporary else { throw error }
-        Messages.warning("\(error.message): reading version \(drive.version), which is stored here")
+      if searches, try pinned.map({ try !drive.isWhole(at: $0.version.list) }) ?? true {
+        try found.search(for: key, text)
       }
+      isNewest = try found.fetchList(of: drive, text, searches: searches)
     } else {
       self.peers = nil
     }
     guard drive.log.length > 0 || drive.isOwn else { throw DriveError.nothingKnown }
     do {
-      let chosen = try Self.choose(version, reference, of: drive)
+      if let pin = pinned?.version.list, try !pin.isComparable(with: drive.log) {
+        throw LogError.blockNotAvailable(index: pin.length, length: drive.log.length)
+      }
+      let chosen =
+        try pinned.map { try drive.checkout($0.version.list.length) } ?? Self.choose(version, reference, of: drive)
       if drive.log.contiguousLength < drive.log.length {
         // Blocks that only other versions need may be missing.
         var files = try chosen.files()
         while try files.next() != nil {}
       }
       self.drive = chosen
+      self.version = try pinned.map { try VersionCheck($0, chosen) }
     } catch LogError.blockNotAvailable {
       // Not every verb has the option.
       let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(Remedy.word(text))`" : "--peer KEY@ADDRESS"
@@ -154,7 +174,7 @@ struct OpenDrive {
     if case .blocks(let blocks) = try content.part(range) { try fetch(blocks) }
   }
 
-  private func fetch(_ blocks: [Range<UInt64>], byteCount: UInt64? = nil) throws {
+  func fetch(_ blocks: [Range<UInt64>], byteCount: UInt64? = nil) throws {
     guard let peers else { return }
     let contents = try drive.contents()
     let missing = try blocks.filter { try !$0.isEmpty && !contents.has($0) }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Corestore
 import Hypercore
 import JSON
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -50,6 +51,7 @@ struct ClearCommand: ParsableCommand {
       }
       return (blocks, try target.storedBlockCount(in: blocks))
     }
+    try Pins(of: target, in: store, directory: location.resolve().path).check(deleting: blocks)
     if !dryRun {
       if count > 0 { try confirmation.ask("delete \(counted(count, "block")) of \(log.text) from this store") }
       try store.free([blocks], of: target)

@@ -2,6 +2,7 @@ import ArgumentParser
 import Corestore
 import Hypercore
 import JSON
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -26,6 +27,9 @@ struct TruncateCommand: ParsableCommand {
   func run() throws {
     let store = try location.open()
     let target = try log.findToChange(in: store, at: location)
+    if length < target.length {
+      try Pins(of: target, in: store, directory: location.resolve().path).check(deleting: length..<target.length)
+    }
     let shown = try !dryRun && confirmation.isNeeded ? store.read { target.length } : nil
     if let shown, length < shown {
       try confirmation.ask("drop \(shown - length) of \(counted(shown, "block")) of \(log.text), here and at all peers")

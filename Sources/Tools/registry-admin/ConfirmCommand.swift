@@ -35,7 +35,9 @@ struct ConfirmCommand: ParsableCommand {
   private func confirm(_ node: RegistryNode) throws -> [Fixed32] {
     guard !writers.isEmpty else {
       // A program that knows the newest operation knows all others.
-      return try node.membersInDoubt(about: .reindex)?.members.map(\.key) ?? []
+      let isRegistry = (try? node.records.definition().isRegistry) != false
+      let doubt = try isRegistry ? node.membersInDoubt(about: .noteCopies) : node.membersInDoubt(about: .reindex)
+      return doubt?.members.map(\.key) ?? []
     }
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key))
     guard let local = node.localKey, members.contains(local) else { throw AutobaseError.notWritable }

@@ -49,8 +49,14 @@ struct RPCServe: ToolCommand {
 
   @Flag(
     name: .customLong("drives"),
-    help: "Also give the drives of the registry's entries to peers, as far as the store has them.")
+    help: "Also keep copies of the files of the registry's models, and give them to peers.")
   var sharesDrives = false
+
+  @Option(
+    name: .customLong("keep"),
+    help: ArgumentHelp("With --drives: keep no more of the files of models than this, such as 200G.", valueName: "size")
+  )
+  var keptSize: SizeArgument?
 
   @Option(
     name: .customLong("exec"),
@@ -140,6 +146,7 @@ struct RPCServe: ToolCommand {
     if !(0...1_000_000 ~= acknowledgeThreshold) {
       throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
     }
+    if keptSize != nil, !sharesDrives { throw ValidationError("--keep needs --drives") }
     if callsOnly { try validateStage() }
     if keyFile != nil {
       if http.listen != nil { throw ValidationError("only one of --http and --key-file can be given") }
@@ -159,7 +166,7 @@ struct RPCServe: ToolCommand {
     let foreign: [(isGiven: Bool, option: String, stage: NodeStage)] = [
       (!peers.isEmpty, "--peer", .peers), (dht.isOnCommandLine, "--dht", .peers), (name != nil, "--name", .peers),
       (!shared.isEmpty, "--share", .peers), (listen.contains { $0.address == .dht }, "--listen dht", .peers),
-      (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
+      (keptSize != nil, "--keep", .peers), (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
       (acknowledgeThreshold != 4, "--ack-threshold", .order),
     ]
     guard let (_, option, stage) = foreign.first(where: \.isGiven) else { return }
@@ -209,7 +216,7 @@ struct RPCServe: ToolCommand {
     var settings = NodeDriver.Settings.forTool
     settings.acknowledging.intervalMilliseconds = UInt64(acknowledgeInterval.milliseconds)
     settings.acknowledging.threshold = UInt64(acknowledgeThreshold)
-    settings.sharesDrives = sharesDrives
+    (settings.sharesDrives, settings.copies.limit) = (sharesDrives, keptSize.map { UInt64($0.bytes) })
     if let name { settings.name = name }
     return settings
   }

@@ -27,6 +27,12 @@ package protocol BlockTaker {
   func take(_ block: StoredBlock) throws -> FiledBlocks?
   /// Called after the last block of a transaction.
   func didTake() throws
+  /// A block that it has taken, if it still has the bytes: the file may not have them yet.
+  func waitingBlock(_ index: UInt64) -> [UInt8]?
+}
+
+extension BlockTaker {
+  package func waitingBlock(_ index: UInt64) -> [UInt8]? { nil }
 }
 
 extension BlockReceiver: BlockTaker {

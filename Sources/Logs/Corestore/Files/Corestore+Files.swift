@@ -21,6 +21,12 @@ extension Corestore {
     storage.files.arrived = [:]
   }
 
+  package func endReceiving(with receiver: some BlockTaker & AnyObject) {
+    guard let storage = context.storage as? SQLiteStorage else { return }
+    storage.files.receivers.removeAll { $0.receiver as AnyObject === receiver }
+    storage.files.arrived = [:]
+  }
+
   /// A file that has blocks of a log which are not in the store.
   public struct OutsideFile: Sendable, Hashable {
     /// The absolute path.

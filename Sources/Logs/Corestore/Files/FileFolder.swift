@@ -83,6 +83,17 @@ package struct FileFolder: Sendable {
     return part
   }
 
+  /// Makes a part with its size, for others to write.
+  package func reservePart(_ name: String, _ byteCount: UInt64) throws {
+    let isNew = Room.taken(by: path(name)) == 0
+    let part = try openPart(name)
+    do { try StoreError.telling("write", path(name)) { try part.closeAfter { try part.reserve(byteCount) } } } catch {
+      // What was reserved before the disk was full would keep it so.
+      if isNew { unlink(path(name)) }
+      throw error
+    }
+  }
+
   package func make() throws {
     guard access(path, F_OK) != 0 else { return }
     var status = stat()
@@ -117,7 +128,7 @@ package struct FileFolder: Sendable {
   /// Waits until the names are on disk.
   package func sync() throws { try SQLiteStorage.sync(directory: path) }
 
-  static func remove(_ path: String) throws {
+  package static func remove(_ path: String) throws {
     forgetDamage(path)
     try StoreError.telling("remove", path) { try FileDescriptor.call(ignoring: [ENOENT]) { unlink(path) } }
   }

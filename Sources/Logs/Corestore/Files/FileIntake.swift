@@ -1,7 +1,7 @@
 package import ByteCoding
 import Glibc
 package import Hypercore
-import HypercoreCrypto
+package import HypercoreCrypto
 import Pipelines
 package import SystemPackage
 
@@ -115,8 +115,8 @@ package final class FileIntake {
   // MARK: Reading
 
   /// The leaves of a file that stays where it is.
-  package func leaves(of source: Source) throws -> [Leaf] {
-    guard let leaves = try scan(source, nil, { _, _ in true }) else { throw Self.shrunk(source) }
+  package func leaves(of source: Source, _ hash: SHA256? = nil) throws -> [Leaf] {
+    guard let leaves = try scan(source, hash, { _, _ in true }) else { throw Self.shrunk(source) }
     return leaves
   }
 

@@ -60,6 +60,9 @@ extension SQLiteStorage {
     guard let table = try fileTable(), let place = try table.place(of: index, in: area),
       let leaf = try node(2 * index, in: area), leaf.size <= UInt64(Hypercore.maximumBlockSize)
     else { return nil }
+    for (wanted, receiver) in files.receivers where wanted == area {
+      if let bytes = receiver.waitingBlock(index) { return bytes }
+    }
     switch files.reader.read(leaf, in: place) {
     case .block(let bytes): return bytes
     case .missing: return nil

@@ -15,7 +15,10 @@ extension Corestore {
   /// - Returns: false when the database keeps the space, for later blocks.
   @discardableResult
   package func free(_ ranges: [Range<UInt64>], of log: Hypercore) throws -> Bool {
-    guard let storage = context.storage as? SQLiteStorage else { return true }
+    guard let storage = context.storage as? SQLiteStorage else {
+      try write { for range in ranges { try log.clear(range) } }
+      return true
+    }
     try deletesInPlace()
     let pages = try FreePages(storage)
     /// Runs transactions that each delete at most so many files or blocks, until one finds nothing.

@@ -18,6 +18,13 @@ package struct Room {
     return UInt64(disk.f_bavail) * UInt64(disk.f_frsize)
   }
 
+  /// The bytes that a node may fill with copies. A twentieth of the disk stays for its database, but 8 MiB to 1 GiB.
+  package static func spare(_ path: String) -> UInt64? {
+    var disk = statvfs()
+    guard let free = free(path), statvfs(path, &disk) == 0 else { return nil }
+    return free - min(free, max(8 << 20, min(1 << 30, UInt64(disk.f_blocks) * UInt64(disk.f_frsize) / 20)))
+  }
+
   /// The bytes that a file takes on its disk; 0 when there is none.
   package static func taken(by path: String) -> UInt64 {
     var status = stat()

@@ -11,7 +11,7 @@ extension CoreReplicator {
     guard settings.followsForks, downloadPolicy != .none || !asks.isEmpty else { return }
     let able = peers.filter {
       $0.isActive && $0.hasSynced && $0.pause == nil && $0.remote.uploading && $0.remote.length > 0
-        && $0.remote.fork > max(state.fork, $0.unprovenFork) && $0.requests.hasRoom
+        && $0.remote.fork > max(state.fork, $0.unprovenFork) && $0.remote.fork <= forkLimit && $0.requests.hasRoom
     }
     if let best = able.max(by: { $0.remote.fork < $1.remote.fork }), best.remote.fork > reorg?.fork ?? state.fork {
       reorg = ReorgSearch(peer: best, fork: best.remote.fork, isAsked: true, time: now)

@@ -30,6 +30,8 @@ public final class CoreReplicator {
   }
   /// Called when data from peers has changed the log: it has grown, got blocks, followed a fork, or was frozen.
   public var onChange: (() -> Void)?
+  /// The highest fork to follow.
+  package var forkLimit = UInt64.max
   var onUnreadableBlock: (() -> Void)?
   /// The peers, in the order in which they were added.
   public private(set) var peers: [CorePeer] = []

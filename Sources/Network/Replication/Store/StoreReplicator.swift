@@ -35,6 +35,8 @@ public final class StoreReplicator {
   public let settings: StoreReplicationSettings
   /// Decides whether a peer may open a stored log that is not in use. If nil, every peer may.
   public var admits: ((ReplicationStream, Fixed32) -> Bool)?
+  /// Decides whether a log in use is offered on a connection. A peer may still ask for it.
+  package var offers: (Fixed32, ReplicationStream) -> Bool = { _, _ in true }
   /// Returns the topic for an identifier that a peer has asked for and that is not in ``topics``.
   public var onUnknownTopic: ((ReplicationStream, Fixed32) -> WakeupTopic?)?
   /// Called when a connection was added or removed.
@@ -76,7 +78,7 @@ public final class StoreReplicator {
     let stream = ReplicationStream(
       self, carrier: carrier, role: role, handshakeHash: handshakeHash, remotePublicKey: remotePublicKey)
     streams.append(stream)
-    for core in sorted(cores.values) where core.isActive { stream.open(core) }
+    for core in sorted(cores.values) where core.isActive { offer(core.log.discoveryKey, on: stream) }
     for topic in topics.values.sorted(by: { $0.identifier < $1.identifier }) where topic.isActive { stream.open(topic) }
     onStream?(stream)
     return stream
@@ -112,8 +114,13 @@ public final class StoreReplicator {
     // yet would close the channel, and miss later blocks.
     core.replicator.isDownloading = true
     touch(core)
-    if !wasActive || policy != .none { for stream in streams { stream.open(core) } }
+    if !wasActive || policy != .none { for stream in streams { offer(log.discoveryKey, on: stream) } }
     return core.replicator
+  }
+
+  /// Opens the channel of a log in use, if ``offers`` allows it.
+  package func offer(_ discoveryKey: Fixed32, on stream: ReplicationStream) {
+    if let core = cores[discoveryKey], offers(discoveryKey, stream) { stream.open(core) }
   }
 
   /// Offers rejected logs again on all connections, and resets their delays. Call this when the other sides may

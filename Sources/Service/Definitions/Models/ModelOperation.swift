@@ -45,6 +45,19 @@ package enum ModelOperation: Sendable, Hashable {
 
   /// The branch that an entry's drive follows.
   package static let main = "main"
+  /// The method that takes these operations.
+  package static let method = "change-model"
+
+  /// Why nodes refuse a text as the name of a new branch or tag; nil when they do not.
+  package static func flaw(ofRef text: String) -> String? {
+    let isPlain =
+      text.utf8.allSatisfy { $0 < 128 } && text.allSatisfy { $0.isLetter || $0.isNumber || "._-/".contains($0) }
+    guard isPlain, (1...128).contains(text.utf8.count), text.first != "-" else {
+      return "name of a branch or tag has 1 to 128 letters, digits and . _ - /, and does not begin with -"
+    }
+    return text.count >= 12 && text.allSatisfy(\.isHexDigit)
+      ? "name \(text) would be taken for the id of a version" : nil
+  }
 
   case putVersion(name: String, version: [UInt8])
   case moveRefs(name: String, [Move])

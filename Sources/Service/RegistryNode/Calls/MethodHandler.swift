@@ -44,6 +44,11 @@ enum MethodHandler: Sendable {
         throw RegistryFailure.refused("There already is an entry \(names.newName)", code: "NAME_TAKEN")
       }
       entry.name = names.newName
+      if try RecordCollection.entries.flaw(of: entry.value) == nil && batch.renamesAsModel(names.name) {
+        try batch.append(.renameModel(name: names.name, newName: names.newName))
+        batch.ticket = nil
+        return
+      }
       try batch.appendEach([
         Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value),
       ])
@@ -62,6 +67,20 @@ enum MethodHandler: Sendable {
       return ListResponse(try service.page(request.query, for: call) { Entry($0).map(request.wants) == true }).encoded()
     },
   ]
+
+  /// The method of the registry that takes an operation about versions.
+  static let changeModel = writing(looksAtRecords: true) { (batch, operation: ModelOperation) in
+    switch operation {
+    case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", code: "BAD_REQUEST")
+    case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
+    case .moveRefs(_, let moves):
+      for move in moves where move.expected == nil {
+        try ModelOperation.flaw(ofRef: move.ref).map { throw RegistryFailure.refused("The \($0)", code: "BAD_REQUEST") }
+      }
+    case .deleteVersion, .renameModel: break
+    }
+    try batch.append(operation)
+  }
 
   init(_ method: DatabaseMethod, of definition: Definition) {
     switch method {

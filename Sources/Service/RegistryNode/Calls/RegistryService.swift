@@ -198,7 +198,9 @@ public final class RegistryService {
     if let handler = MethodHandler.common[call.method], call.method != "node-status" || describe != nil {
       return handler
     }
-    let (definition, ofRegistry) = (try node.definition(), MethodHandler.registry[call.method])
+    let (definition, ofRegistry) = (
+      try node.definition(), call.method == ModelOperation.method ? .changeModel : MethodHandler.registry[call.method]
+    )
     if definition.isRegistry, let ofRegistry { return ofRegistry }
     if call.method == DatabaseMethod.describe.name, node.base.info.members == 0 {
       throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")

@@ -62,7 +62,7 @@ package struct WriteBatch {
       switch operation {
       case .change(let change): targets.insert(try change.target())
       case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
-      case .program: return try flush()
+      case .program, .model: return try flush()
       default: break
       }
     }
@@ -106,6 +106,26 @@ package struct WriteBatch {
     try rule.check(changes, in: node.records)
     waiting.append(.program(program, request: request))
     issueTicket()
+  }
+
+  /// Adds an operation about versions, which must hold as the view is now.
+  mutating func append(_ operation: ModelOperation) throws {
+    try doubt(about: operation.kind).map { throw RegistryFailure($0) }
+    try flush()
+    try ModelRule(node.records).check(operation)
+    waiting.append(.model(operation))
+    issueTicket()
+  }
+
+  /// Whether an entry must be renamed by the operation that takes its versions along. Another node may be adding the
+  /// first one, so that is used for all entries once the registry has versions.
+  mutating func renamesAsModel(_ name: String) throws -> Bool {
+    let notes = ModelNotes(node.records.bee)
+    return try !notes.isEmpty() && (notes.has(name) || doubt(about: .renameModel) == nil)
+  }
+
+  private func doubt(about operation: ModelOperation.Kind) throws -> MembersInDoubt? {
+    service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation)
   }
 
   private mutating func issueTicket() {

@@ -51,6 +51,11 @@ extension RegistryNode {
     try membersInDoubt(about: operation.rawValue, operation.name, except: lost, card: nil)
   }
 
+  /// The operations about versions came together, and are the newest.
+  package func membersInDoubt(about operation: ModelOperation.Kind) throws -> MembersInDoubt? {
+    try membersInDoubt(about: ModelOperation.Kind.noteCopies.rawValue, operation.name, except: [], card: nil)
+  }
+
   private func membersInDoubt(
     about operation: UInt64, _ name: String, except absent: Set<Fixed32>, card: ((Fixed32) throws -> NodeCard?)?
   ) throws -> MembersInDoubt? {

@@ -16,6 +16,7 @@ final class PeerPart {
   var onRejection: (Fixed32) -> Void = { _ in }
 
   let cards: CardKeeper
+  let copies: CopyKeeper
   private(set) var wanted: [WantedCore] = []
   private(set) var fetching: Set<FetchedBlock> = []
 
@@ -39,16 +40,26 @@ final class PeerPart {
     self.replicator = replicator
     self.cards = cards
     sharing = Sharing(node: node, settings: settings)
+    copies = CopyKeeper(sharing, replicator, cards)
     topic = WakeupTopic(secret: node.base.key)
   }
 
   func start() {
-    replicator.admits = { [unowned self] _, discoveryKey in admits(discoveryKey) }
-    replicator.onStream = { [weak self] in self?.foreignPeers.forget($0) }
-    replicator.onPeer = { [unowned self] stream, _, change in
+    replicator.admits = { [unowned self] in admits($1, on: $0) }
+    replicator.offers = { [unowned self] in copies.logs.offers($0, on: $1) }
+    replicator.onStream = { [weak self] stream in
+      self?.foreignPeers.forget(stream)
+      if stream.isClosed { self?.copies.closed(stream) }
+    }
+    replicator.onPeer = { [unowned self] stream, core, change in
       if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection(key) }
       guard change == .opened else { return }
       foreignPeers.opened(on: stream)
+      let role = wanted.first { $0.key == core.log.key }?.role
+      guard role != nil || isOfRegistry(core.log) else {
+        return copies.heard(of: core.log.discoveryKey, on: stream, isStored: true)
+      }
+      if role == .writer, copies.logs.isNode(at: stream) { copies.membersChanged() }
       // A new peer may know of a longer log, which shows how far behind this node is.
       onNews()
     }
@@ -146,11 +157,14 @@ final class PeerPart {
   }
 
   /// Whether a peer may read a stored log: it belongs to the registry, or the settings share it.
-  private func admits(_ discoveryKey: Fixed32) -> Bool {
-    if sharing.settings.sharedLogs.contains(discoveryKey) { return true }
-    guard let log = try? node.store.get(discoveryKey: discoveryKey, isReadOnly: true) else { return false }
-    defer { log.close() }
-    if isOfRegistry(log) || sharing.sharesAsDrive(log) { return true }
+  private func admits(_ discoveryKey: Fixed32, on stream: ReplicationStream) -> Bool {
+    let log = try? node.store.get(discoveryKey: discoveryKey, isReadOnly: true)
+    defer { log?.close() }
+    if let log, isOfRegistry(log) { return true }
+    copies.heard(of: discoveryKey, on: stream, isStored: log?.length ?? 0 > 0)
+    if sharing.settings.sharedLogs.contains(discoveryKey) || copies.shares(discoveryKey) { return true }
+    guard let log else { return false }
+    if sharing.sharesAsDrive(log) { return true }
     if refused.insert(log.key).inserted { onEvent(.refusedLog(log.key)) }
     return false
   }
@@ -205,6 +219,7 @@ final class PeerPart {
         waits: status.waits.map { "\($0)" })
     }
     live.nodes = cards.nodes(at: now)
+    live.copies = copies.status(at: now)
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
     }

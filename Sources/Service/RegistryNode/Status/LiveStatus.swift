@@ -86,6 +86,8 @@ public struct LiveStatus: Sendable {
   var standstill: UInt64?
   /// Why the node cannot apply the next operation.
   var programProblem: String?
+  /// Nil while the registry has no versions, and the node follows no drives.
+  package var copies: CopyStatus?
 
   /// What keeps the node from all its work.
   var obstacles: [NodeWait] {

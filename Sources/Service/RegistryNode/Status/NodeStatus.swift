@@ -39,6 +39,7 @@ public struct NodeStatus: Sendable {
     waits += membershipWaits(try node.admission(name), name) + baseWaits(name) + replicationWaits(name)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
+    waits += live?.copies?.waits ?? []
     memberProblems = Attendance(self).problems(name)
   }
 

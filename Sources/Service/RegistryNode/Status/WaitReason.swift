@@ -10,6 +10,7 @@ extension NodeStatus {
     case foreignBlock = "foreign-block"
     case viewBlocks = "view-blocks"
     case fastForward = "fast-forward"
+    case copies, files
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
 
@@ -29,9 +30,9 @@ extension NodeStatus {
     package var gravity: Gravity {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull: .stopsService
-      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock: .needsOperator
+      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies: .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers:
+        .fastForward, .dht, .peers, .files:
         .harmless
       }
     }

@@ -42,7 +42,7 @@ package struct Dials {
 
   subscript(address: PeerAddress) -> DialledPeer? { peers.first { $0.address == address } }
 
-  var addresses: [PeerAddress] { peers.map(\.address) }
+  package var addresses: [PeerAddress] { peers.map(\.address) }
 
   /// The dials for the next part of a download, which remember the peers that are worth waiting for.
   package var continued: Dials {

@@ -52,20 +52,23 @@ package struct ReplicationGoal {
       ranges = wanted.map { $0.clamped(to: 0..<length) }
     }
     guard let range = try ranges.first(where: { try !log.has($0) }) else { return nil }
-    let missing = try firstMissing(in: range)
+    let missing = try log.firstMissingBlock(in: range)
     return "block \(missing) is missing"
   }
 
   /// Whether a peer has truncated the log to nothing. An empty log has no proof, so this store keeps its blocks.
   package func isEmptied(_ remote: RemoteLog) -> Bool { remote.hasEmptied(log) }
+}
 
-  private func firstMissing(in range: Range<UInt64>) throws -> UInt64 {
-    if range.lowerBound == 0 { return try min(log.firstMissingBlock(), range.upperBound - 1) }
+extension Hypercore {
+  /// Call it for a range that is not complete.
+  package func firstMissingBlock(in range: Range<UInt64>) throws -> UInt64 {
+    if range.lowerBound == 0 { return try min(firstMissingBlock(), range.upperBound - 1) }
     // Bisect: the first half that is incomplete contains the first missing block.
     var range = range
     while range.count > 1 {
       let middle = range.lowerBound + UInt64(range.count) / 2
-      range = try log.has(range.lowerBound..<middle) ? middle..<range.upperBound : range.lowerBound..<middle
+      range = try has(range.lowerBound..<middle) ? middle..<range.upperBound : range.lowerBound..<middle
     }
     return range.lowerBound
   }

@@ -35,8 +35,10 @@ struct CatCommand: ParsableCommand {
       }
       part = bytes
       try open.fetch(part, of: file)
-    } else if try open.hasPeers && !content.isStored() {
-      try fetch()
+      try open.version?.checkTree(of: open)
+    } else {
+      if try open.hasPeers && !content.isStored() { try fetch() }
+      try open.version?.check([file], of: open)
     }
     let output = Output.standard()
     do {

@@ -3,6 +3,7 @@ import Corestore
 import Hypercore
 import Hyperdrive
 import JSON
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -25,7 +26,7 @@ struct FreeCommand: ParsableCommand {
     let directory = try drive.location.resolve().path
     let room = Room(store: directory)
     if !dryRun { room.useReserve() }
-    let open = try OpenDrive(reading: drive, isChanging: !dryRun)
+    let open = try OpenDrive(reading: drive, isChanging: !dryRun, ignoresPin: true)
     let log = try open.drive.contents()
     if all, open.drive.isOwn, !dryRun {
       throw ToolError(
@@ -33,12 +34,16 @@ struct FreeCommand: ParsableCommand {
         hint: "`hc-drive rm` and `free` without --all delete what is not needed")
     }
     // No version lists the blocks of a running import yet.
-    let locks = try dryRun ? [] : [StoreLock(writing: directory), StoreLock(moving: log.key, in: directory)]
+    let locks = try dryRun ? nil : (StoreLock(writing: directory), LogLock(log.key, in: directory))
     defer { withExtendedLifetime(locks) {} }
     // Files outside of the store stay as they are.
     let outside = try log.filedBlocks().filter { !$0.file.isOwned }.map(\.blocks)
-    let unused = try all && outside.isEmpty ? [] : open.drive.unusedBlocks()
-    let stored = (outside + (all ? [] : unused.gaps(upTo: log.length))).gaps(upTo: log.length)
+    let pins = try Pins(of: log, in: open.store, directory: directory)
+    let pinned = try pins.blocks()
+    let unused =
+      try all && outside.isEmpty
+      ? [] : (open.drive.unusedBlocks().gaps(upTo: log.length) + pinned).gaps(upTo: log.length)
+    let stored = (outside + pinned + (all ? [] : unused.gaps(upTo: log.length))).gaps(upTo: log.length)
     let (count, size) = try open.store.read { try Self.measure(stored, of: log) }
     let amount = "\(counted(count, "block")), \(SizeArgument.text(size))"
     if !dryRun {
@@ -47,6 +52,7 @@ struct FreeCommand: ParsableCommand {
       try free(stored + unused, of: log, in: open.store)
       room.makeReserve()
     }
+    if !pinned.isEmpty { Messages.note("the files of \(counted(pins.versions.count, "version")) of the registry stay") }
     let output = Output.standard()
     if options.json {
       try output.line(["blocks": .integer(Int64(count)), "size": .integer(Int64(size))])
@@ -69,7 +75,7 @@ struct FreeCommand: ParsableCommand {
   }
 
   private func free(_ ranges: [Range<UInt64>], of log: Hypercore, in store: Corestore) throws {
-    let parts = LargeFiles.partPrefix(log)
+    let parts = FileFolder.partPrefix(log)
     try store.removeUnusedFiles { $0.hasPrefix(FileFolder.copyPrefix) || $0.hasPrefix(parts) }
     let files = Set(try ranges.flatMap { try store.places(of: $0, in: log) }.filter(\.file.isOwned).map(\.file.path))
     if try !store.free(ranges, of: log) {

@@ -47,6 +47,7 @@ struct GetCommand: ParsableCommand {
 
   func run() throws {
     let open = try openDrive()
+    open.model?.warnIfUnpinned()
     let place = try open.path(path, drive.drive)
     var files = try open.drive.files(in: place).collect()
     if place != .root, let file = try open.drive.file(place) { files.append(file) }
@@ -73,6 +74,7 @@ struct GetCommand: ParsableCommand {
       try delete()
       _ = try writer.write(files, nil)
     } else {
+      let inPlace = try inPlace && open.allowsInPlace(drive.location)
       let download = FolderDownload(open: open, target: target, writer: writer, inPlace: inPlace)
       try download.run(files, deleting: deletes ? (others, delete) : nil)
     }
@@ -113,7 +115,7 @@ struct GetCommand: ParsableCommand {
   }
 
   private func checkInPlace(_ open: OpenDrive) throws {
-    if open.drive.isOwn {
+    if open.drive.isOwn, open.version == nil {
       throw ToolError(
         .refused, "this store writes the drive, so others rely on its copy",
         hint: "`hc-drive import --in-place FOLDER DRIVE` makes the store use the files that the drive came from")

@@ -39,41 +39,29 @@ struct ImportCommand: ParsableCommand {
     try FolderSource.check(folder)
     if inPlace, drive.encryptionKey != nil { throw ToolError.encryptedInPlace }
     let open = try dryRun ? OpenDrive(reading: drive) : OpenDrive(writing: drive)
-    let table = StampTable(open.drive)
     let exclusions = Exclusions(choice, in: folder)
-    let source = try FolderSource(folder, exclusions, table, followsLinks: followsLinks)
+    let source = try FolderSource(folder, exclusions, StampTable(open.drive), followsLinks: followsLinks)
     exclusions.tell("leaving out")
     if deletes, !allowsEmpty, source.files.isEmpty, try !open.drive.members().isEmpty {
       throw ToolError(
         .refused, "\(folder) has no files, so --delete would remove all files of the drive",
         hint: "check that its disk is mounted; --allow-empty removes them")
     }
-    let contents = try dryRun ? nil : ContentStore(open)
-    contents?.intake.onRead = source.didRead
-    let keeper = FolderImport(source: source, open: open, contents: contents, inPlace: inPlace)
-    try keeper.makeRoom()
-    var mirror = MirrorOptions()
-    mirror.removes = deletes
-    mirror.fitsDisks = true
-    mirror.isOneChange = true
-    mirror.isDryRun = dryRun
-    // Nothing has changed until the version is signed.
-    var steps: [MirrorStep] = []
-    try open.drive.mirror(source, mirror, keeper: keeper) { steps.append($0) }
+    let job = FolderImport(
+      source: source, open: open, contents: try dryRun ? nil : ContentStore(open),
+      inPlace: try inPlace && open.allowsInPlace(drive.location))
+    let steps = try job.run(deletes: deletes)
     let output = Output.standard()
-    for step in steps where step.kind == .remove || !source.vanished.contains(step.path) {
-      try output.write(step, options)
-    }
+    for step in steps { try output.write(step, options) }
     try output.flush()
     if let first = source.vanished.min() {
       let more = source.vanished.count > 1 ? " and \(source.vanished.count - 1) more" : ""
       Messages.warning("\(folder)\(first)\(more) vanished during the import")
     }
     warn(of: source.outwardLinks)
-    guard let contents else { return }
+    guard !dryRun else { return }
     if !options.json { Messages.note("version \(open.drive.version)") }
-    try table.note(source.stamps.filter { !source.vanished.contains($0.key) })
-    try contents.finish()
+    try job.finish()
   }
 
   private func warn(of links: [DrivePath]) {

@@ -5,12 +5,46 @@ import ToolKit
 
 struct VerifyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "verify", abstract: "Check all blocks and entries of a drive that are stored here.")
+    commandName: "verify",
+    abstract: "Check what is stored here of a drive, or whether a folder is a version of a model.")
 
   @OptionGroup var version: VersionOptions
+  @OptionGroup var options: OutputOptions
+  @OptionGroup var peers: PeerOptions
+  @OptionGroup var choice: FileChoice
   @OptionGroup var drive: DriveOptions
 
+  @Argument(help: "The folder to compare with model:NAME[@VERSION].", completion: .directory)
+  var folder: String?
+
+  func validate() throws {
+    guard folder == nil else {
+      if version.version != nil { throw ValidationError("--at names no version of a model: write model:NAME@VERSION") }
+      return
+    }
+    if options.json || !(peers.peers + peers.servers).isEmpty || peers.view != nil
+      || !(choice.excluded + choice.included).isEmpty
+    {
+      throw ValidationError("--json, --peer, --server, --view, --exclude and --include need a folder to compare")
+    }
+  }
+
+  private func compare(_ folder: String) throws {
+    guard let model = try drive.drive.model(in: drive.location, asking: peers.completed(for: drive.drive)) else {
+      throw ToolError(
+        .usage, "only a version of a model is compared with a folder: write model:NAME",
+        hint: "`hc-drive get --dry-run --delete DRIVE -o FOLDER` says what differs from any drive")
+    }
+    guard let pinned = model.pinned else {
+      throw ToolError(
+        .negative, "nothing pins the files of \(model.name): it has no version",
+        hint: SignedRegistry.pinning(model.name))
+    }
+    try FolderCheck(pinned: pinned, folder: folder, choice: choice).run(options)
+  }
+
   func run() throws {
+    if let folder { return try compare(folder) }
     let open = try OpenDrive(reading: drive, at: version.version)
     for (name, log) in [("list of files", open.drive.log), ("contents", try open.drive.contents())] {
       let audit = try log.audit()
@@ -32,6 +66,7 @@ struct VerifyCommand: ParsableCommand {
       var reader = try content.reader()
       do { while try reader.next() != nil {} } catch is LogError { missing += 1 }
     }
+    try open.version?.check(open.drive.files().collect(), of: open)
     try open.warnOfLostFiles()
     let output = Output.standard()
     try output.line(

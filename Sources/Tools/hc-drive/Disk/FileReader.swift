@@ -7,7 +7,7 @@ import ToolKit
 /// The sizes from which on files are treated differently.
 enum FileSize {
   /// In a file of the store's folder, and not in its database.
-  static let ownFile: UInt64 = 1 << 20
+  static let ownFile = Content.ownFileByteCount
   /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
   static let large: UInt64 = 64 << 20
 

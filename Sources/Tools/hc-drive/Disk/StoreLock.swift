@@ -1,5 +1,4 @@
 import ByteCoding
-import CStatx
 import Corestore
 import Glibc
 import SystemPackage
@@ -16,15 +15,15 @@ final class StoreLock {
     file = try attempt("cannot lock \(store)") { try folder.descriptor.duplicate() }
   }
 
-  /// For moving the large files of one log. A block lies in one file only, so two downloads would take them from each other.
-  init(moving log: Fixed32, in store: String) throws {
-    let path = store + "/notify"
-    file = try attempt("cannot lock \(path)") { try FileDescriptor.open(path, .writeOnly, options: .closeOnExec) }
-    let byte = log.bytes.prefix(7).reduce(0) { $0 << 8 | Int64($1) }
-    guard hypertools_lock_byte(file.rawValue, byte, 0) != 0, [EAGAIN, EACCES].contains(errno) else { return }
-    Messages.note("waiting for another hc-drive that fetches the same drive")
-    try attempt("cannot lock \(path)") { try FileDescriptor.call { hypertools_lock_byte(file.rawValue, byte, 1) } }
-  }
-
   deinit { try? file.close() }
+}
+
+extension LogLock {
+  /// Waits for the turn.
+  convenience init?(_ log: Fixed32, in store: String) throws {
+    try self.init(log, in: store) {
+      Messages.note("waiting for the node or another hc-drive that fetches the same drive")
+      return true
+    }
+  }
 }

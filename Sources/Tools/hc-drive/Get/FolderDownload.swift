@@ -44,6 +44,7 @@ struct FolderDownload {
   ) throws -> (missing: [DriveFile], damaged: [DriveFile], failure: ToolError?) {
     let large = try LargeFiles(files, of: open, into: target, inPlace: inPlace, freed: freed)
     let (failure, damaged) = try large.fetch()
+    try open.version?.check(files, of: open)
     let missing = try files.filter { try $0.content?.isStored() == false }
     try beforeWriting(missing, failure)
     let incomplete = Set((missing + damaged).map(\.path))

@@ -100,7 +100,7 @@ final class FolderTarget {
   // MARK: Looking around
 
   /// The files and links at or below a path, as far as they can be in a drive.
-  func files(at place: DrivePath, _ exclusions: Exclusions) throws -> [DrivePath] {
+  func files(at place: DrivePath, _ exclusions: Exclusions, withAnyName: Bool = false) throws -> [DrivePath] {
     guard let root else { return [] }
     var (found, folders) = ([DrivePath](), [DrivePath.root])
     while let folder = folders.popLast() {
@@ -108,7 +108,11 @@ final class FolderTarget {
         let member = folder.appending(name)
         guard member == place || member.isBelow(place) || place.isBelow(member) else { continue }
         guard Self.problem(member) == nil else {
-          Messages.warning("\(root.place(member)) stays, since no drive can have that name")
+          if withAnyName {
+            found.append(member)
+          } else {
+            Messages.warning("\(root.place(member)) stays, since no drive can have that name")
+          }
           continue
         }
         guard let status = try root.status(member.relative), !exclusions.excludes(member, isFolder: !status.isRegular)

@@ -26,14 +26,12 @@ final class LargeFiles {
   private let log: Hypercore
   private let folder: FileFolder
   private let target: FolderTarget?
-  private var lock: StoreLock?
+  private var lock: LogLock?
   private var expected: [(file: DriveFile, arrival: Arrivals.File)] = []
   private var arrivals: Arrivals?
   private var states: [DrivePath: State] = [:]
   private var progress = Progress("compared", unit: .bytes)
 
-  /// How the names of a log's parts in the store begin.
-  static func partPrefix(_ log: Hypercore) -> String { FileFolder.downloadPrefix + name(log) }
   private static func name(_ log: Hypercore) -> String { log.key.description.prefix(8) + "-" }
 
   /// Decides where each file arrives, and refuses if there is no room.
@@ -48,8 +46,11 @@ final class LargeFiles {
     large = large.filter { $1.fitsFiles && $1.blob.byteLength >= FileSize.ownFile }
     if !open.store.isReadOnly {
       Room(store: folder.store).makeReserve()
-      if try !large.isEmpty || log.filedBlocks().contains(where: { $0.file.stamp == nil }) {
-        lock = try StoreLock(moving: log.key, in: folder.store)
+      // Readers of what is complete need not wait for each other.
+      if try large.contains(where: { try inPlace || needsCopy($1) })
+        || log.filedBlocks().contains(where: { $0.file.stamp == nil })
+      {
+        lock = try LogLock(log.key, in: folder.store)
         try removeOutdatedParts()
       }
     }
@@ -63,7 +64,7 @@ final class LargeFiles {
       } else if try needsCopy(content) {
         stored.append((file, content))
         room.addToStore(
-          content.blob.byteLength - min(content.blob.byteLength, Room.taken(by: folder.path(partName(content)))))
+          content.blob.byteLength - min(content.blob.byteLength, Room.taken(by: folder.path(content.partName))))
       } else {
         continue
       }
@@ -90,10 +91,8 @@ final class LargeFiles {
       let outdated = parts.filter { part in unused.contains { $0.overlaps(part) } }
       if !outdated.isEmpty { try open.store.write { for blocks in outdated { try log.clear(blocks) } } }
     }
-    try open.store.removeUnusedFiles { $0.hasPrefix(Self.partPrefix(log)) }
+    try open.store.removeUnusedFiles { $0.hasPrefix(FileFolder.partPrefix(log)) }
   }
-
-  private func partName(_ content: Content) -> String { "\(Self.partPrefix(log))\(content.blob.blockOffset)" }
 
   /// Whether the store lacks a content, or has it only in a part, or only in the folder that the user takes for a copy.
   private func needsCopy(_ content: Content) throws -> Bool {
@@ -131,19 +130,13 @@ final class LargeFiles {
   }
 
   private func expectInStore(_ file: DriveFile, _ content: Content, copies: Bool) throws {
-    let (name, size) = (partName(content), content.blob.byteLength)
+    let (name, size) = (content.partName, content.blob.byteLength)
     guard var home = content.place(in: "") else { return }
     home.file = folder.file(name, home.file.blockByteCount)
     let copy = try copies && !content.isStored() ? part(for: file, content, isTemporary: true) : nil
     states[file.path] = copy.map { .copied($0) }
     let arrival = Arrivals.File(content, home: home, copy: copy?.fullPath) { [folder] in
-      let isNew = Room.taken(by: folder.path(name)) == 0
-      let part = try folder.openPart(name)
-      do { try StoreError.telling("write", folder.path(name)) { try part.closeAfter { try part.reserve(size) } } } catch
-      {
-        if isNew { unlink(folder.path(name)) }
-        throw error
-      }
+      try folder.reservePart(name, size)
       try copy?.reserve(size)
     }
     expected.append((file, arrival))
@@ -178,17 +171,17 @@ final class LargeFiles {
     try arrivals.end()
     expected = []
     try keep(complete)
-    try open.store.removeUnusedFiles { $0.hasPrefix(Self.partPrefix(log)) }
+    try open.store.removeUnusedFiles { $0.hasPrefix(FileFolder.partPrefix(log)) }
     return (failure, damaged)
   }
 
   /// Makes parts of the store files of its folder.
   private func keep(_ complete: [(Arrivals.File, Fixed32)]) throws {
     guard !complete.isEmpty else { return }
-    for (arrival, _) in complete { try folder.syncPart(partName(arrival.content)) }
+    for (arrival, _) in complete { try folder.syncPart(arrival.content.partName) }
     try open.store.write {
       for (arrival, hash) in complete {
-        try folder.admit(partName(arrival.content), as: hash)
+        try folder.admit(arrival.content.partName, as: hash)
         let file = folder.file(
           hash, byteCount: arrival.content.blob.byteLength, blockByteCount: arrival.home.file.blockByteCount)
         try log.leave(FiledBlocks(arrival.home.blocks, in: file))

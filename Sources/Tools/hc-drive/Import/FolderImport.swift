@@ -2,6 +2,7 @@ import ByteCoding
 import Corestore
 import Glibc
 import Hypercore
+import HypercoreCrypto
 import Hyperdrive
 import StoreToolKit
 import SystemPackage
@@ -14,6 +15,29 @@ struct FolderImport: ContentKeeper {
   /// Nil in a dry run.
   let contents: ContentStore?
   let inPlace: Bool
+  /// Whether the SHA-256 of files that stay in place is needed, too.
+  var notesHashes = false
+
+  /// Makes the drive equal to the folder, in one change.
+  func run(deletes: Bool) throws -> [MirrorStep] {
+    contents?.intake.onRead = source.didRead
+    try makeRoom()
+    var mirror = MirrorOptions()
+    mirror.removes = deletes
+    mirror.fitsDisks = true
+    mirror.isOneChange = true
+    mirror.isDryRun = contents == nil
+    // Nothing has changed until the version is signed.
+    var steps: [MirrorStep] = []
+    try open.drive.mirror(source, mirror, keeper: self) { steps.append($0) }
+    return steps.filter { $0.kind == .remove || !source.vanished.contains($0.path) }
+  }
+
+  /// Notes what spares the next import its work, and deletes what killed ones have left.
+  func finish() throws {
+    try source.table.note(source.stamps.filter { !source.vanished.contains($0.key) })
+    try contents?.finish()
+  }
 
   private func staysInPlace(_ byteCount: UInt64) -> Bool { inPlace && byteCount >= FileSize.large }
 
@@ -64,8 +88,11 @@ struct FolderImport: ContentKeeper {
     let reader = try source.reader(file.path)
     if staysInPlace(reader.byteCount) {
       try reader.sync()
-      let leaves = try reader.unchanged { try contents.intake.leaves(of: reader.source) }
-      return try contents.blob(leaves, in: source.place(file.path, reader), batch)
+      let hash = notesHashes ? SHA256() : nil
+      let leaves = try reader.unchanged { try contents.intake.leaves(of: reader.source, hash) }
+      let blob = try contents.blob(leaves, in: source.place(file.path, reader), batch)
+      if let hash { try Content(blob, in: contents.log).note(hash: hash.finalize()) }
+      return blob
     }
     // A killed run has noted the hash, so its files need not be read again.
     let (key, stamp) = (Array("hash".utf8) + file.path.bytes, reader.stamp.encoded(0))
@@ -85,7 +112,7 @@ struct FolderImport: ContentKeeper {
 
   /// Deletes the parts of other imports, and refuses this one if it cannot fit. When in doubt, it counts too little:
   /// each large file takes its space before it is copied.
-  func makeRoom() throws {
+  private func makeRoom() throws {
     guard let contents else { return }
     let (folder, files) = (contents.folder, source.files.values)
     let parts = try folder.names().filter { $0.hasPrefix(FileFolder.copyPrefix) }

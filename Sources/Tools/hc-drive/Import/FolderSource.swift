@@ -11,7 +11,7 @@ final class FolderSource: MirrorSource {
   private let root: OpenFolder
   /// The absolute path, with links resolved.
   private let fullPath: String
-  private let table: StampTable
+  let table: StampTable
   private let exclusions: Exclusions
   private let followsLinks: Bool
   /// The folders from the root to the one that is being read.
@@ -24,10 +24,10 @@ final class FolderSource: MirrorSource {
   private var progress = Progress("imported", unit: .bytes)
 
   /// Finds out whether a path is a folder, before any work is done.
-  static func check(_ path: String) throws(ToolError) {
+  static func check(_ path: String, hint: String = "the folder comes first, then the drive") throws(ToolError) {
     var status = stat()
     guard stat(path, &status) == 0 else {
-      throw .system("cannot read the folder \(path)", errno, hint: "the folder comes first, then the drive")
+      throw .system("cannot read the folder \(path)", errno, hint: hint)
     }
     guard status.isFolder else {
       throw ToolError(.usage, "\(path) is not a folder", hint: "`hc-drive put DRIVE PATH FILE` copies one file")

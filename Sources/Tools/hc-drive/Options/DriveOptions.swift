@@ -12,7 +12,7 @@ struct DriveOptions: ParsableArguments {
     completion: .file())
   var encryptionKey: EncryptionKeyArgument?
 
-  @Argument(help: "The drive: its name in the store, its key, a pear:// link, or model:NAME for an entry's drive.")
+  @Argument(help: "The drive: its name in the store, its key, a pear:// link, or model:NAME[@VERSION].")
   var drive: DriveReference
 }
 

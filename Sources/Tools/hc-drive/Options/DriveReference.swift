@@ -6,8 +6,8 @@ import HypercoreCrypto
 import StoreToolKit
 import ToolKit
 
-/// A drive on the command line: its name in the store, its key in any form, a link, or `model:NAME` for the drive of a
-/// registry's entry.
+/// A drive on the command line: its name in the store, its key in any form, a link, or `model:NAME[@REVISION]` for
+/// a model of the registry.
 ///
 /// A link may name a version and a file: `pear://[FORK.LENGTH.]KEY[.HASH][/PATH]`.
 struct DriveReference: ExpressibleByArgument, Hashable {
@@ -60,9 +60,8 @@ struct DriveReference: ExpressibleByArgument, Hashable {
 
   /// The key of the drive.
   ///
-  /// - Parameter peers: the nodes to ask for an entry that the store does not have.
   /// - Throws: ``ToolError`` with status ``ExitStatus/negative`` when there is no such drive or entry.
-  func key(in location: StoreLocation, asking peers: PeerOptions? = nil) throws -> Fixed32 {
+  func key(in location: StoreLocation) throws -> Fixed32 {
     switch target {
     case .key(let key): return key
     case .name(let name):
@@ -73,8 +72,16 @@ struct DriveReference: ExpressibleByArgument, Hashable {
           hints: ["`hc-drive create \(Remedy.word(name))` makes one", "`hc-drive ls` lists the drives of the store"])
       }
       return try folder.get(name: "db", isReadOnly: true).key
-    case .model(let name): return try EntryLookup(name: name, location: location, peers: peers).driveKey()
+    case .model(let text): return try ModelLookup(text: text, location: location, peers: nil).find().drive
     }
+  }
+
+  /// Nil unless it is `model:NAME`.
+  ///
+  /// - Parameter peers: the nodes to ask for a model that the store does not have.
+  func model(in location: StoreLocation, asking peers: PeerOptions?) throws -> FoundModel? {
+    guard case .model(let text) = target else { return nil }
+    return try ModelLookup(text: text, location: location, peers: peers).find()
   }
 
   /// The namespace that holds a drive with a name.

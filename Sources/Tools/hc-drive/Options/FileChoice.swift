@@ -70,9 +70,11 @@ final class Exclusions {
   }
 
   /// Whether to leave out a file of a drive.
-  func excludes(_ file: DriveFile) -> Bool {
+  func excludes(_ file: DriveFile) -> Bool { excludes(file.path, isLink: file.entry.link != nil) }
+
+  func excludes(_ file: DrivePath, isLink: Bool) -> Bool {
     guard !rules.isEmpty else { return false }
-    return excludes(folder: file.path.folder) || verdict(file.path, isFolder: file.entry.link != nil) == true
+    return excludes(folder: file.folder) || verdict(file, isFolder: isLink) == true
   }
 
   func excludes(folder: DrivePath) -> Bool {

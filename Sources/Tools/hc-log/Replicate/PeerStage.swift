@@ -21,8 +21,14 @@ struct PeerStage: ParsableArguments {
     help: ArgumentHelp("With --base: also give this log to peers; repeatable; all shares every log.", valueName: "log"))
   var shared: [LogReference] = []
 
-  @Flag(name: .customLong("drives"), help: "With --base: also give the drives of the registry's entries to peers.")
+  @Flag(name: .customLong("drives"), help: "With --base: also keep the files of models, and give them to peers.")
   var sharesDrives = false
+
+  @Option(
+    name: .customLong("keep"),
+    help: ArgumentHelp("With --drives: keep no more of the files of models than this, such as 200G.", valueName: "size")
+  )
+  var keptSize: SizeArgument?
 
   @Option(
     name: .customLong("max-connections"),
@@ -36,6 +42,7 @@ struct PeerStage: ParsableArguments {
     if !isChosen, name != nil || !shared.isEmpty || sharesDrives || maximumConnections != nil || verbose {
       throw ValidationError("--name, --share, --drives, --max-connections and --verbose need --base")
     }
+    if keptSize != nil, !sharesDrives { throw ValidationError("--keep needs --drives") }
     if !(1...100_000 ~= maximumConnections ?? 1) {
       throw ValidationError("--max-connections takes a number from 1 to 100000")
     }
@@ -55,7 +62,7 @@ struct PeerStage: ParsableArguments {
     let store = try command.location.openNode()
     var settings = NodeDriver.Settings.forTool
     settings.sharedLogs = try SharedLogs(shared, in: store)
-    settings.sharesDrives = sharesDrives
+    (settings.sharesDrives, settings.copies.limit) = (sharesDrives, keptSize.map { UInt64($0.bytes) })
     if let name { settings.name = name }
     let host = try NodeHost(
       store, directory: command.location.resolve().path, stage: .peers, settings: settings, reporter: daemon.reporter)

@@ -4,6 +4,7 @@ import Corestore
 import Hypercore
 import Registry
 import RegistryNode
+import ViewToolKit
 
 /// Finds the present keys of the views of the bases that a store keeps.
 final class PresentViews {

@@ -5,6 +5,7 @@ import Hyperbee
 import Hypercore
 import Registry
 import ToolKit
+import ViewToolKit
 
 /// A view at one moment.
 struct ViewState {

@@ -5,6 +5,7 @@ package import HypercoreCrypto
 import JSON
 package import Logging
 import RegistryNode
+import RegistryToolKit
 import ToolKit
 package import Transport
 package import TransportToolKit
@@ -60,6 +61,7 @@ package struct Daemon {
   package func run(_ service: any DaemonService, keyPair: KeyPair, ready: () -> Void) throws {
     let (host, drainMilliseconds) = (service.host, drainMilliseconds)
     let relay = host?.stage == .calls ? host?.relay : nil
+    let relayAddress = relay.map { TransportAddress.unix(path: $0.path) }
     var settings = RPCServerSettings(publicKey: keyPair.publicKey)
     settings.relayKey = relay?.keyPair.publicKey
     settings.transport.maximumConnectionCount = maximumConnectionCount
@@ -84,7 +86,7 @@ package struct Daemon {
     }
     let side = try sideServer?(loop, logger)
     let standard = ListenAddress.standard.address
-    let named = (addresses ?? [standard]) + [relay?.address].compactMap(\.self)
+    let named = (addresses ?? [standard]) + [relayAddress].compactMap(\.self)
     var looksForNeighbour = false
     var started = start(service, loop, named, keyPair, settings, keeper)
     if addresses == nil, case .failure(.listenFailed(.tcp(let name, _), let reason)) = started {
@@ -96,7 +98,8 @@ package struct Daemon {
     }
     if case .failure = started, let side { waiting { await side.drain(0) } }
     let server = try started.get()
-    if case .unix(let path)? = relay?.address { StoreOwner.handOver(path) }
+    if let relay { StoreOwner.handOver(relay.path) }
+    let tools = listenForTools(service, loop, keyPair, settings)
     LogTime.begin()
     keeper.start { peer, connection in server.session(with: peer, on: connection) }
     if looksForNeighbour, let registry = host?.registryKey {
@@ -104,7 +107,7 @@ package struct Daemon {
     }
     // Before the node's own addresses: scripts take the last line for the newest address of the node.
     if let side { reporter.listening(http: side.address) }
-    for address in server.addresses where address != relay?.address {
+    for address in server.addresses where address != relayAddress {
       reporter.listening(address, key: keyPair.publicKey)
     }
     if let dht = loop.dht {
@@ -118,6 +121,7 @@ package struct Daemon {
       async let outgoing: Void = keeper.drain(timeoutMilliseconds: UInt64(drainMilliseconds))
       async let requests: Void? = side?.drain(drainMilliseconds)
       await server.drain(timeoutMilliseconds: UInt64(drainMilliseconds))
+      await tools?.drain(timeoutMilliseconds: UInt64(drainMilliseconds))
       await outgoing
       _ = await requests
     }
@@ -143,12 +147,28 @@ package struct Daemon {
       do throws(TransportError) {
         return .success(
           try await RPCServer.start(
-            on: loop, addresses: addresses, keyPair: keyPair, service: service, settings: settings, logger: logger,
+            on: loop, addresses: addresses, keyPair: keyPair, service: CopyCalls(before: service, isOfStore: false),
+            settings: settings, logger: logger,
             peers: keeper
           ) { peer, connection in service.host?.parts(with: peer, on: connection) ?? [] })
       } catch {
         return .failure(error)
       }
+    }
+  }
+
+  /// The node works without this socket, which not every file system can hold.
+  private func listenForTools(
+    _ service: any DaemonService, _ loop: TransportLoop, _ keyPair: KeyPair, _ settings: RPCServerSettings
+  ) -> RPCServer? {
+    guard let host = service.host, host.hasPeers else { return nil }
+    let path = host.tools.path
+    defer { StoreOwner.handOver(path) }
+    return waiting { [logger] in
+      try? await RPCServer.start(
+        on: loop, addresses: [.unix(path: path)], keyPair: keyPair,
+        service: CopyCalls(before: service, isOfStore: true),
+        settings: settings, logger: logger)
     }
   }
 

@@ -1,6 +1,7 @@
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryNode
+import RegistryToolKit
 package import Transport
 
 /// The service of a stage that answers no calls itself. It passes them on to the stage that does, so that a node has
@@ -21,7 +22,7 @@ package final class StageService: DaemonService, @unchecked Sendable {
     let reporter = stage.reporter
     relay = stage.relay.map {
       RPCRelay(
-        to: PeerAddress(publicKey: stage.keyPair.publicKey, address: $0.address), as: $0.keyPair, on: loop,
+        to: PeerAddress(publicKey: stage.keyPair.publicKey, address: .unix(path: $0.path)), as: $0.keyPair, on: loop,
         onMiss: { reporter.refused("callers are sent away: they need \(NodeStage.calls.absence)") })
     }
     stage.start(on: loop)

@@ -27,7 +27,7 @@ final class DriveTopics {
   private func update(at now: UInt64) {
     defer { nextUpdate = now + max(250, 100 * (TransportLoop.now - now)) }
     // A node that is catching up cannot read its entries yet. The blocks that it lacks cause the next update.
-    guard let drives = try? driver.drivesOfEntries() else { return }
+    guard let drives = try? driver.servedDrives() else { return }
     for key in announced.subtracting(drives) { dht.leave(discoveryKey(of: key)) }
     for key in drives.subtracting(announced) { dht.join(discoveryKey(of: key), as: keyPair, onPeer: { _ in }) }
     announced = drives

@@ -25,7 +25,8 @@ package final class NodeHost: @unchecked Sendable {
   package let service: RegistryService
   package let directory: String
   let registryKey: Fixed32
-  let relay: RelaySocket?
+  let relay: StoreSocket?
+  let tools: StoreSocket
   let reporter: Reporter
   /// Called when the state of the node may have changed.
   package var onTurn: (() -> Void)?
@@ -68,7 +69,10 @@ package final class NodeHost: @unchecked Sendable {
     // A node must start on a full disk, too.
     if stage == nil || stage == .peers { try? StoredNodeNames.keep(settings.name, of: node) }
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
-    relay = try orders ? nil : RelaySocket(store, directory: directory)
+    relay = try orders ? nil : StoreSocket(.relay, of: store, directory: directory)
+    tools = try StoreSocket(.tools, of: store, directory: directory)
+    var rights = rights
+    rights.writers.insert(tools.keyPair.publicKey)
     var replication = NodeDriver.replicationSettings
     // The stages take turns all the time, each for about a millisecond.
     if stage != nil { replication.core.turnMilliseconds = 1 }
@@ -112,7 +116,10 @@ package final class NodeHost: @unchecked Sendable {
     var report = LostFileReport()
     driver.replicator.onUnreadableBlock = { [unowned self] log in
       for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
+      driver.copies?.damaged(log.key)
     }
+    driver.copies?.onNotice = { [unowned self] in reporter.notice($0, event: $1) }
+    driver.copies?.onWake = { [unowned self] in alarm?.set(driver.nextDeadline) }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }

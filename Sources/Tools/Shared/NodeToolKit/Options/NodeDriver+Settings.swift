@@ -8,6 +8,8 @@ extension NodeDriver.Settings {
     var settings = Self()
     settings.cards = .scaled
     settings.name = .host
+    settings.copies.paceMilliseconds = 2
+    settings.copies.restMilliseconds = TimeScale.scaled(settings.copies.restMilliseconds)
     settings.software = "hypertools \(Version.current)"
     return settings
   }

@@ -21,6 +21,10 @@ public enum LogTime {
     return text(time)
   }
 
+  package static func text(milliseconds: UInt64) -> String {
+    text(timespec(tv_sec: Int(milliseconds / 1_000), tv_nsec: Int(milliseconds % 1_000) * 1_000_000))
+  }
+
   static func text(_ time: timespec) -> String {
     var seconds = time.tv_sec
     var parts = tm()

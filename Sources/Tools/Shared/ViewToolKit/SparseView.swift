@@ -1,8 +1,8 @@
 import Autobase
-import CompactEncoding
+package import CompactEncoding
 import Corestore
 import Dispatch
-import Hypercore
+package import Hypercore
 import HypercoreCrypto
 import Registry
 import RegistryNode
@@ -10,14 +10,14 @@ import Replication
 import Synchronization
 import ToolKit
 import Transport
-import TransportToolKit
+package import TransportToolKit
 
 /// A view that is read from other nodes. Its head is fetched when it is opened, and each block when it is first read.
 ///
 /// The store and the connections belong to the event loop. Readers on other threads block until the loop has fetched
 /// the data.
-final class SparseView: @unchecked Sendable {
-  let key: Fixed32
+package final class SparseView: @unchecked Sendable {
+  package let key: Fixed32
   private let loop: TransportLoop
   private let timeoutMilliseconds: Int64
   private let hasOneNamedPeer: Bool
@@ -40,7 +40,7 @@ final class SparseView: @unchecked Sendable {
   ///   - mayHaveEnded: whether a view will do that its indexers have left.
   /// - Throws: ``ToolError`` with status 3 when no peer can be reached or none has the view, 4 when all reachable peers
   ///   have other keys; ``ReplacedView``.
-  init(
+  package init(
     key: Fixed32, peers: [ServerArgument], dht: DHTOptions, directory: String?, timeoutMilliseconds: Int64,
     isVerbose: Bool, mayHaveEnded: Bool
   ) throws {
@@ -266,23 +266,23 @@ final class SparseView: @unchecked Sendable {
     if isVerbose { Messages.note("fetched block \(index), \(count) bytes") }
   }
 
-  func treeHash(at length: UInt64) throws -> Fixed32 {
+  package func treeHash(at length: UInt64) throws -> Fixed32 {
     try ask("the tree") { [self] done in
       guard let replicator else { return }
       done(Result { try replicator.log.treeHash(at: length) })
     }
   }
 
-  func manifest() throws -> Manifest? {
+  package func manifest() throws -> Manifest? {
     try ask("the manifest") { [self] done in done(.success(replicator?.log.manifest)) }
   }
 
-  func log() throws -> SparseLog {
+  package func log() throws -> SparseLog {
     let length: UInt64 = try ask("the length") { [self] done in done(.success(self.length)) }
     return SparseLog(self, length: length)
   }
 
-  func tell() {
+  package func tell() {
     guard isVerbose else { return }
     let text: String? = try? ask("the count") { [self] done in
       done(.success("fetched \(fetchedCount) of \(counted(length, "block")), \(fetchedByteCount) bytes"))
@@ -297,9 +297,9 @@ private final class Shared<Value: ~Copyable & Sendable>: Sendable {
 }
 
 /// One state of a view, whose blocks are fetched when they are read.
-final class SparseLog: ReadableLog {
-  let length: UInt64
-  let fork: UInt64 = 0
+package final class SparseLog: ReadableLog {
+  package let length: UInt64
+  package let fork: UInt64 = 0
   private let view: SparseView
 
   init(_ view: SparseView, length: UInt64) {
@@ -307,10 +307,10 @@ final class SparseLog: ReadableLog {
     self.length = length
   }
 
-  func block(at index: UInt64) throws -> [UInt8] {
+  package func block(at index: UInt64) throws -> [UInt8] {
     guard index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
     return try view.block(at: index)
   }
 
-  func snapshot() -> any ReadableLog { self }
+  package func snapshot() -> any ReadableLog { self }
 }

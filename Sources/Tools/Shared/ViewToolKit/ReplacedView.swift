@@ -1,18 +1,22 @@
-import ByteCoding
+package import ByteCoding
 import HypercoreCrypto
-import ToolKit
+package import ToolKit
 
 /// A view was named by a key that it had before its indexers changed.
-struct ReplacedView: ToolErrorConvertible {
+package struct ReplacedView: ToolErrorConvertible {
   /// Beside a copy of a view: the key that a peer named as its successor.
-  static let successorKey = "hypertools/successor"
+  package static let successorKey = "hypertools/successor"
 
-  let key: Fixed32
-  let successor: Fixed32
+  package let key: Fixed32
+  package let successor: Fixed32
   /// The peer that says so; nil when the base in the store does.
-  var teller: String?
+  package var teller: String?
 
-  var toolError: ToolError {
+  package init(key: Fixed32, successor: Fixed32, teller: String? = nil) {
+    (self.key, self.successor, self.teller) = (key, successor, teller)
+  }
+
+  package var toolError: ToolError {
     let new = KeyIdentifier.encode(successor)
     let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
     return ToolError(

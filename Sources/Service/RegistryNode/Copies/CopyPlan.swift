@@ -1,0 +1,51 @@
+package import ByteCoding
+package import Registry
+
+/// The members as a node sees them, for counting copies.
+package struct Holders {
+  /// The members that are not known to be down.
+  package let present: Set<Fixed32>
+  /// How many copies a version needs: so many that any majority of the indexers has one.
+  package let needed: Int
+
+  package init(_ nodes: [LiveStatus.Node], members: some Sequence<Fixed32>, indexerCount: Int) {
+    present = Set(members).subtracting(nodes.filter { $0.presence == .silent }.map(\.key))
+    needed = indexerCount / 2 + 1
+  }
+
+  package func count(_ standing: ModelNotes.Standing, without own: Fixed32? = nil) -> Int {
+    standing.holders.count { $0 != own && present.contains($0) }
+  }
+}
+
+/// Which versions a node keeps, and in which order it fetches them.
+///
+/// First come the copies that it has and that the majority needs, whatever the limit. Then come the versions that are
+/// short of copies, then the others, each kind with the newest first, as far as they fit. Equal files count once.
+struct CopyPlan {
+  private(set) var order: [Catalogue.Key] = []
+  private(set) var ids: Set<VersionID> = []
+  private(set) var byteCount: UInt64 = 0
+
+  init() {}
+
+  init(_ items: some Sequence<Catalogue.Item>, own: Fixed32?, _ holders: Holders, limit: UInt64?) {
+    func rank(_ item: Catalogue.Item) -> Int {
+      guard holders.count(item.standing, without: own) < holders.needed else { return 2 }
+      return item.standing.holders.contains { $0 == own } ? 0 : 1
+    }
+    let ranked = items.map { (rank: rank($0), item: $0) }.sorted {
+      ($0.rank, $1.item.version.time, $0.item.key) < ($1.rank, $0.item.version.time, $1.item.key)
+    }
+    var counted: Set<Int> = []
+    for (rank, item) in ranked {
+      let new = Dictionary(item.sizes.filter { !counted.contains($0.hash) }) { first, _ in first }
+      let total = new.values.reduce(byteCount) { min($0 + $1, 1 << 62) }
+      guard rank == 0 || total <= limit ?? .max else { continue }
+      counted.formUnion(new.keys)
+      byteCount = total
+      order.append(item.key)
+      ids.insert(item.key.id)
+    }
+  }
+}

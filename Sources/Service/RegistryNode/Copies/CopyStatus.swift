@@ -1,0 +1,60 @@
+package import JSON
+
+/// What a running node knows of the copies of versions.
+package struct CopyStatus: Sendable {
+  package var versionCount = 0
+  /// The versions of which this node has all files.
+  package var keptCount = 0
+  /// The finished versions that fewer members have than a majority.
+  package var shortCount = 0
+  package var waits: [NodeWait] = []
+
+  init() {}
+
+  init?(_ json: JSON?) {
+    guard let json, let count = json["versions"]?.integer else { return nil }
+    (versionCount, keptCount, shortCount) = (
+      Int(count), Int(json["kept"]?.integer ?? 0), Int(json["short"]?.integer ?? 0)
+    )
+    waits = (json["waiting"]?.array ?? []).map { NodeWait($0["reason"]?.string ?? "", $0["text"]?.string ?? "") }
+  }
+
+  package var json: JSON {
+    [
+      "versions": .integer(Int64(versionCount)), "kept": .integer(Int64(keptCount)),
+      "short": .integer(Int64(shortCount)),
+      "waiting": .array(waits.map { $0.json { "\($0)" } }),
+    ]
+  }
+}
+
+/// The reply to `hold-version` (docs/formats/models.md §4).
+package struct HoldReply: Sendable, Equatable {
+  package static let method = "hold-version"
+  /// The code of the failure while the node does not know the version.
+  package static let notYet = "NOT_YET"
+
+  package let moved: UInt64
+  package let needed: Int
+  package let holders: [String]
+  package let lacking: [String]
+  package let obstacle: String?
+
+  var json: JSON {
+    [
+      "moved": .integer(Int64(clamping: moved)), "needed": .integer(Int64(needed)),
+      "holders": .array(holders.map { .string($0) }), "lacking": .array(lacking.map { .string($0) }),
+      "obstacle": obstacle.map { .string($0) } ?? .null,
+    ]
+  }
+}
+
+extension HoldReply {
+  package init(_ json: JSON) {
+    func names(_ member: String) -> [String] { json[member]?.array?.compactMap(\.string) ?? [] }
+    self.init(
+      moved: json["moved"]?.unsigned ?? 0, needed: Int(clamping: json["needed"]?.unsigned ?? .max),
+      holders: names("holders"),
+      lacking: names("lacking"), obstacle: json["obstacle"]?.string)
+  }
+}

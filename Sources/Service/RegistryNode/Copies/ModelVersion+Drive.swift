@@ -1,0 +1,65 @@
+package import ByteCoding
+import Corestore
+package import Definitions
+package import Hypercore
+import HypercoreCrypto
+package import Hyperdrive
+
+/// A drive is not what a version says of it.
+package struct VersionMismatch: Error, CustomStringConvertible {
+  package let description: String
+}
+
+extension ModelVersion.Pin {
+  package init(_ log: Hypercore, length: UInt64) throws {
+    self.init(
+      key: log.key, fork: log.fork, length: length, treeHash: length == 0 ? Fixed32() : try log.treeHash(at: length))
+  }
+
+  /// Whether the log has reached the pinned blocks, and so much of its tree is here that they can be compared.
+  package func isComparable(with log: Hypercore) throws -> Bool {
+    try length == 0 || log.fork >= fork && log.length >= length && log.hasRoots(of: length)
+  }
+
+  /// Call it once the pin ``isComparable(with:)`` the log.
+  package func check(_ log: Hypercore) throws {
+    guard try log.key != key || length > 0 && log.treeHash(at: length) != treeHash else { return }
+    throw VersionMismatch(
+      description: "the log \(KeyIdentifier.encode(log.key)) has other blocks than the version pins")
+  }
+}
+
+extension ModelVersion.File {
+  /// - Parameter hash: that of the file's content, if it has one.
+  package init(_ file: DriveFile, hash: Fixed32?) throws {
+    let text = Array((file.entry.link ?? "").utf8)
+    let digest = SHA256()
+    digest.update(text[...])
+    self.init(
+      path: String(decoding: file.path.bytes.dropFirst(), as: UTF8.self),
+      kind: file.entry.link != nil ? .link : file.entry.isExecutable ? .executable : .plain,
+      byteCount: try file.content?.byteCount() ?? UInt64(text.count), hash: hash ?? digest.finalize())
+  }
+
+  /// Compares all but the bytes of the content. Call it once the size of that is known.
+  package func check(_ file: DriveFile) throws {
+    let found = try ModelVersion.File(file, hash: file.content == nil ? nil : hash)
+    guard found == self, file.path.bytes.elementsEqual("/\(path)".utf8) else { throw mismatch }
+  }
+
+  package var mismatch: VersionMismatch {
+    VersionMismatch(description: "the drive has another /\(path) than the version")
+  }
+}
+
+extension ModelVersion {
+  /// The file at a position in the order of the drive.
+  package func file(at position: Int, for found: DriveFile) throws -> File {
+    guard position < files.count else {
+      throw VersionMismatch(description: "the drive has \(found.path), which the version does not")
+    }
+    return files[position]
+  }
+
+  package func check(fileCount: Int) throws { if fileCount < files.count { throw files[fileCount].mismatch } }
+}

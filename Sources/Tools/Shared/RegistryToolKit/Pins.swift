@@ -1,0 +1,64 @@
+package import Corestore
+import Hyperbee
+package import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+package import Registry
+import RegistryNode
+import ToolKit
+
+/// The versions of a store's registry that need a log of the store, signed or not.
+package struct Pins {
+  package let versions: [(name: String, id: VersionID, version: ModelVersion)]
+  /// Whether the others count on this store for one of them.
+  package let isHolder: Bool
+  private let log: Hypercore
+  private let store: Corestore
+
+  package init(of log: Hypercore, in store: Corestore, directory: String) throws {
+    (self.log, self.store) = (log, store)
+    guard try RegistryNode.baseKey(in: store) != nil else {
+      (versions, isHolder) = ([], false)
+      return
+    }
+    // In a writable store, opening the registry would run it.
+    var options = StoreOptions()
+    options.isReadOnly = true
+    let node = try RegistryNode(Corestore(directory: directory, options: options))
+    let notes = ModelNotes(node.records.bee)
+    do {
+      let found = try node.store.read { try notes.versions(pinning: log.key) }
+      isHolder = try found.contains {
+        try notes.standing($0.name, $0.id)?.holders.contains { $0 == node.localKey } == true
+      }
+      versions = found
+    } catch LogError.blockNotAvailable {
+      throw ToolError(
+        .temporary, "the node is still fetching the registry, and cannot tell yet what its versions need",
+        hint: "`registry-admin status` shows what it waits for")
+    }
+  }
+
+  /// The blocks of the log that they need.
+  package func blocks() throws -> [Range<UInt64>] { try versions.flatMap { try blocks(of: $0.version) } }
+
+  private func blocks(of version: ModelVersion) throws -> [Range<UInt64>] {
+    guard log.key != version.drive else { return [0..<version.list.length] }
+    let all = [0..<version.contents.length]
+    guard try store.has(key: version.drive), case let drive = try Drive(key: version.drive, in: store),
+      drive.log.length >= version.list.length
+    else { return all }
+    do {
+      return try drive.checkout(version.list.length).files().collect().flatMap { try $0.content?.blocks() ?? [] }
+    } catch LogError.blockNotAvailable { return all }
+  }
+
+  /// Refuses to delete blocks that a version needs.
+  package func check(deleting range: Range<UInt64>) throws {
+    for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
+      throw ToolError(
+        .refused, "the version \(name)@\(id.short) needs these blocks",
+        hint: "`hc-drive delete` deletes the version, and then they can go")
+    }
+  }
+}

@@ -1,0 +1,58 @@
+import ArgumentParser
+import ByteCoding
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import Registry
+import StoreToolKit
+import ToolKit
+
+struct PinCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "pin", abstract: "Make the files of a drive the next version of a model, on a majority of the nodes.")
+
+  @OptionGroup var registry: RegistryOptions
+  @OptionGroup var options: OutputOptions
+  @OptionGroup var version: PublicationOptions
+  @OptionGroup var state: VersionOptions
+
+  @Argument(help: "The model: the name of its entry, which is made if there is none.")
+  var name: String
+
+  @Argument(help: "The drive: its name in the store, its key, or a pear:// link (default: that of the entry).")
+  var drive: DriveReference?
+
+  func run() throws {
+    let access = try registry.open(peersAreNodes: false)
+    let signed = try access.read()
+    let name = try signed.has(name) ? name : ModelName.plain(name)
+    let publication = try Publication(name, version, access)
+    let entry = try signed.entries.get(name) ?? signed.unsignedEntry(name)
+    guard let reference = drive ?? entry.flatMap({ DriveReference(argument: KeyIdentifier.encode($0.driveKey)) }) else {
+      throw ToolError(
+        .negative, "the registry has no entry \(name)", hint: "name the drive, too: `hc-drive pin NAME DRIVE`")
+    }
+    var (opening, peers) = (DriveOptions(), registry.peers)
+    (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
+    if case .remote(let link) = access.place { peers.servers = link.servers }
+    let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true)
+    try checkFork(of: open.drive, name, signed)
+    if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
+    try publication.report(publication.run(open, source: ModelVersion.pinned, location: registry.location), options)
+  }
+
+  /// Nodes keep the blocks of the earlier versions, and a log cannot have both.
+  private func checkFork(of drive: Drive, _ name: String, _ registry: SignedRegistry) throws {
+    guard try drive.log.fork > 0 || drive.contents().fork > 0 else { return }
+    for (id, _) in try registry.notes.standings(of: name) {
+      let old = try registry.version(name, id)
+      guard old.drive == drive.key, try old.list.fork != drive.log.fork || old.contents.fork != drive.contents().fork
+      else {
+        continue
+      }
+      throw ToolError(
+        .refused, "the drive was truncated after \(name)@\(id.short), which the nodes keep",
+        hint: "`hc-drive get` its files, and `hc-drive publish` them")
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct TagCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "tag", abstract: "Give a version of a model a name: a branch, which can move, or a tag, which cannot.",
+    usage: """
+      hc-drive tag [<options>] <model> <version> <name>
+      hc-drive tag [<options>] --delete <model> <name>
+      """)
+
+  @OptionGroup var registry: RegistryOptions
+
+  @Flag(name: .customLong("fixed"), help: "Make a tag, which never moves, instead of a branch.")
+  var isFixed = false
+
+  @Flag(name: [.customShort("d"), .customLong("delete")], help: "Delete the name. Its version stays.")
+  var deletes = false
+
+  @Argument(help: "The model.")
+  var model: String
+
+  @Argument(help: ArgumentHelp("The version: a branch, a tag or an id. With --delete, the name.", valueName: "version"))
+  var first: String
+
+  @Argument(help: ArgumentHelp("The name that it gets.", valueName: "name"))
+  var second: String?
+
+  private var ref: String { second ?? first }
+
+  func validate() throws {
+    guard deletes == (second == nil) else {
+      throw ValidationError(deletes ? "--delete takes the model and one name" : "the name for the version is missing")
+    }
+    if deletes, isFixed { throw ValidationError("only one of --delete and --fixed can be given") }
+    if ref == ModelOperation.main, deletes || isFixed { throw ValidationError("main stays a branch") }
+    if !deletes { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
+  }
+
+  func run() throws {
+    let (access, name) = (try registry.open(), ModelName.plain(model))
+    var (target, hasTried) = (VersionID?.none, false)
+    try access.retrying { signed -> Void? in
+      let present = try signed.notes.ref(name, ref)
+      if deletes, present == nil, !hasTried {
+        throw try signed.notes.has(name)
+          ? ToolError(.negative, "\(name) has no branch or tag \(ref)") : signed.noVersions(name)
+      }
+      // It is the version that the user has seen, also if its branch moves meanwhile.
+      target = try deletes ? nil : signed.id(of: name, target?.description ?? first)
+      if let target { try check(target, present, name, signed, access) }
+      // A change that still waits for its signatures could move it elsewhere.
+      if present?.id == target, !signed.isBehind || present?.isTag == true { return () }
+      hasTried = true
+      let move = ModelOperation.Move(ref, isTag: isFixed, from: present?.id, to: target)
+      return try access.link().carryOut(.moveRefs(name: name, [move]), "the change of \(ref)") ? () : nil
+    }
+    Messages.note(target.map { "\(name)@\(ref) is \($0.short)" } ?? "\(name)@\(ref) is deleted")
+  }
+
+  private func check(
+    _ target: VersionID, _ present: ModelNotes.Ref?, _ name: String, _ signed: SignedRegistry, _ access: RegistryAccess
+  ) throws {
+    if let present, present.isTag ? present.id != target : isFixed {
+      throw ToolError(
+        .refused,
+        present.isTag ? "\(ref) is a tag of \(present.id.short), and a tag never moves" : "\(ref) is a branch",
+        hint:
+          "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(Remedy.word(ref))`")
+    }
+    guard let standing = try signed.notes.standing(name, target), !standing.isFinished,
+      case let holders = try access.holders(), holders.count(standing) < holders.needed
+    else { return }
+    throw ToolError(
+      .refused, "\(name)@\(target.short) is unfinished: no majority has its files", hint: "publish it again")
+  }
+}

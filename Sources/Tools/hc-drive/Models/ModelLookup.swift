@@ -1,0 +1,131 @@
+import ByteCoding
+import Corestore
+import HypercoreCrypto
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+import Transport
+import TransportToolKit
+
+/// A model as readers get it.
+struct FoundModel {
+  struct Pinned {
+    let id: VersionID
+    let version: ModelVersion
+    /// `NAME@ID`.
+    let text: String
+  }
+
+  let name: String
+  let drive: Fixed32
+  /// Nil for an entry without versions.
+  let pinned: Pinned?
+
+  func warnIfUnpinned() {
+    guard pinned == nil else { return }
+    Messages.warning("nothing pins these files: \(name) has no version, so the owner of its drive can change them")
+  }
+}
+
+/// Finds what `model:NAME[@REVISION]` names: in the registry of the store, or else in that of other nodes.
+struct ModelLookup {
+  let text: String
+  let location: StoreLocation
+  /// The nodes to ask.
+  let peers: PeerOptions?
+
+  func find() throws -> FoundModel {
+    let (member, asked) = (try StoreMember(location), peers.flatMap { $0.peers.isEmpty ? nil : $0 })
+    guard let member else {
+      if let asked { return try ask(asked) }
+      throw ToolError(
+        .negative, "the store holds no registry in which to look up \(text)",
+        hints: ["--store names another store", "--peer KEY@ADDRESS asks a node of the registry"])
+    }
+    if case let other = try member.node.records.definition(), !other.isRegistry {
+      if let asked { return try ask(asked) }
+      throw noRegistry("the store holds the database \(other.name)")
+    }
+    let registry = try SignedRegistry(member)
+    let name = try registry.split(text).name
+    // What a node that is not running has of versions can be of any age.
+    let isOld = try !member.isRunning && registry.notes.has(name)
+    if let asked, try isOld || asked.view != nil || !registry.has(name) && registry.unsignedEntry(name) == nil {
+      return try ask(asked)
+    }
+    guard let found = try find(in: registry) else {
+      throw ToolError(.negative, "the registry has no entry \(name)", hint: "`hdb-view scan` lists the entries")
+    }
+    if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
+    return found
+  }
+
+  private func find(in registry: SignedRegistry) throws -> FoundModel? {
+    let (name, revision) = try registry.split(text)
+    if try registry.notes.has(name) {
+      registry.warnIfBehind()
+      let isUnfinished = try revision == nil && registry.notes.refs(of: name).isEmpty
+      if !isUnfinished {
+        let id = try registry.id(of: name, revision ?? ModelOperation.main)
+        let version = try registry.version(name, id)
+        if revision ?? ModelOperation.main == ModelOperation.main { try registry.warnIfApart(name) }
+        let pinned = FoundModel.Pinned(id: id, version: version, text: "\(name)@\(id.short)")
+        return FoundModel(name: name, drive: version.drive, pinned: pinned)
+      }
+    }
+    let signed = try registry.entries.get(name)
+    let unsigned = try registry.isBehind || signed == nil ? registry.unsignedEntry(name) : signed
+    guard let entry = signed ?? unsigned else { return nil }
+    guard revision == nil else { throw try registry.noVersions(name) }
+    if signed == nil {
+      Messages.warning("no majority has signed the entry \(name) yet: this is the word of one node")
+    } else if unsigned?.driveKey != entry.driveKey {
+      registry.warnIfBehind()
+    }
+    return FoundModel(name: name, drive: entry.driveKey, pinned: nil)
+  }
+
+  private func noRegistry(_ finding: String) -> ToolError {
+    ToolError(
+      .negative, "\(finding), which is no registry, so it has no entry \(text)",
+      hint: "name the drive by its key, or a node of a registry with --peer KEY@ADDRESS")
+  }
+
+  private func ask(_ options: PeerOptions) throws -> FoundModel {
+    var (failure, answering) = (ToolError?.none, ServerArgument?.none)
+    for (position, peer) in options.peers.enumerated() {
+      do {
+        let link = try NodeLink([peer], options, persists: options.peers.count == 1)
+        try checkKind(link)
+        let registry = try SignedRegistry(link, beside: Array(options.peers[position...]), view: options.view?.key)
+        if let found = try find(in: registry) { return found }
+        answering = peer
+      } catch let error as ToolError where options.peers.count > 1 && error.status != .usage {
+        // A later peer that is down must not hide what an earlier one has said.
+        failure = failure?.status == .negative ? failure : error
+        Messages.warning(error.message)
+      }
+    }
+    if let failure, answering == nil { throw failure }
+    let dht = answering?.address == .dht && options.dht.isOnCommandLine ? " --dht NODES" : ""
+    let server = Remedy.word(answering?.description ?? "KEY@ADDRESS")
+    throw ToolError(
+      .negative, "the registry has no entry \(text)",
+      hint: "`rpc-call --server \(server)\(dht) list-entries` lists the entries")
+  }
+
+  /// Tells a node of a registry from other peers.
+  private func checkKind(_ link: NodeLink) throws {
+    do { _ = try link.call("get-entry", EntryName(text).encoded()) } catch let failure as NodeLink.Failure
+      where failure.code == FailureCode.otherSchema
+    {
+      throw noRegistry("\(link.place) serves another database")
+    } catch  where link.connectionCount > 0 {
+      throw ToolError(
+        .temporary,
+        "\(link.place) does not say which drive \(text) has: \((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
+        hint: "--peer must name a node of the registry, which `rpc-serve` runs")
+    }
+  }
+}

@@ -1,0 +1,182 @@
+import ByteCoding
+import Corestore
+import Glibc
+import HypercoreCrypto
+import JSON
+import ProtomuxRPC
+import Registry
+import RegistryNode
+import RegistryToolKit
+import Replication
+import Synchronization
+import ToolKit
+import Transport
+import TransportToolKit
+
+/// Calls one of several nodes of a registry, and the next one when that is gone.
+final class NodeLink: @unchecked Sendable {
+  /// A node has answered a call with an error.
+  struct Failure: ToolErrorConvertible {
+    let code: String
+    let toolError: ToolError
+  }
+
+  let servers: [ServerArgument]
+  let dht: DHTOptions
+  let timeoutMilliseconds: UInt64
+  /// Serves drives on each connection. It belongs to the event loop from the first call on.
+  var replicator: StoreReplicator? { didSet { close() } }
+  /// Increases when another connection is made, whose node may not have heard of the earlier calls.
+  private(set) var connectionCount = 0
+
+  private let keyPair: KeyPair
+  private let loop: TransportLoop
+  /// Keeps the address of the store's own node valid.
+  private let socket: StoreSocket?
+  /// Whether to try again a connection that only timed out.
+  private let persists: Bool
+  private var position = 0
+  private var client: RPCClient?
+
+  init(
+    _ servers: [ServerArgument], _ options: PeerOptions, as keyPair: KeyPair = .random(), socket: StoreSocket? = nil,
+    persists: Bool = true
+  ) throws {
+    (self.servers, self.keyPair, self.socket, dht) = (servers, keyPair, socket, options.dht)
+    timeoutMilliseconds = UInt64(clamping: try Settings.timeoutMilliseconds(options.timeout))
+    self.persists = persists && servers.count == 1
+    loop = try .forTool()
+    try loop.find(servers, in: dht)
+  }
+
+  deinit {
+    close()
+    waiting { [loop] in await loop.shutdown() }
+  }
+
+  var server: ServerArgument { servers[position % servers.count] }
+  var isOfStore: Bool { socket != nil }
+  /// The node, for messages.
+  var place: String { isOfStore ? "the node of this store" : server.place }
+
+  private func close() { client.take()?.close() }
+
+  /// Makes a call that may be made twice.
+  ///
+  /// - Throws: ``Failure``, or a ``ToolError`` when no node answers.
+  func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
+    var problems: [ToolError] = []
+    repeat {
+      do { return try attempt(method, request) } catch let error as ToolError {
+        problems.append(error)
+        close()
+        position += 1
+        if servers.count > 1 { Messages.warning(error.message) }
+      }
+    } while problems.count < servers.count
+    throw problems.first { $0.status == .temporary } ?? problems[0]
+  }
+
+  private func attempt(_ method: String, _ request: [UInt8]) throws -> [UInt8] {
+    let client = try client ?? connect()
+    self.client = client
+    let result: Result<[UInt8], RPCError> = waiting { [timeoutMilliseconds] in
+      do throws(RPCError) {
+        return .success(try await client.call(method, request, timeoutMilliseconds: timeoutMilliseconds))
+      } catch { return .failure(error) }
+    }
+    do { return try result.get() } catch {
+      guard ![.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
+        throw ToolError(.temporary, "\(place) does not answer: \(error.message)")
+      }
+      throw failure(error, method)
+    }
+  }
+
+  private func connect() throws(ToolError) -> RPCClient {
+    var settings = TransportSettings(patienceMilliseconds: timeoutMilliseconds)
+    if persists { settings.persistenceMilliseconds = timeoutMilliseconds }
+    let made = Mutex<RPCClient?>(nil)
+    let problem: TransportError? = waiting { [self, server, settings] in
+      do throws(TransportError) {
+        _ = try await Connector.connect(
+          on: loop, to: server.address, serverKey: server.key, keyPair: keyPair, settings: settings
+        ) {
+          [self] peer, connection in
+          let (client, calls) = RPCClient.share(connection, serverKey: server.key)
+          made.withLock { $0 = client }
+          return ConnectionRouter(
+            [calls] + (replicator.map { [ReplicationPart($0, on: connection, with: peer)] } ?? []))
+        }
+        return nil
+      } catch { return error }
+    }
+    guard let client = made.withLock({ $0 }) else { throw ToolError(problem ?? .closed) }
+    connectionCount += 1
+    return client
+  }
+
+  private func failure(_ error: RPCError, _ method: String) -> Failure {
+    let code = error.cause?.code ?? error.code?.rawValue ?? ""
+    var problem = ToolError(.integrity, "\(place) refuses \(method): \(error.cause?.message ?? error.message)")
+    switch code {
+    case "NOT_AUTHORIZED":
+      problem = ToolError(
+        .refused, "\(place) does not let \(KeyIdentifier.encode(keyPair.publicKey)) write",
+        hint: "`rpc-call --make-identity FILE` makes a key for --identity, and the node's --allow-write admits it")
+    case "UNKNOWN_METHOD":
+      problem = ToolError(
+        .incompatible, "\(place) does not know \(method)",
+        hint: "versions need nodes of 0.2.0 or later, and the address at which they listen for peers")
+    case FailureCode.otherSchema: problem.status = .negative
+    case _ where FailureCode.refusals.contains(code): problem.status = .refused
+    case FailureCode.storeError, FailureCode.notSigned, "BUSY", "STORE_BUSY", "CATCHING_UP": problem.status = .temporary
+    default: break
+    }
+    return Failure(code: code, toolError: problem)
+  }
+
+  // MARK: Calls
+
+  func status() throws -> Status { try Status(decoding: call("status")) }
+
+  func nodeStatus() throws -> JSON { try JSON(parsing: call("node-status")) }
+
+  /// What the node waits for, as a hint; none if it does not say.
+  func waits() -> [String] {
+    guard let status = try? nodeStatus() else { return [] }
+    let texts = ((status["problems"]?.array ?? []) + (status["waiting"]?.array ?? [])).compactMap { $0["text"]?.string }
+    var names = NodeNames()
+    for node in LiveStatus(status).nodes ?? [] { node.name.map { names.add($0, for: [node.key]) } }
+    var seen: Set<String> = []
+    return texts.filter { seen.insert($0).inserted }.prefix(4).map { "\(place) reports: " + names.beside($0) }
+  }
+
+  /// Has an operation stored, and returns its ticket.
+  func submit(_ operation: ModelOperation) throws -> [UInt8] { try call(ModelOperation.method, operation.encoded()) }
+
+  /// Has an operation carried out and signed.
+  ///
+  /// - Returns: false when another change came first.
+  func carryOut(_ operation: ModelOperation, _ text: String) throws -> Bool {
+    try signing(text) { _ = try call("outcome", submit(operation)) }
+  }
+
+  /// Runs calls that write and wait for signatures, and says what is known when they do not come.
+  @discardableResult
+  func signing(_ text: String, _ body: () throws -> Void) throws -> Bool {
+    func unsigned(_ cause: String) -> ToolError {
+      ToolError(
+        .temporary, "\(text) is not signed, and may still take effect: \(cause)",
+        hints: waits() + ["the same command finds that out, and does what is left"])
+    }
+    do { try body() } catch let failure as Failure where failure.code == WriteRefusal.Code.conditionFailed.rawValue {
+      return false
+    } catch let failure as Failure where failure.code == FailureCode.notSigned {
+      throw unsigned("it waits for a majority of the indexers")
+    } catch let error as ToolError where error.status == .temporary {
+      throw unsigned(error.message)
+    }
+    return true
+  }
+}

@@ -1,0 +1,262 @@
+import ArgumentParser
+import ByteCoding
+import Corestore
+import Glibc
+import Hypercore
+import Hyperdrive
+import JSON
+import Registry
+import RegistryNode
+import Replication
+import StoreToolKit
+import ToolKit
+import Transport
+
+/// What `publish` and `pin` say of the new version.
+struct PublicationOptions: ParsableArguments {
+  @Option(name: [.customShort("m"), .customLong("message")], help: ArgumentHelp("What is new.", valueName: "text"))
+  var message = ""
+
+  @Option(
+    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
+  var tags: [String] = []
+
+  @Option(name: .customLong("branch"), help: ArgumentHelp("The branch to move to the version.", valueName: "name"))
+  var branch = ModelOperation.main
+
+  @Option(
+    name: .customLong("author"), help: ArgumentHelp("Who publishes it (default: the user's name).", valueName: "name"))
+  var author: String?
+
+  func validate() throws {
+    for ref in tags + [branch] { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
+    if tags.contains(branch) || tags.contains(ModelOperation.main) {
+      throw ValidationError("\(tags.contains(branch) ? branch : ModelOperation.main) is a branch, and cannot be a tag")
+    }
+  }
+}
+
+/// Makes a state of a drive a version: the nodes hear of it, a majority fetches it, and only then does a branch name it.
+///
+/// If another publisher was first, the version is put again as the child of that one. No file travels twice for that.
+struct Publication {
+  let name: String
+  let options: PublicationOptions
+  let access: RegistryAccess
+
+  /// After this time, the publisher of an unfinished version is taken to have given up.
+  private static let abandonedMilliseconds: UInt64 = 24 * 3_600_000
+
+  /// Refuses what can be refused before any file is read.
+  init(_ name: String, _ options: PublicationOptions, _ access: RegistryAccess) throws {
+    (self.name, self.options, self.access) = (name, options, access)
+    if let excess = name.isEmpty ? "name is empty" : RegistryMethod.excess("name", name) {
+      throw ToolError(.usage, "the model's \(excess)")
+    }
+    let registry = try access.read()
+    if try registry.split(name).revision != nil || name.hasPrefix("model:") && !registry.has(name) {
+      throw ToolError(
+        .usage, "\(name) is not a name for a new model",
+        hint: "give the name alone; --tag and --branch name the version")
+    }
+    if try registry.notes.ref(name, options.branch)?.isTag == true { throw fixed(options.branch) }
+    // A call that changes nothing shows whether this caller may write, and whether the node keeps files.
+    do { _ = try access.link().call(HoldReply.method, [0]) } catch let failure as NodeLink.Failure
+      where failure.code == HoldReply.notYet
+    {}
+    _ = try access.link().submit(.moveRefs(name: name, []))
+  }
+
+  private func fixed(_ ref: String) -> ToolError {
+    ToolError(
+      .refused, "\(name) has \(ref) already, and a tag never moves",
+      hint: "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(ref)`")
+  }
+
+  /// Serves the drive to the node, unless that has the same store.
+  ///
+  /// - Returns: the version that the branch names now, and whether it is new.
+  func run(
+    _ open: OpenDrive, source: String, location: StoreLocation
+  ) throws -> (id: VersionID, version: ModelVersion, isNew: Bool) {
+    var version = try Self.describe(open)
+    (version.message, version.source) = (options.message, source)
+    version.author = options.author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
+    let link = try access.link()
+    if !link.isOfStore {
+      let (store, key) = (try location.open(), open.drive.key)
+      let (replicator, drive) = (StoreReplicator(store: store), try Drive(key: key, in: store))
+      replicator.admits = { _, _ in false }
+      for log in [drive.log, try drive.contents()] { replicator.activate(log, policy: .none) }
+      link.replicator = replicator
+    }
+    var tried: [(id: VersionID, version: ModelVersion)] = []
+    let result: (id: VersionID, version: ModelVersion, isNew: Bool) = try access.retrying { registry in
+      // The reply to an earlier attempt can have been lost.
+      if let done = try tried.first(where: { try registry.notes.standing(name, $0.id)?.isFinished == true }) {
+        return (done.id, done.version, true)
+      }
+      let head = try registry.notes.ref(name, options.branch)
+      if head?.isTag == true { throw fixed(options.branch) }
+      let parent = try (head ?? registry.notes.ref(name, ModelOperation.main)).map {
+        ($0.id, try registry.version(name, $0.id))
+      }
+      if let (id, old) = parent, old.hasSameFiles(as: version),
+        source == ModelVersion.published || old.drive == version.drive,
+        try old.drive == version.drive || hasCopies(id, registry)
+      {
+        try awaitCopies(of: id, putting: nil)
+        return try move(to: id, from: head, registry) ? (id, old, false) : nil
+      }
+      _ = try moves(to: nil, from: head, registry)
+      (version.parent, version.time) = (parent?.0, max(SystemClock.milliseconds(), (parent?.1.time ?? 0) + 1))
+      let bytes = version.encoded()
+      try Self.checkSize(bytes, name, fileCount: version.files.count)
+      let id = VersionID(of: bytes)
+      tried.append((id, version))
+      try awaitCopies(of: id, putting: bytes)
+      return try move(to: id, from: head, registry) ? (id, version, true) : nil
+    }
+    // The version is safe, whatever becomes of this.
+    try? removeUnfinished(of: version.drive)
+    return result
+  }
+
+  // MARK: The version
+
+  private static func describe(_ open: OpenDrive) throws -> ModelVersion {
+    var progress = Progress("hashed", unit: .bytes)
+    let files = try open.drive.files().collect().map { file in
+      if let problem = FolderTarget.problem(file.path) {
+        throw ToolError(.refused, "\(file.path) cannot be a file of a version: \(problem)")
+      }
+      do {
+        return try ModelVersion.File(
+          file, hash: file.content.map { try open.hash(of: $0) { progress.advance(by: $0) } })
+      } catch is LogError { throw DriveError.contentMissing(file.path) }
+    }
+    guard !files.isEmpty else { throw ToolError(.refused, "a version needs files, and there are none") }
+    let length =
+      try open.drive.files().collect().flatMap { try $0.content?.blocks() ?? [] }.map(\.upperBound).max() ?? 0
+    return ModelVersion(
+      list: try .init(open.drive.log, length: open.drive.version),
+      contents: try .init(open.drive.contents(), length: length),
+      files: files)
+  }
+
+  static func checkSize(_ bytes: [UInt8], _ name: String, fileCount: Int) throws(ToolError) {
+    try checkSize(ModelOperation.putVersion(name: name, version: bytes).encoded().count, fileCount: fileCount)
+  }
+
+  static func checkSize(_ byteCount: Int, fileCount: Int) throws(ToolError) {
+    guard byteCount > RegistryMethod.maximumWriteSize else { return }
+    throw ToolError(
+      .usage,
+      "a version may take 1 MiB with the paths and hashes of its files, about 12,000; these \(fileCount) take more",
+      hint: "leave some out with --exclude, or put them into an archive")
+  }
+
+  // MARK: Copies
+
+  private func hasCopies(_ id: VersionID, _ registry: SignedRegistry) throws -> Bool {
+    let holders = try access.holders()
+    return try registry.notes.standing(name, id).map { holders.count($0) >= holders.needed } ?? false
+  }
+
+  /// Waits as long as something moves.
+  private func awaitCopies(of id: VersionID, putting bytes: [UInt8]?) throws {
+    let link = try access.link()
+    let outcome = bytes == nil ? "nothing has changed" : "the version is on no branch, and will not take effect"
+    var progress = Progress("copied", unit: .bytes)
+    var (last, time, connection) = (HoldReply?.none, TransportLoop.now, -1)
+    while true {
+      var reply: HoldReply?
+      do {
+        // The node that has taken it may be gone with it.
+        if let bytes, connection != link.connectionCount {
+          _ = try link.submit(.putVersion(name: name, version: bytes))
+        }
+        connection = link.connectionCount
+        reply = HoldReply(try JSON(parsing: link.call(HoldReply.method, Writer.bytes { $0.buffer(id.bytes) })))
+      } catch let failure as NodeLink.Failure where failure.code == HoldReply.notYet || failure.code == "CATCHING_UP" {
+      } catch var error as ToolError {
+        error.message += "; " + outcome
+        throw error
+      }
+      if let reply, reply.holders.count >= reply.needed { return }
+      if reply != last { time = TransportLoop.now }
+      progress.advance(by: (reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
+      last = reply
+      guard reply?.obstacle == nil || reply?.lacking.count ?? 0 > reply?.needed ?? 0,
+        TransportLoop.now < time + link.timeoutMilliseconds
+      else { throw shortage(reply, outcome, link) }
+      usleep(10_000)
+    }
+  }
+
+  private func shortage(_ reply: HoldReply?, _ outcome: String, _ link: NodeLink) -> ToolError {
+    let again = "the same command goes on with what the nodes have"
+    guard let reply else {
+      return ToolError(
+        .temporary, "\(name) waits for a majority of the indexers to sign: \(outcome)", hints: link.waits() + [again])
+    }
+    let causes =
+      reply.obstacle.map { ["\(link.place) cannot keep it: \($0)"] }
+      ?? ["a member keeps a copy if it runs with --drives and has room; its `registry-admin status` says more"]
+    return ToolError(
+      .temporary,
+      "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "
+        + "\(reply.lacking.joined(separator: ", ")): \(outcome)", hints: causes + [again])
+  }
+
+  // MARK: Branches and tags
+
+  /// - Parameter id: nil for a version that is not there yet.
+  private func moves(
+    to id: VersionID?, from head: ModelNotes.Ref?, _ registry: SignedRegistry
+  ) throws -> [ModelOperation.Move] {
+    var moves = head?.id == id ? [] : [ModelOperation.Move(options.branch, from: head?.id, to: id)]
+    for tag in Set(options.tags).sorted() {
+      let present = try registry.notes.ref(name, tag)
+      guard present == nil || present?.id == id && present?.isTag == true else { throw fixed(tag) }
+      if present == nil { moves.append(ModelOperation.Move(tag, isTag: true, from: nil, to: id)) }
+    }
+    return moves
+  }
+
+  private func move(to id: VersionID, from head: ModelNotes.Ref?, _ registry: SignedRegistry) throws -> Bool {
+    let moves = try moves(to: id, from: head, registry)
+    return try moves.isEmpty || access.link().carryOut(.moveRefs(name: name, moves), "\(name)@\(id.short)")
+  }
+
+  /// Deletes what this drive's earlier attempts have left, and what other publishers have given up.
+  private func removeUnfinished(of drive: Fixed32) throws {
+    let registry = try access.read()
+    var ticket: [UInt8]?
+    for (id, standing) in try registry.notes.standings(of: name) where !standing.isFinished {
+      let version = try registry.version(name, id)
+      let isOwn = version.drive == drive && version.source == ModelVersion.published
+      guard isOwn || version.time + Self.abandonedMilliseconds < SystemClock.milliseconds() else { continue }
+      ticket = try access.link().submit(.deleteVersion(name: name, id))
+    }
+    if let ticket { _ = try access.link().call("outcome", ticket) }
+  }
+
+  func report(_ result: (id: VersionID, version: ModelVersion, isNew: Bool), _ output: OutputOptions) throws {
+    let (id, version, isNew) = result
+    let data = Output.standard()
+    if output.json {
+      try data.line([
+        "name": .string(name), "id": .string("\(id)"), "new": .bool(isNew),
+        "drive": .string(output.text(version.drive)),
+        "files": .integer(Int64(version.files.count)), "size": .integer(Int64(version.byteCount)),
+      ])
+    } else {
+      let size = "\(counted(version.files.count, "file")), \(SizeArgument.text(version.byteCount))"
+      let refs = ([options.branch] + options.tags).joined(separator: ", ")
+      Messages.note("\(name)@\(id.short) (\(refs)) \(isNew ? "is published" : "has these files already"): \(size)")
+      try data.line("\(id)")
+    }
+    try data.flush()
+  }
+}
