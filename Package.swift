@@ -193,7 +193,8 @@ let package = Package(
       name: "JavaScriptFiles", path: "Sources/Tools/Shared/JavaScriptFiles",
       resources: [
         "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
-        "database/limits", "database/lookup", "database/operations", "database/rule", "database/view",
+        "database/limits", "database/lookup", "database/models", "database/operations", "database/rule",
+        "database/view",
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
       "Tools/Shared/TransportToolKit",

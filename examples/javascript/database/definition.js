@@ -4,7 +4,7 @@ const b4a = require('b4a')
 const c = require('compact-encoding')
 const crypto = require('hypercore-crypto')
 const generate = require('./code')
-const { common, conditions, encode } = require('./operations')
+const { common, conditions, encode, ofRegistry } = require('./operations')
 
 /**
  * @typedef {Record<string, any>} Fields a record, or the fields of its key
@@ -83,6 +83,9 @@ module.exports = class Definition {
 
   get isRegistry () { return this.version === 0 }
 
+  /** The operations that this database has beside those of its schema, by their names. */
+  get builtIn () { return this.isRegistry ? ofRegistry : common }
+
   /** @param {string} name */
   collection (name) { return named(this.collections, name, 'collection') }
 
@@ -90,17 +93,18 @@ module.exports = class Definition {
   operation (name) { return named([...this.operations.values()], name, 'operation') }
 
   /**
-   * The bytes of `put-C`, `delete-C`, `write`, an operation of a program, or one that changes the members.
+   * The bytes of `put-C`, `delete-C`, `write`, an operation of a program, one that changes the members, or one of the
+   * registry about versions.
    *
    * @param {string} name
-   * @param {any} [request] a record, a key, a list of changes, the request of a program, or the key of a writer
+   * @param {any} [request] a record, a key, a list of changes, the key of a writer, or the fields of a request
    * @returns {Uint8Array}
    */
   encode (name, request) {
     if (name === 'write') return encode(common.write, request.map((/** @type {Wish} */ wish) => this.change(wish)))
-    if (Object.keys(common).includes(name)) return encode(common[name], request)
-    const { id, type } = this.operation(name)
-    const encoding = this.code.encoding(type)
+    const builtIn = Object.keys(this.builtIn).includes(name) ? this.builtIn[name] : null
+    const { id } = builtIn ?? this.operation(name)
+    const encoding = builtIn?.request ?? this.code.encoding(this.operation(name).type)
     const bytes = c.encode(encoding, request)
     // The writer should hear of a request that all members would ignore.
     c.decode(encoding, bytes)

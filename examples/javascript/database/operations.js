@@ -1,7 +1,9 @@
 'use strict'
 
-// The operations that every database has. An operation is `uint id ‖ request`.
+// The operations that are in no schema. An operation is `uint id ‖ request`.
+const b4a = require('b4a')
 const c = require('compact-encoding')
+const { limited, safeUint } = require('./limits')
 
 /** @typedef {import('./code').Encoding} Encoding */
 
@@ -38,7 +40,7 @@ const change = {
   }
 }
 
-/** @type {Record<string, { id: number, request: Encoding }>} */
+/** @type {Record<string, { id: number, request: Encoding }>} Every database has these. */
 const common = {
   'add-writer': { id: 0, request: c.uint8array },
   'remove-writer': { id: 2, request: c.uint8array },
@@ -47,6 +49,37 @@ const common = {
   'add-plain-writer': { id: 6, request: c.uint8array },
   'set-schema': { id: 7, request: sequence({ parent: c.fixed32, text: c.uint8array }) },
   reindex: { id: 8, request: c.none }
+}
+
+/** The bytes in the id of a version. */
+const idSize = 20
+const name = limited(c.string, (text) => text !== '' && b4a.byteLength(text) <= 1024)
+const version = limited(c.uint8array, ({ byteLength }) => byteLength >= 32 && byteLength <= 2 ** 20)
+const id = limited(c.uint8array, ({ byteLength }) => byteLength === idSize)
+
+/** @type {Encoding} null travels as no bytes. */
+const idOrNone = {
+  preencode: (state, value) => id.preencode(state, value ?? b4a.alloc(0)),
+  encode: (state, value) => id.encode(state, value ?? b4a.alloc(0)),
+  decode (state) {
+    const bytes = limited(c.uint8array, ({ byteLength }) => byteLength === 0 || byteLength === idSize).decode(state)
+    return bytes.byteLength > 0 ? bytes : null
+  }
+}
+
+const moves = limited(
+  c.array(sequence({ ref: name, tag: c.bool, expected: idOrNone, target: idOrNone })),
+  (/** @type {{ ref: string }[]} */ list) => new Set(list.map((move) => move.ref)).size === list.length
+)
+
+/** @type {typeof common} The registry also has those about the versions of models. */
+const ofRegistry = {
+  ...common,
+  'put-version': { id: 9, request: sequence({ name, version }) },
+  'move-refs': { id: 10, request: sequence({ name, moves }) },
+  'delete-version': { id: 11, request: sequence({ name, id }) },
+  'rename-model': { id: 12, request: sequence({ name, newName: name }) },
+  'note-copies': { id: 13, request: c.array(sequence({ name, id, held: c.bool, least: safeUint })) }
 }
 
 /**
@@ -67,4 +100,4 @@ function split (message) {
   return { id: c.uint.decode(state), bytes: message.subarray(state.start) }
 }
 
-module.exports = { common, conditions, encode, split }
+module.exports = { common, conditions, encode, idSize, ofRegistry, sequence, split }

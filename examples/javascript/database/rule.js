@@ -6,6 +6,7 @@ const b4a = require('b4a')
 const c = require('compact-encoding')
 const changes = require('./changes')
 const Definition = require('./definition')
+const models = require('./models')
 const { common, conditions, split } = require('./operations')
 const View = require('./view')
 
@@ -62,9 +63,10 @@ module.exports = async function apply (node, view, host, programs = {}) {
  * @returns {Promise<string | null | void>} the refusal
  */
 async function carryOut (id, bytes, place) {
-  const name = Object.keys(common).find((name) => common[name].id === id)
+  const { builtIn } = place.definition
+  const name = Object.keys(builtIn).find((name) => builtIn[name].id === id)
   if (name) {
-    const decoded = attempt(() => ({ request: c.decode(common[name].request, bytes) }))
+    const decoded = attempt(() => ({ request: c.decode(builtIn[name].request, bytes) }))
     return decoded && handlers[name](decoded.request, place)
   }
   const operation = place.definition.operations.get(id)
@@ -74,6 +76,8 @@ async function carryOut (id, bytes, place) {
 
 /** @type {Record<string, (request: any, place: Place) => Promise<string | null | void>>} */
 const handlers = {
+  ...models.handlers,
+
   async 'add-writer' (key, { host }) {
     if (key.byteLength === 32) await host.addWriter(key, { indexer: true })
   },
@@ -92,7 +96,9 @@ const handlers = {
 
   async write (list, { definition, view }) {
     const steps = attempt(() => changes.decode(definition, list))
-    return steps && changes.apply(definition, steps, view)
+    const refusal = steps && await changes.apply(definition, steps, view)
+    if (!steps || refusal || !definition.isRegistry) return refusal
+    for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
   },
 
   async 'set-schema' ({ parent, text }, { definition, view, host }) {

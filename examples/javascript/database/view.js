@@ -4,6 +4,7 @@ const b4a = require('b4a')
 const HyperDB = require('hyperdb')
 const Definition = require('./definition')
 const mendLookups = require('./lookup')
+const models = require('./models')
 
 /**
  * @typedef {{ writer: Uint8Array, length: number }} Ticket names a log entry: its log, and the length up to it
@@ -13,7 +14,7 @@ const nothing = {
   versions: { schema: 0, db: 0 }, collections: [], indexes: [], resolveCollection: () => null, resolveIndex: () => null
 }
 
-/** @type {(name: string) => Uint8Array} */
+/** @type {(name: Uint8Array | string) => Uint8Array} */
 const noteKey = (name) => b4a.concat([b4a.from([0xfb]), b4a.from(name)])
 
 /** The view of a database: a HyperDB, and the notes beside it, one of which is its definition. */
@@ -66,6 +67,14 @@ module.exports = class View {
   }
 
   /**
+   * @param {string} name of a model in the registry
+   * @param {Uint8Array | string} [ref] a branch, a tag, or the bytes of an id
+   * @returns {Promise<import('./models').Version | null>}
+   * @throws for bytes that are no version, since applying does not look into them
+   */
+  version (name, ref = 'main') { return models.read(this, name, ref) }
+
+  /**
    * @param {Ticket} ticket
    * @returns {Promise<string | null>} why the operation did not hold. That can change until its place is signed.
    */
@@ -78,7 +87,7 @@ module.exports = class View {
   static refusalName ({ writer, length }) { return `refused/${b4a.toString(writer, 'hex')}/${length}` }
 
   /**
-   * @param {string} name
+   * @param {Uint8Array | string} name
    * @param {number} [length]
    * @returns {Promise<Uint8Array | null>}
    */
@@ -89,7 +98,23 @@ module.exports = class View {
   }
 
   /**
-   * @param {string} name
+   * @param {Uint8Array} prefix of their names, which go on with a text
+   * @param {number} [limit]
+   * @returns {Promise<{ rest: Uint8Array, value: Uint8Array }[]>} in the order of their names
+   */
+  async notes (prefix, limit = -1) {
+    await this.db.ready()
+    const gt = noteKey(prefix)
+    const range = { gt, lt: b4a.concat([gt, b4a.from([0xff])]) }
+    const notes = []
+    for await (const { key, value } of this.db.db.createReadStream(range, { limit, update: false })) {
+      notes.push({ rest: key.subarray(gt.byteLength), value })
+    }
+    return notes
+  }
+
+  /**
+   * @param {Uint8Array | string} name
    * @param {Uint8Array | string | null} value null deletes the note
    */
   async setNote (name, value) {

@@ -11,6 +11,7 @@ package enum JavaScriptFiles {
     ("database/index.js", PackageResources.index_js),
     ("database/limits.js", PackageResources.limits_js),
     ("database/lookup.js", PackageResources.lookup_js),
+    ("database/models.js", PackageResources.models_js),
     ("database/operations.js", PackageResources.operations_js),
     ("database/rule.js", PackageResources.rule_js),
     ("database/view.js", PackageResources.view_js),
