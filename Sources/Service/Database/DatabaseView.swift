@@ -36,6 +36,8 @@ package final class DatabaseView {
   /// 15 MB for tree nodes: all of about 40,000 records, or the upper levels of some million.
   private static let cachedNodes = 10_000
   static let notePrefix: UInt8 = 0xfb
+  /// The registry is the database without this note.
+  package static let definitionKey = key("definition")
 
   /// - Parameter initial: the definition of a log that holds none.
   package convenience init(_ log: any ReadableLog, initial: Definition) {
@@ -56,7 +58,7 @@ package final class DatabaseView {
   package func definition() throws -> Definition {
     guard knowledge != .forGood, knowledge != present else { return current.definition }
     try bee.log.reading {
-      let note = try bee.get(Self.key("definition"))
+      let note = try bee.get(Self.definitionKey)
       let definition = try note.map { try load($0.value ?? []) } ?? initial
       if definition !== current.definition {
         earlier = current.definition
@@ -72,7 +74,7 @@ package final class DatabaseView {
   package func definition(at length: UInt64) throws -> Definition {
     let newest = try definition()
     guard newest.version > 1, let block = current.block, block >= length else { return newest }
-    let note = try bee.at(max(length, 2)).get(Self.key("definition"))
+    let note = try bee.at(max(length, 2)).get(Self.definitionKey)
     earlier = try load(note?.value ?? [])
     return earlier ?? newest
   }

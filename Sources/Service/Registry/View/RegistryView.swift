@@ -2,6 +2,7 @@ public import CompactEncoding
 package import Database
 package import Definitions
 public import HyperDB
+package import Hyperbee
 public import Hypercore
 import IndexEncoder
 public import RegistryCalls
@@ -18,6 +19,11 @@ public final class RegistryView {
   public init(_ log: any ReadableLog) {
     records = DatabaseView(log, initial: .registry)
     database = records.initialDatabase
+  }
+
+  /// One state of the registry's log.
+  package convenience init(_ bee: Hyperbee) {
+    self.init(DatabaseView(HyperDB(bee, Definition.registry.database), .registry))
   }
 
   private init(_ records: DatabaseView) { (self.records, database) = (records, records.initialDatabase) }

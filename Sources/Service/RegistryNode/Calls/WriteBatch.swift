@@ -111,6 +111,8 @@ package struct WriteBatch {
   /// Adds an operation about versions, which must hold as the view is now.
   mutating func append(_ operation: ModelOperation) throws {
     try doubt(about: operation.kind).map { throw RegistryFailure($0) }
+    // A publisher asks like this whether it may write, before it reads its files.
+    if case .moveRefs(_, []) = operation { return }
     try flush()
     try ModelRule(node.records).check(operation)
     waiting.append(.model(operation))

@@ -19,9 +19,13 @@ final class CopyJob {
     let crew: () -> FileFetch.Crew?
   }
 
-  enum Step { case working, waiting, complete }
+  enum Step { case working, waiting, complete, excluded }
 
-  struct Obstacle: Error, CustomStringConvertible { let description: String }
+  struct Obstacle: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+  }
 
   private enum Phase {
     case head
@@ -42,8 +46,8 @@ final class CopyJob {
   private var lock: LogLock?
   private var missingByteCount: UInt64 = 0
 
-  /// The length of the list of files.
-  private(set) var length: UInt64 = 0
+  /// Of the list of files.
+  private(set) var (fork, length): (UInt64, UInt64) = (0, 0)
   private(set) var byteCount: UInt64 = 0
   /// Whether it has found that the store lacks something.
   private(set) var isLacking = false
@@ -73,10 +77,15 @@ final class CopyJob {
   /// - Parameter work: how much it may do. A file takes one, and one more for each 16 KiB that it reads.
   func step(_ work: inout Int) throws -> Step {
     cores = []
-    if drive.log.isFrozen { throw Obstacle(description: "its owner has signed two histories of the drive") }
+    if version == nil, length > 0, drive.log.fork != fork { throw Obstacle("its owner has truncated it meanwhile") }
+    if drive.log.isFrozen { throw Obstacle("its owner has signed two histories of the drive") }
     do {
       if case .head = phase { guard try begin() else { return wait(for: drive.log, DriveLogs.everything) } }
-      if case .listing = phase { guard try list(&work) else { return .working } }
+      if case .listing = phase {
+        guard try list(&work) else { return .working }
+        guard admits(byteCount) else { return .excluded }
+        try checkRoom()
+      }
     } catch LogError.blockNotAvailable {
       return wait(for: drive.log, DriveLogs.everything)
     }
@@ -96,7 +105,7 @@ final class CopyJob {
     guard try drive.log.has(0), try version?.list.isComparable(with: drive.log) ?? true else { return false }
     try version?.list.check(drive.log)
     try means.kept.claim(drive, isPinned: version != nil)
-    length = version?.list.length ?? drive.log.length
+    (fork, length) = (drive.log.fork, version?.list.length ?? drive.log.length)
     phase = .listing(try drive.checkout(length), after: .root)
     return true
   }
@@ -123,7 +132,6 @@ final class CopyJob {
     }
     try version?.check(fileCount: fileCount)
     phase = .contents
-    try checkRoom()
     return true
   }
 
@@ -137,12 +145,11 @@ final class CopyJob {
   }
 
   private func checkRoom() throws {
-    guard admits(byteCount) else { throw Obstacle(description: "it does not fit into the limit of --keep") }
     guard missingByteCount > 0, let folder = try? means.store.fileFolder(), let room = Room.spare(folder.store),
       room < missingByteCount
     else { return }
     isLacking = true
-    throw Obstacle(description: "the disk lacks \((missingByteCount - room) >> 20 + 1) MiB")
+    throw Obstacle("the disk lacks \((missingByteCount - room) >> 20 + 1) MiB")
   }
 
   // MARK: Contents

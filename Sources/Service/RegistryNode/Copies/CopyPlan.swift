@@ -1,29 +1,12 @@
-package import ByteCoding
-package import Registry
-
-/// The members as a node sees them, for counting copies.
-package struct Holders {
-  /// The members that are not known to be down.
-  package let present: Set<Fixed32>
-  /// How many copies a version needs: so many that any majority of the indexers has one.
-  package let needed: Int
-
-  package init(_ nodes: [LiveStatus.Node], members: some Sequence<Fixed32>, indexerCount: Int) {
-    present = Set(members).subtracting(nodes.filter { $0.presence == .silent }.map(\.key))
-    needed = indexerCount / 2 + 1
-  }
-
-  package func count(_ standing: ModelNotes.Standing, without own: Fixed32? = nil) -> Int {
-    standing.holders.count { $0 != own && present.contains($0) }
-  }
-}
+import ByteCoding
+import Registry
 
 /// Which versions a node keeps, and in which order it fetches them.
 ///
 /// First come the copies that it has and that the majority needs, whatever the limit. Then come the versions that are
 /// short of copies, then the others, each kind with the newest first, as far as they fit. Equal files count once.
 struct CopyPlan {
-  private(set) var order: [Catalogue.Key] = []
+  private(set) var order: [(key: Catalogue.Key, drive: Fixed32)] = []
   private(set) var ids: Set<VersionID> = []
   private(set) var byteCount: UInt64 = 0
 
@@ -44,7 +27,7 @@ struct CopyPlan {
       guard rank == 0 || total <= limit ?? .max else { continue }
       counted.formUnion(new.keys)
       byteCount = total
-      order.append(item.key)
+      order.append((item.key, item.version.drive))
       ids.insert(item.key.id)
     }
   }

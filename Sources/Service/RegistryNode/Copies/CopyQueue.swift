@@ -29,6 +29,8 @@ final class CopyQueue {
   struct Holding {
     enum State: Equatable {
       case unchecked, lacking, complete
+      /// It does not fit into the node's limit.
+      case excluded
       case failed(String)
     }
 
@@ -36,8 +38,8 @@ final class CopyQueue {
     /// The blocks of contents that it needs; nil as long as that is not known.
     var blocks: [Range<UInt64>]?
     var contents: Fixed32?
-    /// The length of the list of files.
-    var length: UInt64 = 0
+    /// Of the list of files.
+    var (fork, length): (UInt64, UInt64) = (0, 0)
     var byteCount: UInt64 = 0
     fileprivate var retry: (time: UInt64, count: UInt64) = (0, 0)
   }
@@ -55,7 +57,7 @@ final class CopyQueue {
 
   private(set) var holdings: [Goal: Holding] = [:]
   /// Called when a goal has another state.
-  var onChange: (Task, Holding) -> Void = { _, _ in }
+  var onChange: (Task, Holding.State) -> Void = { _, _ in }
   /// Whether a drive without a version may be kept at this size.
   var admits: (Fixed32, UInt64) -> Bool = { _, _ in true }
   private(set) var nextDeadline: UInt64?
@@ -88,18 +90,18 @@ final class CopyQueue {
     for item in running where !goals.contains(item.task.goal) { item.job.end() }
     running.removeAll { !goals.contains($0.task.goal) }
     var seen = Set(running.map(\.task.goal))
-    waiting = tasks.filter { self[$0.goal].state != .complete && seen.insert($0.goal).inserted }
+    waiting = tasks.filter { ![.complete, .excluded].contains(self[$0.goal].state) && seen.insert($0.goal).inserted }
   }
 
   /// Makes the next ``want(_:)`` look at a goal again.
   func doubt(_ goal: Goal) {
-    if self[goal].state == .complete { holdings[goal]?.state = .unchecked }
+    if [.complete, .excluded].contains(self[goal].state) { holdings[goal]?.state = .unchecked }
     holdings[goal]?.retry = (0, 0)
   }
 
   /// Another node may have what was missing.
-  func retrySoon(_ drive: Fixed32? = nil) {
-    for task in waiting where drive ?? task.drive == task.drive { holdings[task.goal]?.retry = (0, 0) }
+  func retrySoon(_ isConcerned: (_ drive: Fixed32) -> Bool = { _ in true }) {
+    for task in waiting where isConcerned(task.drive) { holdings[task.goal]?.retry = (0, 0) }
   }
 
   func step(at now: UInt64, work: inout Int) {
@@ -151,9 +153,9 @@ final class CopyQueue {
       postpone(task, job, .failed("\(error)"), at: now)
       return nil
     }
-    guard step != .complete else {
+    guard step != .complete, step != .excluded else {
       job.end()
-      set(task, job, .complete)
+      set(task, job, step == .complete ? .complete : .excluded)
       holdings[task.goal]?.retry = (0, 0)
       return nil
     }
@@ -190,11 +192,12 @@ final class CopyQueue {
     var holding = self[task.goal]
     let isNews = holding.state != state
     holding.state = state
-    if let job, let blocks = job.blocks {
-      (holding.blocks, holding.length, holding.byteCount) = (blocks, job.length, job.byteCount)
+    if let job, job.length > 0 {
+      (holding.blocks, holding.length, holding.byteCount) = (job.blocks, job.length, job.byteCount)
+      holding.fork = job.fork
       holding.contents = try? job.drive.contents().key
     }
     holdings[task.goal] = holding
-    if isNews { onChange(task, holding) }
+    if isNews { onChange(task, state) }
   }
 }

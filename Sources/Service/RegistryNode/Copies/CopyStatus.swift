@@ -1,4 +1,5 @@
 package import JSON
+import Registry
 
 /// What a running node knows of the copies of versions.
 package struct CopyStatus: Sendable {
@@ -9,7 +10,32 @@ package struct CopyStatus: Sendable {
   package var shortCount = 0
   package var waits: [NodeWait] = []
 
-  init() {}
+  init(_ catalogue: Catalogue, _ stock: Stock, _ holders: Holders?, failure: String?) {
+    (versionCount, keptCount) = (catalogue.items.count, stock.keptVersions.count)
+    let short = catalogue.items.values.compactMap { item in
+      item.standing.isFinished && holders?.isShort(item.standing) == true
+        ? (holders?.count(item.standing) ?? 0, item.key) : nil
+    }
+    shortCount = short.count
+    func others(_ count: Int) -> String { count > 1 ? ", and \(count - 1) more" : "" }
+    if let (count, key) = short.min(by: <), let holders {
+      let advice = "members keep one if they run with --drives and have room"
+      waits.append(
+        NodeWait(
+          .copies,
+          "more copies of \(key.text), which has \(count) of \(holders.needed)\(others(short.count)): \(advice)"))
+    }
+    // A drive that no peer has is no reason to wait.
+    let open = stock.queue.unfinished.compactMap { task -> String? in
+      switch stock.queue[task.goal].state {
+      case .failed(let cause): "\(task.text), but \(cause)"
+      case .lacking where task.goal != .head(task.drive): task.text
+      default: nil
+      }
+    }
+    if let first = open.first { waits.append(NodeWait(.files, "the files of " + first + others(open.count))) }
+    if let failure { waits.append(NodeWait(.files, "a turn to keep files: \(failure)")) }
+  }
 
   init?(_ json: JSON?) {
     guard let json, let count = json["versions"]?.integer else { return nil }
@@ -50,6 +76,13 @@ package struct HoldReply: Sendable, Equatable {
 }
 
 extension HoldReply {
+  init(_ standing: ModelNotes.Standing, _ holders: Holders, _ own: CopyQueue.Holding.State, moved: UInt64) {
+    let obstacle: String? = if case .failed(let cause) = own { cause } else { nil }
+    self.init(
+      moved: moved, needed: holders.needed, holders: holders.names(standing, having: true),
+      lacking: holders.names(standing, having: false), obstacle: obstacle)
+  }
+
   package init(_ json: JSON) {
     func names(_ member: String) -> [String] { json[member]?.array?.compactMap(\.string) ?? [] }
     self.init(

@@ -40,6 +40,26 @@ package struct KeptDrives {
     try notes.locals(from: Self.keptPrefix, to: Array("kepu".utf8)).compactMap { Fixed32($0.key.suffix(32)) }
   }
 
+  /// Deletes all other contents of a drive, and gives their space back.
+  ///
+  /// - Parameter isWanted: asked before anything is deleted.
+  /// - Returns: false when it is wanted, or another program is at work on the drive.
+  func free(_ drive: Fixed32, except needed: [Range<UInt64>], isWanted: () throws -> Bool) throws -> Bool {
+    let (log, folder) = (try Drive(key: drive, in: store).contents(), try? store.fileFolder())
+    let lock = try folder.flatMap { try LogLock(log.key, in: $0.store) { false } }
+    guard lock != nil || folder == nil else { return false }
+    defer { withExtendedLifetime(lock) {} }
+    let unneeded = try needed.gaps(upTo: log.length).filter {
+      try !log.storedBlockIndexes(in: $0, limit: 1).isEmpty || !store.places(of: $0, in: log).isEmpty
+    }
+    if !unneeded.isEmpty {
+      guard try !isWanted() else { return false }
+      try store.free(unneeded, of: log)
+    }
+    if needed.isEmpty { try store.removeUnusedFiles { $0.hasPrefix(FileFolder.partPrefix(log)) } }
+    return true
+  }
+
   // MARK: Equal contents
 
   func remember(_ content: Content, in log: Hypercore, as hash: Fixed32) throws {

@@ -1,7 +1,6 @@
 import Autobase
-import CompactEncoding
+import ByteCoding
 import Corestore
-import HyperDB
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
@@ -53,14 +52,11 @@ struct PlainDrives {
     }
     var cursor = cursor
     defer { self.cursor = cursor }
-    let database = HyperDB(signed.at(length), Definition.registry.database)
+    let entries = RegistryView(signed.at(length))
     return try cursor.advance(in: signed, to: length, work: &work) { key, value in
       var reader = IndexKeyReader(key)
       _ = try reader.uint()
-      guard value != nil,
-        let drive = try database.get(RecordCollection.entries.fullName, RegistryView.key(reader.string()))?["driveKey"]
-          .fixed32
-      else { return }
+      guard value != nil, let drive = try entries.get(reader.string())?.driveKey else { return }
       if unknown.remove(discoveryKey(of: drive)) != nil { drives.insert(drive) }
     }
   }
@@ -68,11 +64,12 @@ struct PlainDrives {
   /// Adds the drives of the store that entries name, and removes those that none does. It reads the heads of all logs,
   /// so it is done less often the more there are.
   mutating func survey(
-    _ sharing: Sharing, signed: RegistryDrives, at now: UInt64, isOpen: (Fixed32) throws -> Bool
+    _ sharing: Sharing, signed: Hyperbee, at now: UInt64, isOpen: (Fixed32) throws -> Bool
   ) throws {
     guard surveyTime ?? .max <= now else { return }
     (surveyTime, earliestSurvey) = (now + 1_000, now + 1_000)
     let (node, stored) = (sharing.node, try sharing.drivesOfEntries())
+    let entries = RegistryView(signed)
     let cores = try node.store.cores().map(\.key)
     // An entry that is deleted may come back until that is signed.
     let others = try (isSurveyed ? Array(drives) : cores).filter { key in
@@ -80,21 +77,10 @@ struct PlainDrives {
       guard !stored.contains(key), try isOpen(discoveryKey(of: key)) || node.store.get(key: key).length > 0 else {
         return false
       }
-      return try signed.names(key) || node.base.reading { try node.view.get(driveKey: key) } != nil
+      return try entries.get(driveKey: key) != nil || node.base.reading { try node.view.get(driveKey: key) } != nil
     }
     drives = stored.union(others)
     unknown = try unknown.filter(isOpen)
     (isSurveyed, surveyTime, earliestSurvey) = (true, nil, now + max(250, 10 * UInt64(cores.count)))
-  }
-}
-
-/// The drives that the entries of one state of the view name.
-struct RegistryDrives {
-  let bee: Hyperbee
-
-  func names(_ drive: Fixed32) throws -> Bool {
-    let filter = Value.object([("driveKey", .fixed32(drive))])
-    return try HyperDB(bee, Definition.registry.database)
-      .findOne("\(RecordCollection.entries.fullName)-by-drive-key", .exactly(filter)) != nil
   }
 }

@@ -72,7 +72,7 @@ struct TagCommand: ParsableCommand {
           "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(Remedy.word(ref))`")
     }
     guard let standing = try signed.notes.standing(name, target), !standing.isFinished,
-      case let holders = try access.holders(), holders.count(standing) < holders.needed
+      try access.holders().isShort(standing)
     else { return }
     throw ToolError(
       .refused, "\(name)@\(target.short) is unfinished: no majority has its files", hint: "publish it again")

@@ -61,6 +61,12 @@ final class NodeLink: @unchecked Sendable {
 
   private func close() { client.take()?.close() }
 
+  /// Leaves the node for the next one.
+  func moveOn() {
+    close()
+    position += 1
+  }
+
   /// Makes a call that may be made twice.
   ///
   /// - Throws: ``Failure``, or a ``ToolError`` when no node answers.
@@ -69,8 +75,7 @@ final class NodeLink: @unchecked Sendable {
     repeat {
       do { return try attempt(method, request) } catch let error as ToolError {
         problems.append(error)
-        close()
-        position += 1
+        moveOn()
         if servers.count > 1 { Messages.warning(error.message) }
       }
     } while problems.count < servers.count

@@ -160,7 +160,7 @@ struct Publication {
 
   private func hasCopies(_ id: VersionID, _ registry: SignedRegistry) throws -> Bool {
     let holders = try access.holders()
-    return try registry.notes.standing(name, id).map { holders.count($0) >= holders.needed } ?? false
+    return try registry.notes.standing(name, id).map(holders.isShort) == false
   }
 
   /// Waits as long as something moves.
@@ -168,7 +168,7 @@ struct Publication {
     let link = try access.link()
     let outcome = bytes == nil ? "nothing has changed" : "the version is on no branch, and will not take effect"
     var progress = Progress("copied", unit: .bytes)
-    var (last, time, connection) = (HoldReply?.none, TransportLoop.now, -1)
+    var (last, time, connection, refusals) = (HoldReply?.none, TransportLoop.now, -1, 0)
     while true {
       var reply: HoldReply?
       do {
@@ -187,9 +187,15 @@ struct Publication {
       if reply != last { time = TransportLoop.now }
       progress.advance(by: (reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
       last = reply
-      guard reply?.obstacle == nil || reply?.lacking.count ?? 0 > reply?.needed ?? 0,
-        TransportLoop.now < time + link.timeoutMilliseconds
-      else { throw shortage(reply, outcome, link) }
+      if let obstacle = reply?.obstacle, refusals + 1 < link.servers.count {
+        Messages.warning("\(link.place) cannot keep it: \(obstacle)")
+        refusals += 1
+        link.moveOn()
+        continue
+      }
+      guard reply?.obstacle == nil, TransportLoop.now < time + link.timeoutMilliseconds else {
+        throw shortage(reply, outcome, link)
+      }
       usleep(10_000)
     }
   }

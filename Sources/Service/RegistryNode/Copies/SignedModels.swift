@@ -1,0 +1,70 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hyperbee
+import Hypercore
+import HypercoreCrypto
+import Registry
+import Replication
+
+/// Follows what the signed view says about files: its versions, and the entries whose drives the node follows.
+struct SignedModels {
+  private(set) var catalogue: Catalogue
+  var plain = PlainDrives()
+  /// The signed log alone, so that reading it never holds up the base.
+  private var signed: (key: Fixed32, bee: Hyperbee)?
+  private let sharing: Sharing
+
+  init(_ sharing: Sharing) {
+    self.sharing = sharing
+    catalogue = Catalogue(keepsSizes: sharing.settings.copies.limit != nil)
+  }
+
+  var isOpen: Bool { signed != nil }
+  var viewKey: Fixed32? { signed?.key }
+  /// The state that the catalogue has.
+  var notes: ModelNotes? { signed.map { ModelNotes($0.bee.at(catalogue.cursor.length)) } }
+
+  /// The drives whose versions have changed since the last call.
+  mutating func takeChanged() -> Set<Fixed32> { exchange(&catalogue.changed, with: []) }
+
+  /// - Returns: whether the catalogue has all that is signed, and whether all offers have been looked up.
+  mutating func read(at now: UInt64, _ logs: DriveLogs, work: inout Int) throws -> (versions: Bool, offers: Bool) {
+    let node = sharing.node
+    let view = try node.base.reading { try node.base.view(RegistryView.name) }
+    guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
+    if signed?.key != view.key {
+      // Indexers that were replaced by force take back what only they had signed.
+      signed = (view.key, Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256)))
+      let drives = catalogue.changed.union(catalogue.byDrive.keys)
+      catalogue = Catalogue(keepsSizes: sharing.settings.copies.limit != nil)
+      catalogue.changed = drives
+    }
+    guard let bee = signed?.bee else { return (true, true) }
+    return try bee.log.reading {
+      let length = min(view.signedLength, bee.log.length)
+      guard try catalogue.advance(in: bee, to: length, work: &work) else { return (false, true) }
+      guard sharing.settings.sharesDrives, try bee.at(length).get(DatabaseView.definitionKey) == nil else {
+        plain = PlainDrives()
+        return (true, true)
+      }
+      let isOpen = { [catalogue] (log: Fixed32) in
+        try logs.isNamed(log) && !catalogue.pins(discoveryKey: log)
+          && (node.store.log(discoveryKey: log)?.length ?? 0) == 0
+      }
+      try plain.survey(sharing, signed: bee.at(length), at: now, isOpen: isOpen)
+      return (true, try plain.search(bee, to: length, at: now, work: &work, isOpen: isOpen))
+    }
+  }
+
+  /// Whether the view has a version of a drive that the catalogue does not.
+  func hasUnsignedVersion(of drive: Fixed32) throws -> Bool {
+    try sharing.node.base.reading {
+      let bee = sharing.node.records.bee
+      guard bee.log.length >= catalogue.cursor.length else { return true }
+      var changes = try bee.diff(catalogue.cursor.length, range: ModelNotes.range)
+      while let change = try changes.next() { if change.left?.value?.starts(with: drive.bytes) == true { return true } }
+      return false
+    }
+  }
+}

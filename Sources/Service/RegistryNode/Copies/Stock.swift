@@ -1,0 +1,210 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import Registry
+
+/// The copies of a node: which ones it wants, which of them it has, and what it can delete.
+final class Stock {
+  let queue: CopyQueue
+  /// The drives that may have contents which nobody needs.
+  var unswept: Set<Fixed32>
+  /// Set when peers must hear that blocks are gone.
+  var hasDeleted: Void?
+  var onChange: (CopyQueue.Task, CopyQueue.Holding.State) -> Void = { _, _ in }
+
+  private let sharing: Sharing
+  private let logs: DriveLogs
+  private let kept: KeptDrives
+  private var plan = CopyPlan()
+  /// The lists of the drives whose newest state the node keeps.
+  private var followed: [Fixed32: Hypercore] = [:]
+  private var scrubber: Scrubber
+
+  private var node: RegistryNode { sharing.node }
+  private var limit: UInt64? { sharing.settings.copies.limit }
+
+  init(_ sharing: Sharing, _ logs: DriveLogs) throws {
+    (self.sharing, self.logs, kept) = (sharing, logs, try KeptDrives(sharing.node))
+    (queue, unswept) = (CopyQueue(sharing.node.store, kept, logs), Set(try kept.all()))
+    scrubber = Scrubber(restMilliseconds: sharing.settings.copies.restMilliseconds)
+    queue.admits = { [unowned self] in admits($0, $1) }
+    queue.onChange = { [unowned self] task, state in
+      unswept.insert(task.drive)
+      _ = doubtIfLonger(task.drive)
+      onChange(task, state)
+    }
+  }
+
+  var nextDeadline: UInt64? { [queue.nextDeadline, scrubber.time].compactMap(\.self).min() }
+
+  private typealias Copy = (goal: CopyQueue.Goal, drive: Fixed32)
+  private var versions: [Copy] { plan.order.map { (.version($0.key.id), $0.drive) } }
+  private var all: [Copy] { versions + followed.keys.sorted(by: <).map { (.head($0), $0) } }
+  var keptVersions: [(goal: CopyQueue.Goal, drive: Fixed32)] { versions.filter { queue[$0.goal].state == .complete } }
+
+  // MARK: What to keep
+
+  /// - Parameter holders: nil when there are no versions.
+  func decide(_ models: SignedModels, _ guests: Guests, _ holders: Holders?, at now: UInt64) throws {
+    let (catalogue, before) = (models.catalogue, all)
+    plan = CopyPlan()
+    if sharing.settings.sharesDrives, let holders {
+      plan = CopyPlan(catalogue.items.values, own: node.localKey, holders, limit: limit)
+    }
+    // The drive of `publish` changes only to make the next version.
+    try follow(
+      models.plain.drives.filter { drive in
+        !catalogue.versions(of: drive).contains { $0.version.source.isExactly(ModelVersion.published) }
+      })
+    let held = guests.holds.isEmpty ? [] : catalogue.items.keys.filter { guests.holds[$0.id] != nil }.sorted()
+    var tasks = (held + plan.order.map(\.key)).compactMap { key -> CopyQueue.Task? in
+      guard let drive = catalogue.items[key]?.version.drive else { return nil }
+      return CopyQueue.Task(goal: .version(key.id), drive: drive, text: key.text, isUrgent: guests.holds[key.id] != nil)
+      {
+        [notes = models.notes] in
+        guard let version = try notes?.version(key.name.text, key.id) else {
+          throw CopyJob.Obstacle("the view lacks it")
+        }
+        return version
+      }
+    }
+    for drive in followed.filter({ $0.value.keyPair == nil }).keys.sorted(by: <) {
+      let head = queue[.head(drive)]
+      // Versions come first, so there may be room now, or none any more.
+      if limit != nil, head.state == (admits(drive, head.byteCount) ? .excluded : .complete) {
+        queue.doubt(.head(drive))
+      }
+      tasks.append(CopyQueue.Task(goal: .head(drive), drive: drive, text: "the drive \(KeyIdentifier.encode(drive))"))
+    }
+    queue.want(tasks)
+    let goals = Set(tasks.map(\.goal))
+    unswept.formUnion(before.filter { !goals.contains($0.goal) }.map(\.drive))
+    if !tasks.isEmpty { scrubber.wake(at: now) }
+  }
+
+  private func follow(_ drives: Set<Fixed32>) throws {
+    for drive in Set(followed.keys).subtracting(drives).sorted(by: <) {
+      followed[drive] = nil
+      logs.unfollow(drive)
+    }
+    for drive in drives.subtracting(followed.keys).sorted(by: <) {
+      followed[drive] = try node.store.get(key: drive)
+      followed[drive].map(logs.follow)
+    }
+  }
+
+  /// Whether a drive without versions fits beside all others.
+  private func admits(_ drive: Fixed32, _ byteCount: UInt64) -> Bool {
+    guard let limit else { return true }
+    let others = followed.keys.filter { $0 != drive }.map { queue[.head($0)] }.filter { $0.state == .complete }
+    return others.reduce(plan.byteCount + byteCount) { $0 + $1.byteCount } <= limit
+  }
+
+  /// - Returns: whether a drive that the node follows has a state that it has not looked at.
+  func doubtIfLonger(_ drive: Fixed32) -> Bool {
+    guard let list = followed[drive], case let head = queue[.head(drive)], [.complete, .excluded].contains(head.state),
+      (head.fork, head.length) != (list.fork, list.length)
+    else { return false }
+    queue.doubt(.head(drive))
+    return true
+  }
+
+  func doubt(_ log: Fixed32) {
+    for (goal, drive) in all where drive == log || queue[goal].contents == log { queue.doubt(goal) }
+  }
+
+  /// Notes that what is fetched for readers may be deleted after them.
+  func claim(_ drives: [Drive], _ catalogue: Catalogue) throws {
+    for drive in drives where try drive.log.has(0) {
+      try kept.claim(drive, isPinned: catalogue.byDrive[drive.key] != nil)
+    }
+  }
+
+  /// Where the view is wrong about the copies of this node.
+  func corrections(_ catalogue: Catalogue, _ holders: Holders) throws -> [ModelOperation.Copy] {
+    guard let own = node.localKey else { return [] }
+    var copies: [ModelOperation.Copy] = []
+    for (key, item) in catalogue.items.sorted(by: { $0.key < $1.key }) where copies.count < 256 {
+      let (state, isWanted) = (queue[.version(key.id)].state, plan.ids.contains(key.id))
+      let isHeld = isWanted && state == .complete
+      guard state != .unchecked || !isWanted, isHeld != item.standing.holders.contains(own),
+        // What is said already may only wait for its signatures.
+        let standing = try node.base.reading({ try ModelNotes(node.records.bee).standing(key.name.text, key.id) }),
+        isHeld != standing.holders.contains(own)
+      else { continue }
+      // The rule counts every holder, also one that is down or no member any more.
+      let isGivenUp = sharing.settings.sharesDrives && !isWanted
+      let least = isGivenUp ? holders.needed + standing.holders.count - holders.count(standing) : 0
+      guard !isGivenUp || standing.holders.count > least else { continue }
+      copies.append(ModelOperation.Copy(key.name.text, key.id, isHeld: isHeld, least: UInt64(least)))
+    }
+    return copies
+  }
+
+  // MARK: Deleting
+
+  /// Deletes the contents that nobody needs, of one drive.
+  ///
+  /// - Returns: in how many milliseconds there is more to do.
+  func sweep(_ models: SignedModels, _ guests: Guests) throws -> UInt64? {
+    for drive in unswept.sorted(by: <) where !queue.isWorking(on: drive) {
+      guard let needed = try needed(of: drive, models, guests) else {
+        unswept.remove(drive)
+        continue
+      }
+      guard try kept.free(drive, except: needed, isWanted: { try models.hasUnsignedVersion(of: drive) }) else {
+        continue
+      }
+      hasDeleted = ()
+      if models.catalogue.byDrive[drive] == nil, followed[drive] == nil, guests.lentBlocks(of: drive) == nil {
+        try kept.forget(drive)
+      }
+      unswept.remove(drive)
+      return unswept.isEmpty ? nil : 0
+    }
+    return unswept.contains { !queue.isWorking(on: $0) } ? 1_000 : nil
+  }
+
+  /// Nil when all stays.
+  private func needed(of drive: Fixed32, _ models: SignedModels, _ guests: Guests) throws -> [Range<UInt64>]? {
+    guard try kept.isKept(drive) else { return nil }
+    let versions = models.catalogue.versions(of: drive).filter { item in
+      plan.ids.contains(item.key.id) || guests.holds[item.key.id] != nil
+        || item.standing.holders.contains { $0 == node.localKey }
+    }
+    let blocks =
+      versions.flatMap { queue[.version($0.key.id)].blocks ?? [0..<$0.version.contents.length] }
+      + (guests.lentBlocks(of: drive) ?? [])
+    let head = queue[.head(drive)]
+    guard followed[drive] != nil, head.state != .excluded else { return blocks }
+    // An earlier state is better than half of the newest.
+    return head.state == .complete ? head.blocks.map { $0 + blocks } : nil
+  }
+
+  // MARK: Checking
+
+  /// - Returns: a drive of which a block has turned out missing or damaged.
+  func scrub(at now: UInt64) throws -> Fixed32? {
+    guard scrubber.time ?? .max <= now else { return nil }
+    var complete: [(drive: Fixed32, holding: CopyQueue.Holding)] {
+      all.map { ($0.drive, queue[$0.goal]) }.filter { $0.1.state == .complete }
+    }
+    let found = try scrubber.step(at: now, in: node.store) {
+      Dictionary(grouping: complete, by: \.drive).sorted { $0.key < $1.key }.flatMap { drive, copies in
+        let (blocks, length) = (copies.flatMap { $0.holding.blocks ?? [] }, copies.map(\.holding.length).max() ?? 0)
+        let (end, contents) = (blocks.map(\.upperBound).max() ?? 0, copies[0].holding.contents ?? drive)
+        return [Scrubber.Target(drive: drive, log: drive, blocks: 0..<length)]
+          + blocks.gaps(upTo: end).gaps(upTo: end).map { Scrubber.Target(drive: drive, log: contents, blocks: $0) }
+      }
+    }
+    guard let found else { return nil }
+    hasDeleted = ()
+    // A round can outlast a version.
+    return complete.first { drive, holding in
+      drive == found.drive && (found.log == drive || holding.blocks?.contains { $0.overlaps(found.blocks) } == true)
+    }?.drive
+  }
+}
