@@ -11,7 +11,9 @@ struct RemoveWriterCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Remove it even if too few indexers would be up to decide.")
+  @Flag(
+    name: .customLong("force"),
+    help: "Remove it even if too few indexers would be up to decide, or if it has the last copy of a version.")
   var isForced = false
 
   @Argument(help: "The writer's key or name, as `registry-admin status` prints it.")

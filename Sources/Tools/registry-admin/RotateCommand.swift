@@ -11,7 +11,9 @@ struct RotateCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Show the quorum before, during and after the change, and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Do it even if too few indexers are known to be up.")
+  @Flag(
+    name: .customLong("force"),
+    help: "Do it even if too few indexers are known to be up, or if the old node has the last copy of a version.")
   var isForced = false
 
   @Flag(name: .customLong("live"), help: "Replace the writer even if it is up.")

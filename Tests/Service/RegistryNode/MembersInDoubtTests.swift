@@ -36,6 +36,9 @@ import Testing
       #expect(keys(try member.driver.membersInDoubt(about: deletion)) == [silent])
       #expect(keys(try member.driver.membersInDoubt(about: removal)) == [silent])
       #expect(keys(try member.node.membersInDoubt(about: deletion)) == [silent], "as the store tells it")
+      for kind in ModelOperation.Kind.allCases {
+        #expect(keys(try member.node.membersInDoubt(about: kind)) == [silent], "\(kind)")
+      }
       for operation in [RegistryOperation.addWriter(WriterKey(silent)), .putEntry(Entry.plain)] {
         #expect(try member.driver.membersInDoubt(about: operation) == nil)
       }
@@ -111,7 +114,7 @@ import Testing
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
     #expect(
-      RegistryOperation.ids.max() == DatabaseOperation.Common.reindex.rawValue,
+      RegistryOperation.ids.max() == ModelOperation.Kind.noteCopies.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }

@@ -107,13 +107,29 @@ package struct ModelNotes {
 
   /// The versions of all models that pin a log. Reads every version.
   package func versions(pinning log: Fixed32) throws -> [(name: String, id: VersionID, version: ModelVersion)] {
-    var (entries, found) = (try bee.range(Self.range), [(String, VersionID, ModelVersion)]())
-    while let entry = try entries.next() {
-      guard case (let name, .version(let id))? = Self.subject(of: entry.key),
-        let version = try? ModelVersion(decoding: entry.value ?? []),
+    try all { name, subject, value in
+      guard case .version(let id) = subject, let version = try? ModelVersion(decoding: value),
         [version.drive, version.contents.key].contains(log)
-      else { continue }
-      found.append((name, id, version))
+      else { return nil }
+      return (name, id, version)
+    }
+  }
+
+  /// The versions of all models that a member has. Reads every version.
+  package func versions(heldBy member: Fixed32) throws -> [(name: String, id: VersionID, standing: Standing)] {
+    try all { name, subject, value in
+      guard case .standing(let id) = subject, case let standing = try Standing(decoding: value),
+        standing.holders.contains(member)
+      else { return nil }
+      return (name, id, standing)
+    }
+  }
+
+  private func all<Found>(_ pick: (String, Subject, [UInt8]) throws -> Found?) throws -> [Found] {
+    var (entries, found) = (try bee.range(Self.range), [Found]())
+    while let entry = try entries.next() {
+      guard let (name, subject) = Self.subject(of: entry.key) else { continue }
+      if let item = try pick(name, subject, entry.value ?? []) { found.append(item) }
     }
     return found
   }

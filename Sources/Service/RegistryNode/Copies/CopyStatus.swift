@@ -45,13 +45,12 @@ package struct CopyStatus: Sendable {
     waits = (json["waiting"]?.array ?? []).map { NodeWait($0["reason"]?.string ?? "", $0["text"]?.string ?? "") }
   }
 
-  package var json: JSON {
-    [
-      "versions": .integer(Int64(versionCount)), "kept": .integer(Int64(keptCount)),
-      "short": .integer(Int64(shortCount)),
-      "waiting": .array(waits.map { $0.json { "\($0)" } }),
-    ]
+  private var members: [(String, JSON)] {
+    [("versions", versionCount), ("kept", keptCount), ("short", shortCount)].map { ($0, .integer(Int64($1))) }
   }
+
+  package var counts: JSON { .object(JSONObject(members)) }
+  package var json: JSON { .object(JSONObject(members + [("waiting", .array(waits.map { $0.json { "\($0)" } }))])) }
 }
 
 /// The reply to `hold-version` (docs/formats/models.md §4).

@@ -106,7 +106,9 @@ struct Membership {
       try requireRemovable(key, node, nodes)
       // An indexer that was withdrawn and wrote all the same must be added before it can lose its vote.
       if plan.member?.isIndexer != true { plan.changes = [.add, .addPlain] }
-    case .remove: if try !node.isPlainWriter(key) { try requireRemovable(key, node, nodes) }
+    case .remove:
+      if try !node.isPlainWriter(key) { try requireRemovable(key, node, nodes) }
+      if !isForced, let refusal = try node.lastCopyRefusal(of: key, nodes, options) { throw refusal }
     }
     if !plan.changes.isEmpty { try node.requireKnown(change, of: key, directory: location.resolve().path) }
     return plan

@@ -23,6 +23,9 @@ extension NodeReport {
     } else {
       table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
     }
+    if let copies = status.live?.copies, copies.versionCount > 0 {
+      table.add("versions", "\(copies.versionCount), \(copies.keptCount) of them kept here")
+    }
     for gap in schema.gaps { table.add("incomplete", "\(gap); \(KnownSchema.completion)") }
     table.add("view", "\(counted(view.length, "block")), \(view.indexedLength) indexed, \(view.signedLength) signed")
     if let system {

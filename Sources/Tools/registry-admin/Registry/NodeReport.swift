@@ -85,6 +85,7 @@ struct NodeReport {
     object["writable"] = .bool(isWriter)
     object["isIndexer"] = .bool(base.isIndexer)
     object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
+    object["copies"] = status.live?.copies?.counts ?? .null
     object["schema"] = schema.json
     object["viewLength"] = .integer(Int64(view.length))
     object["indexedLength"] = .integer(Int64(view.indexedLength))

@@ -120,7 +120,9 @@ extension RotateCommand {
       replacing: lost, by: plan.isPlain ? nil : new, active: status.indexers, next: indexers, isKnown: plan.isKnown,
       // If no running node measures which nodes are up, the operator must make sure that the new one runs.
       isUp: { $0 == new && !nodes.isMeasured || plan.evidence.isUp($0) })
-    plan.refusal = refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
+    plan.refusal =
+      try refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
+      ?? node.lastCopyRefusal(of: lost, nodes, options)
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
     try node.requireKnown(

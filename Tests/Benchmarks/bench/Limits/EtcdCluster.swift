@@ -42,7 +42,7 @@ final class EtcdCluster {
   }
 
   /// A port that nothing listens on.
-  private static func freePort() throws -> UInt16 {
+  static func freePort() throws -> UInt16 {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     defer { close(descriptor) }
     var address = HTTPCall.loopback(0)

@@ -12,15 +12,16 @@ final class ModelFiles {
 
   private static let fileByteCount = 256 << 20
   private static let blockByteCount = 1 << 20
-  /// Number of files: 512 MB, unless BENCH_DRIVE_MB says otherwise.
-  private static let count = max(1, (getenv("BENCH_DRIVE_MB").flatMap { Int(String(cString: $0)) } ?? 512) / 256)
 
   let folder: String
+  private let count: Int
   private let workspace: Workspace
   private let tool: String
-  private var gigabytes: Double { Double(Self.count * Self.fileByteCount) / 1e9 }
+  var gigabytes: Double { Double(count * Self.fileByteCount) / 1e9 }
 
-  init(_ workspace: Workspace) throws {
+  /// - Parameter megabytes: their size, unless BENCH_DRIVE_MB says otherwise.
+  init(_ workspace: Workspace, megabytes: Int = 512) throws {
+    count = max(1, (getenv("BENCH_DRIVE_MB").flatMap { Int(String(cString: $0)) } ?? megabytes) / 256)
     self.workspace = workspace
     tool = workspace.tools + "/hc-drive"
     // Without it, libsodium does not use the processor's vector instructions.
@@ -29,11 +30,11 @@ final class ModelFiles {
     folder = workspace.fresh("model")
     mkdir(folder, 0o755)
     var block = [UInt8](repeating: 0, count: Self.blockByteCount)
-    for number in 0..<Self.count {
+    for number in 0..<count {
       let descriptor = open(path(number), O_WRONLY | O_CREAT, 0o644)
       defer { close(descriptor) }
       for _ in 0..<Self.fileByteCount / block.count {
-        randombytes_buf(&block, 64)
+        randombytes_buf(&block, block.count)
         guard write(descriptor, block, block.count) == block.count else { throw BenchError("the disk is full") }
       }
       // Reading is measured, not what the disk still has to write.
@@ -73,7 +74,7 @@ final class ModelFiles {
     var output = (UInt64(0), UInt64(0), UInt64(0), UInt64(0))
     let cipher = RawCipher(byteCount: block.count)
     let start = now()
-    for number in 0..<Self.count {
+    for number in 0..<count {
       let descriptor = open(path(number), O_RDONLY)
       while Glibc.read(descriptor, &block, block.count) > 0 {
         if decrypting { cipher.decrypt() }

@@ -21,13 +21,15 @@ final class RegistryCluster {
   /// The first node's store, to see what is signed without asking the node.
   private let store: Corestore
 
+  let stores: [String]
+
   /// - Parameter isStaged: whether the first node is three processes, its stages.
-  init(_ workspace: Workspace, isStaged: Bool = false) throws {
+  init(_ workspace: Workspace, isStaged: Bool = false, options: [String] = []) throws {
     let (admin, server) = (workspace.tools + "/registry-admin", workspace.tools + "/rpc-serve")
     for path in [admin, server] where access(path, X_OK) != 0 { throw BenchError("\(path) is not built") }
     var peers: [String] = []
     var keys: [String] = []
-    let stores = (0..<3).map { workspace.fresh("store-\($0)") }
+    stores = (0..<3).map { workspace.fresh("store-\($0)") }
     for store in stores {
       let log = workspace.fresh("init")
       let bootstrap = keys.first.map { "--bootstrap \($0)" } ?? ""
@@ -40,7 +42,7 @@ final class RegistryCluster {
         servers += try Self.startOrderAndCalls(of: store, workspace)
         (program, words) = (workspace.tools + "/hc-log", ["replicate", "--live", "--base"])
       }
-      words += ["--storage", store, "--listen", "127.0.0.1:0"] + peers.flatMap { ["--peer", $0] }
+      words += ["--storage", store, "--listen", "127.0.0.1:0"] + peers.flatMap { ["--peer", $0] } + options
       let node = try RunningProgram(program, words, errors: errors)
       try node.wait(until: "listening ", in: errors)
       peers.append(try Self.value(of: "listening ", in: readText(errors)))
