@@ -72,6 +72,10 @@ public final class ReplicationStream {
   /// Opens a log's channel unless it is already open.
   func open(_ core: AttachedCore) {
     let key = core.replicator.pairKey
+    // That this side has closed a channel is reported with the next read, which a quiet peer may never cause.
+    if let old = channels[key], cores[old]?.peer.isClosed == true, !core.replicator.state.isFrozen {
+      channelClosed(old, isRemote: false, now: 0)
+    }
     guard !isClosed, channels[key] == nil else { return }
     // The muxer fails only if it has no ids left. Then no more logs can be offered on this connection.
     guard let peer = try? core.replicator.open(on: carrier, role: role, handshakeHash: handshakeHash) else { return }

@@ -22,6 +22,7 @@ struct CatCommand: ParsableCommand {
 
   func run() throws {
     let open = try OpenDrive(reading: drive, peers, at: version.version)
+    open.model?.warnIfUnpinned()
     let file = try open.file(open.path(path, drive.drive))
     guard let content = try file.content else { return }
     func fetch() throws { if let failure = try LargeFiles([file], of: open).fetch().failure { throw failure } }
