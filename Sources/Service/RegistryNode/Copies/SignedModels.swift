@@ -12,7 +12,8 @@ struct SignedModels {
   private(set) var catalogue: Catalogue
   var plain = PlainDrives()
   /// The signed log alone, so that reading it never holds up the base.
-  private var signed: (key: Fixed32, bee: Hyperbee)?
+  private var signed: Hyperbee?
+  private(set) var viewKey: Fixed32?
   private let sharing: Sharing
 
   init(_ sharing: Sharing) {
@@ -21,9 +22,8 @@ struct SignedModels {
   }
 
   var isOpen: Bool { signed != nil }
-  var viewKey: Fixed32? { signed?.key }
   /// The state that the catalogue has.
-  var notes: ModelNotes? { signed.map { ModelNotes($0.bee.at(catalogue.cursor.length)) } }
+  var notes: ModelNotes? { signed.map { ModelNotes($0.at(catalogue.cursor.length)) } }
 
   /// The drives whose versions have changed since the last call.
   mutating func takeChanged() -> Set<Fixed32> { exchange(&catalogue.changed, with: []) }
@@ -33,14 +33,15 @@ struct SignedModels {
     let node = sharing.node
     let view = try node.base.reading { try node.base.view(RegistryView.name) }
     guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
-    if signed?.key != view.key {
+    if viewKey != view.key {
       // Indexers that were replaced by force take back what only they had signed.
-      signed = (view.key, Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256)))
+      signed = Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256))
+      viewKey = view.key
       let drives = catalogue.changed.union(catalogue.byDrive.keys)
       catalogue = Catalogue(keepsSizes: sharing.settings.copies.limit != nil)
       catalogue.changed = drives
     }
-    guard let bee = signed?.bee else { return (true, true) }
+    guard let bee = signed else { return (true, true) }
     return try bee.log.reading {
       let length = min(view.signedLength, bee.log.length)
       guard try catalogue.advance(in: bee, to: length, work: &work) else { return (false, true) }
