@@ -409,7 +409,7 @@ let package = Package(
       name: "SimulationKit",
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
-        "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm",
+        "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Hyperdrive", "JSON",
       ], path: "Tests/Simulation/SimulationKit", swiftSettings: settings),
     .executableTarget(
       name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulation/simulate", swiftSettings: settings),

@@ -1,5 +1,7 @@
+import CompactEncoding
 import Corestore
 import Hypercore
+import HypercoreCrypto
 
 /// The disk of one machine. Commits take time to become durable, and a power failure loses those that are not durable
 /// yet.
@@ -72,6 +74,21 @@ final class VirtualDisk: MemoryStorageDisk {
     uncertain.removeAll()
     return lost
   }
+
+  /// A block as it lies on the disk, unchecked.
+  func block(_ index: UInt64, of log: Fixed32) -> [UInt8]? { area(of: log).flatMap { storage.block(index, in: $0) } }
+
+  /// Changes the bytes of a block. No process notices that, and no power failure undoes it.
+  func damage(_ index: UInt64, of log: Fixed32) throws {
+    guard let area = area(of: log), let bytes = storage.block(index, in: area) else { return }
+    storage.disk = nil
+    defer { storage.disk = self }
+    try storage.begin(.write)
+    storage.putBlock(bytes.map { ~$0 }, at: index, in: area)
+    try storage.commit()
+  }
+
+  private func area(of log: Fixed32) -> AreaID? { storage.core(discoveryKey: discoveryKey(of: log))?.area }
 
   /// A copy of the disk's current content.
   func image() -> MemoryStorage { MemoryStorage(copying: storage) }

@@ -131,6 +131,7 @@ final class Checker {
     seen[node.index]?.version = node.disk.storage.version
     for record in node.disk.storage.cores() { try check(record, node) }
     try checkIndexed(process.node.base, node)
+    try world.versions.checkClaims(of: node)
   }
 
   private func check(_ record: CoreRecord, _ node: SimulatedNode) throws {

@@ -33,10 +33,14 @@ final class NodeProcess {
     var settings = NodeDriver.Settings()
     settings.acknowledging.intervalMilliseconds = 200
     settings.name = NodeName(nearest: owner.name)
+    settings.sharesDrives = true
+    settings.copies.limit = owner.world.models.limit(of: owner)
+    settings.copies.restMilliseconds = 10_000
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
     generator = SeededGenerator(seed: owner.generator.next())
     driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
+    driver.copies?.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
   }
 
   func start() throws {
@@ -57,6 +61,20 @@ final class NodeProcess {
     driver.committed(at: now)
     answers.append { answered(isDone ? length : nil) }
     return isDone
+  }
+
+  /// Calls `change-model`, and returns the ticket.
+  func submit(_ operation: ModelOperation) -> Result<[UInt8], RegistryFailure> {
+    defer { driver.committed(at: now) }
+    let call = RegistryService.Call(caller: Fixed32(), method: ModelOperation.method, value: operation.encoded())
+    let result = service.respond(to: [call])[0]
+    if case .success = result, case .deleteVersion(_, let id) = operation { owner.world.versions.deleting(id) }
+    return result
+  }
+
+  /// Reads the versions of the view, including its unsigned tip.
+  func models<R>(_ body: (ModelNotes) throws -> R) throws -> R {
+    try node.base.reading { try body(ModelNotes(node.records.bee)) }
   }
 
   // MARK: The loop

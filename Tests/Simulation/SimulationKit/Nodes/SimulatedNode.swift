@@ -50,7 +50,10 @@ final class SimulatedNode {
     generator = SeededGenerator(seed: seed)
     disk = VirtualDisk(syncsCommits: syncsCommits)
     secrets = MemorySecrets(primaryKey: Blake2b.hash(generator.bytes(32)))
-    disk.onSync = { [unowned self] in durableLength = localHead?.length ?? 0 }
+    disk.onSync = { [unowned self] in
+      durableLength = localHead?.length ?? 0
+      self.world.models.synced(self)
+    }
   }
 
   /// The current head of the node's own log on the disk.

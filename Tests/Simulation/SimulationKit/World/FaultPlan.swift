@@ -11,6 +11,8 @@ final class FaultPlan {
   private var tally: [String: Int] = [:]
   /// Of 100 datagrams, this many are lost and as many doubled, for as long as there are faults.
   private static let usualDamage = 2
+  /// Clocks are wrong from the start, and ``ModelLoad`` lets copies rot.
+  private static let unplanned: Faults = [.skew, .rot]
 
   init(_ world: World, _ generator: SeededGenerator) {
     self.world = world
@@ -19,6 +21,8 @@ final class FaultPlan {
 
   /// How often each fault happened, by name.
   var counts: [String] { tally.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value)" } }
+
+  func count(_ name: String) { tally[name, default: 0] += 1 }
 
   private var kinds: Faults { world.settings.faults }
   private func random(_ range: Range<UInt64>) -> UInt64 { UInt64.random(in: range, using: &generator) }
@@ -39,7 +43,7 @@ final class FaultPlan {
 
   func begin(until end: UInt64) {
     endTime = end
-    guard !kinds.subtracting(.skew).isEmpty else { return }
+    guard !kinds.subtracting(Self.unplanned).isEmpty else { return }
     world.datagrams?.damage = Self.usualDamage
     next()
   }
@@ -77,10 +81,10 @@ final class FaultPlan {
   }
 
   private func something() throws {
-    let possible = Faults.names.filter { kinds.contains($0.fault) && $0.fault != .skew }
+    let possible = Faults.names.filter { kinds.contains($0.fault) && !Self.unplanned.contains($0.fault) }
     guard let (name, fault) = possible.randomElement(using: &generator) else { return }
     guard try happen(fault) else { return }
-    tally[name, default: 0] += 1
+    count(name)
   }
 
   private func happen(_ fault: Faults) throws -> Bool {
@@ -266,6 +270,7 @@ final class FaultPlan {
       node.isRewound = true
       world.note("\(node.name) gets back the copy of its disk")
       world.checker.rewound(node, key)
+      world.versions.replacedDisk(of: node)
       try node.start()
       for _ in 0..<3 { later(1..<20) { [self] in world.load.write(at: node) } }
       later(20..<40) { [self] in
@@ -285,6 +290,7 @@ final class FaultPlan {
     try node.disk.loseDatabase()
     world.note("\(node.name) loses its database")
     world.checker.wiped(node)
+    world.versions.replacedDisk(of: node)
     try node.start()
     return true
   }

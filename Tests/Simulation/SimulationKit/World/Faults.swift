@@ -33,12 +33,14 @@ public struct Faults: OptionSet, Sendable, Hashable {
   public static let quorum = Faults(rawValue: 1 << 13)
   /// A process stands still for a while, and callers repeat their calls at other nodes.
   public static let pause = Faults(rawValue: 1 << 14)
+  /// A block of a node's copy of a version is damaged or lost.
+  package static let rot = Faults(rawValue: 1 << 15)
 
   /// The names of the faults on the command line.
   public static let names: [(name: String, fault: Faults)] = [
     ("crash", .crash), ("power", .power), ("disconnect", .disconnect), ("partition", .partition), ("lag", .lag),
     ("slow", .slow), ("full", .full), ("skew", .skew), ("duplicate", .duplicate), ("members", .members),
-    ("loss", .loss), ("rewind", .rewind), ("wipe", .wipe), ("quorum", .quorum), ("pause", .pause),
+    ("loss", .loss), ("rewind", .rewind), ("wipe", .wipe), ("quorum", .quorum), ("pause", .pause), ("rot", .rot),
   ]
 
   public static let all = Faults(names.map(\.fault))

@@ -12,6 +12,10 @@ public struct Report: Sendable, Hashable, CustomStringConvertible {
   public var entryCount: Int
   /// The number of refused writes.
   public var refusedCount: Int
+  /// The number of acknowledged versions of models.
+  package var versionCount: Int
+  /// How many of these the faults have destroyed in a way that no promise covers.
+  package var excusedCount: Int
   /// The number of delivered frames; with a DHT, of datagrams.
   public var frameCount: Int
   /// The number of bytes in these frames.
@@ -27,7 +31,8 @@ public struct Report: Sendable, Hashable, CustomStringConvertible {
 
   public var description: String {
     """
-    \(entryCount) entries (\(refusedCount) refused), system \(indexedLength), \(seconds) s, agreed after \
+    \(entryCount) entries (\(refusedCount) refused), \(versionCount) versions (\(excusedCount) excused), \
+    system \(indexedLength), \(seconds) s, agreed after \
     \(recoverySeconds) s, \(frameCount) frames, \(byteCount) bytes, \(commitCount) commits, \(eventCount) events, \
     idle \(idleStepCount), trace \(String(traceHash, radix: 16)) [\(faultCounts.joined(separator: " "))]
     """

@@ -20,6 +20,7 @@ public final class World {
   let datagrams: DatagramNetwork?
   private(set) var nodes: [SimulatedNode] = []
   private(set) lazy var checker = Checker(self)
+  private(set) lazy var versions = VersionChecker(self)
   private var trace = Trace()
   /// The key of the registry; nil until the first node has created it.
   private(set) var baseKey: Fixed32?
@@ -27,6 +28,7 @@ public final class World {
   lazy var load = Load(self, SeededGenerator(seed: generator.next()))
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
   lazy var faults = FaultPlan(self, SeededGenerator(seed: generator.next()))
+  private(set) lazy var models = ModelLoad(self)
   private(set) var callers: [Caller] = []
 
   /// Receives each event as it happens.
@@ -82,6 +84,7 @@ public final class World {
     try found()
     let life = scheduler.now + UInt64(settings.minutes * 60_000_000)
     load.begin(until: life)
+    models.begin(until: life)
     faults.begin(until: life)
     if settings.faults.contains(.pause) {
       callers = (0..<2).map { Caller("c\($0)", self, SeededGenerator(seed: generator.next())) }
@@ -93,6 +96,7 @@ public final class World {
     return Report(
       traceHash: trace.hash, eventCount: trace.count, seconds: scheduler.now / 1_000_000,
       recoverySeconds: recovered, entryCount: load.acknowledged.count, refusedCount: load.refusedCount,
+      versionCount: versions.acknowledged.count, excusedCount: versions.excusedCount,
       frameCount: datagrams?.datagramCount ?? network.frameCount, byteCount: datagrams?.byteCount ?? network.byteCount,
       commitCount: nodes.reduce(0) { $0 + $1.disk.commitCount }, idleStepCount: steps, faultCounts: faults.counts,
       indexedLength: living.compactMap { $0.process?.node.base.indexedLength }.max() ?? 0)
@@ -117,9 +121,18 @@ public final class World {
     let start = scheduler.now
     try wait(seconds: World.recoverySeconds, "all nodes agree") { try members.isIdle && Agreement(self).isReached() }
     let recovered = scheduler.now - start
+    try settleCopies()
     try Agreement(self).checkEntries(load)
     try Agreement(self).checkHistories(callers)
     return recovered / 1_000_000
+  }
+
+  private func settleCopies() throws {
+    var flaw: String?
+    try wait(seconds: World.recoverySeconds, every: 1_000_000, "all copies are in order: \(flaw ?? "")") {
+      flaw = try models.isIdle && Agreement(self).isReached() ? versions.flaw() : "the nodes do not agree"
+      return flaw == nil
+    }
   }
 
   private func rest() throws -> Int {
@@ -135,6 +148,7 @@ public final class World {
       throw Violation("\(node.name) does \(count) steps in \(seconds) s although there is nothing to do")
     }
     guard try Agreement(self).isReached() else { throw Violation("the nodes no longer agree, with nothing to do") }
+    if let flaw = try versions.flaw() { throw Violation("with nothing to do, \(flaw)") }
     try Agreement(self).checkPresence()
     if datagrams != nil { try Agreement(self).checkConnections() }
     return counts.max() ?? 0
@@ -149,18 +163,22 @@ public final class World {
   static let timersPerSecond = 100
 
   /// Runs until a condition is met; otherwise throws a violation after the given time.
-  func wait(seconds: UInt64, _ what: String, _ isSo: () throws -> Bool) throws {
+  ///
+  /// - Parameter interval: the time between two looks, in microseconds.
+  func wait(
+    seconds: UInt64, every interval: UInt64 = 100_000, _ what: @autoclosure () -> String, _ isSo: () throws -> Bool
+  ) throws {
     let end = scheduler.now + seconds * 1_000_000
     var next = scheduler.now
     var done = false
     try scheduler.run(until: end) {
       guard scheduler.now >= next else { return false }
-      next = scheduler.now + 100_000
+      next = scheduler.now + interval
       done = try isSo()
       return done
     }
     guard try done || isSo() else {
-      throw Violation("after \(seconds) s it is not so that \(what)\n" + (try Agreement(self).standing()))
+      throw Violation("after \(seconds) s it is not so that \(what())\n" + (try Agreement(self).standing()))
     }
   }
 }
