@@ -58,14 +58,25 @@ struct SignedModels {
     }
   }
 
-  /// Whether the view has a version of a drive that the catalogue does not.
+  /// Whether the view has a version of a drive that the catalogue does not, or lists this node as a new holder of one.
   func hasUnsignedVersion(of drive: Fixed32) throws -> Bool {
     try sharing.node.base.reading {
       let bee = sharing.node.records.bee
       guard bee.log.length >= catalogue.cursor.length else { return true }
       var changes = try bee.diff(catalogue.cursor.length, range: ModelNotes.range)
-      while let change = try changes.next() { if change.left?.value?.starts(with: drive.bytes) == true { return true } }
+      while let change = try changes.next() {
+        guard let key = change.left?.key, let value = change.left?.value else { continue }
+        if value.starts(with: drive.bytes) { return true }
+        guard case .standing(let id)? = ModelNotes.subject(of: key)?.subject, try listsThisNode(value),
+          try change.right?.value.map(listsThisNode) != true
+        else { continue }
+        if catalogue.byDrive[drive]?.contains(where: { $0.id == id }) == true { return true }
+      }
       return false
     }
+  }
+
+  private func listsThisNode(_ standing: [UInt8]) throws -> Bool {
+    try ModelNotes.Standing(decoding: standing).holders.contains { $0 == sharing.node.localKey }
   }
 }
