@@ -176,7 +176,10 @@ final class CopyJob {
       case .complete:
         unfinished.removeLast()
         continue
-      case .wants(let blocks, let isWorking): (wanted, isBusy) = (wanted + blocks, isBusy || isWorking)
+      case .wants(let blocks, let isWorking):
+        (wanted, isBusy) = (wanted + blocks, isBusy || isWorking)
+        // Waiting is no work, or a job with many files that no peer has would be busy for ever.
+        if !isWorking { work += 1 }
       }
       ahead += min(copy.restByteCount, .max - ahead)
     }
