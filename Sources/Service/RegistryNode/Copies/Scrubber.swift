@@ -51,7 +51,8 @@ struct Scrubber {
       let next = try block != nil ? rest.first : log.storedBlockIndexes(in: rest, limit: 1).first
       let found = Target(drive: target.drive, log: target.log, blocks: index..<index + 1)
       target.blocks = (next ?? rest.upperBound)..<rest.upperBound
-      targets.append(target)
+      // A last step that reads nothing would plan no further round.
+      if !target.blocks.isEmpty { targets.append(target) }
       guard block == nil else { continue }
       if try log.has(index) {
         try store.write(durability: .relaxed) { try log.clear(found.blocks) }
