@@ -73,6 +73,7 @@ extension FuzzTarget {
         )
         return .accepted
       },
+      Shape(ModelVersion.self), Shape(ModelNotes.Standing.self),
     ],
-    vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb"])
+    vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb", "07-models"])
 }
