@@ -43,7 +43,7 @@ final class ModelLoad {
 
   private func next() {
     // A short run has some versions, too.
-    let longest = UInt64(min(max(world.settings.minutes * 12, 8), 24)) * 1_000_000
+    let longest = UInt64(min(max(world.settings.minutes * 20, 8), 40)) * 1_000_000
     world.scheduler.after(UInt64.random(in: 0..<longest, using: &generator)) { [self] in
       guard world.scheduler.now < endTime else { return }
       if let node = someNode() { act(at: node) }
