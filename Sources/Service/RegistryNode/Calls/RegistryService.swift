@@ -77,6 +77,8 @@ public final class RegistryService {
   /// Returns the members that may not know an operation, which is then refused. Nil when the caller checks this
   /// itself.
   public var membersInDoubt: ((RegistryOperation) throws -> MembersInDoubt?)?
+  /// The last card of a member. The store can be seconds behind, as when another process wrote to it.
+  package var card: ((Fixed32) throws -> NodeCard?)?
   /// Name and version of the program, reported by `status`.
   public let software: String?
 

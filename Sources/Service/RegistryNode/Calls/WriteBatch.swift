@@ -127,7 +127,7 @@ package struct WriteBatch {
   }
 
   private func doubt(about operation: ModelOperation.Kind) throws -> MembersInDoubt? {
-    service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation)
+    service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation, card: service.card)
   }
 
   private mutating func issueTicket() {
@@ -148,7 +148,7 @@ package struct WriteBatch {
 
   private mutating func doubt(about operation: DatabaseOperation.Common) throws -> MembersInDoubt? {
     if let known = doubts[operation.rawValue] { return known }
-    let doubt = service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation)
+    let doubt = service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation, card: service.card)
     doubts[operation.rawValue] = .some(doubt)
     return doubt
   }

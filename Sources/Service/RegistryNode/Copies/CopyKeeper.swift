@@ -46,7 +46,8 @@ package final class CopyKeeper {
   private var guests = Guests()
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
-  private var wasWritable = false
+  /// What a plan depends on, beside the view.
+  private var membership = (isWritable: false, indexers: [Fixed32]())
   private var failure: String?
   private var (now, lastTurn): (UInt64, UInt64) = (0, 0)
 
@@ -148,7 +149,8 @@ package final class CopyKeeper {
     defer { logs.commit() }
     let ended = guests.expire(at: now)
     stock.unswept.formUnion(ended)
-    if !ended.isEmpty || exchange(&wasWritable, with: node.base.isWritable) != node.base.isWritable { replan() }
+    let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
+    if !ended.isEmpty || before != membership { replan() }
     var corrections: [ModelOperation.Copy] = []
     if isCurrent, planning.time ?? .max <= now {
       let holders = catalogue.items.isEmpty ? nil : try holders()
@@ -277,6 +279,8 @@ package final class CopyKeeper {
       || node.base.reading { try node.records.definition().isRegistry && node.view.get(driveKey: request.drive) != nil }
     guard isNamed, logs.hasPeer(for: request.drive) else { return .lacking }
     try guests.lend(request, to: reader, in: node.store, isWhole: isWhole, at: now)
+    // A reader of this store asks for blocks of a copy when it has found them damaged.
+    if isWhole, !request.blocks.isEmpty { damaged(request.drive) }
     return .notYet
   }
 }

@@ -4,7 +4,7 @@ import HypercoreCrypto
 
 /// The members as a node sees them, for counting copies.
 package struct Holders {
-  /// How many copies a version needs: so many that any majority of the indexers has one.
+  /// How many copies a version needs: as many as a majority of the indexers are, so it outlasts as many losses.
   package let needed: Int
   private let members: [Fixed32]
   private let nodes: [Fixed32: LiveStatus.Node]

@@ -44,16 +44,17 @@ extension RegistryNode {
 
   /// A program that knows an operation knows all with lower ids.
   package func membersInDoubt(
-    about operation: DatabaseOperation.Common, except lost: Set<Fixed32> = []
-  ) throws
-    -> MembersInDoubt?
-  {
-    try membersInDoubt(about: operation.rawValue, operation.name, except: lost, card: nil)
+    about operation: DatabaseOperation.Common, except lost: Set<Fixed32> = [],
+    card: ((Fixed32) throws -> NodeCard?)? = nil
+  ) throws -> MembersInDoubt? {
+    try membersInDoubt(about: operation.rawValue, operation.name, except: lost, card: card)
   }
 
   /// The operations about versions came together, and are the newest.
-  package func membersInDoubt(about operation: ModelOperation.Kind) throws -> MembersInDoubt? {
-    try membersInDoubt(about: ModelOperation.Kind.noteCopies.rawValue, operation.name, except: [], card: nil)
+  package func membersInDoubt(
+    about operation: ModelOperation.Kind, card: ((Fixed32) throws -> NodeCard?)? = nil
+  ) throws -> MembersInDoubt? {
+    try membersInDoubt(about: ModelOperation.Kind.noteCopies.rawValue, operation.name, except: [], card: card)
   }
 
   private func membersInDoubt(

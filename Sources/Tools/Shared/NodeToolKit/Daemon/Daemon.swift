@@ -76,7 +76,10 @@ package struct Daemon {
     let loop = try TransportLoop.forTool()
     if !nodes.isEmpty { try loop.join(nodes, isServing: true) }
     let watcher = host.map { StoreWatcher(directory: $0.directory) }
-    let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: settings.transport, backoff: .scaled) {
+    var dialing = settings.transport
+    // The buffer grows only while reads fill it, as those of files do.
+    dialing.readByteCount = 1 << 20
+    let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: dialing, backoff: .scaled) {
       [reporter] in
       reporter.peer($0)
     }

@@ -76,6 +76,10 @@ package final class NodeHost: @unchecked Sendable {
     var replication = NodeDriver.replicationSettings
     // The stages take turns all the time, each for about a millisecond.
     if stage != nil { replication.core.turnMilliseconds = 1 }
+    if settings.sharesDrives {
+      (replication.core.maximumBytesInFlight, replication.core.gatheringMilliseconds) = (16 << 20, 50)
+      Heap.reusesLargeBuffers()
+    }
     driver = NodeDriver(
       node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
       generator: SystemRandomNumberGenerator(), notes: notes)
@@ -102,6 +106,7 @@ package final class NodeHost: @unchecked Sendable {
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
     service.describe = { [unowned self] in try JSON.object(status().object(isPublic: true)).utf8() }
     service.membersInDoubt = { [unowned self] in try driver.membersInDoubt(about: $0) }
+    service.card = { [unowned self] in driver.card(of: $0) }
     service.isSilent = { [unowned self] writer in
       guard !hasPeers else { return driver.cards.presence(of: writer, now: loop.now) == .silent }
       return askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true
