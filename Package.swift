@@ -85,6 +85,9 @@ let package = Package(
       name: "CSodium", path: "Sources/C/CSodium", pkgConfig: "libsodium", providers: [.apt(["libsodium-dev"])]),
     .systemLibrary(
       name: "CSQLite", path: "Sources/C/CSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+    .systemLibrary(
+      name: "CCmark", path: "Sources/C/CCmark", pkgConfig: "libcmark-gfm",
+      providers: [.apt(["libcmark-gfm-dev", "libcmark-gfm-extensions-dev"])]),
     .systemLibrary(name: "CLeafHash", path: "Sources/C/CLeafHash"),
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
@@ -96,6 +99,9 @@ let package = Package(
     library("Bytes/CompactEncoding", ["ByteCoding", "JSON"]),
     library("Bytes/IndexEncoder", ["ByteCoding"]),
     library("Bytes/Pipelines"),
+
+    // Formats: what the files of models hold.
+    library("Formats/ModelCard", ["CCmark"]),
 
     // Logs: signed, in a store, in one file.
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
@@ -306,6 +312,7 @@ let package = Package(
     tests("Bytes/CompactEncoding", ["JSON"]),
     tests("Bytes/IndexEncoder", ["JSON", "CompactEncoding"]),
     tests("Bytes/Pipelines"),
+    .testTarget(name: "ModelCardTests", dependencies: ["ModelCard"], path: "Tests/ModelCard", swiftSettings: settings),
     tests("Logs/Hypercore", ["HypercoreTestSupport", "JSON", "CompactEncoding", "HypercoreCrypto"]),
     tests("Logs/HypercoreCrypto", ["JSON", "CompactEncoding"]),
     tests(
