@@ -89,6 +89,7 @@ let package = Package(
       name: "CCmark", path: "Sources/C/CCmark", pkgConfig: "libcmark-gfm",
       providers: [.apt(["libcmark-gfm-dev", "libcmark-gfm-extensions-dev"])]),
     .systemLibrary(name: "CLeafHash", path: "Sources/C/CLeafHash"),
+    .systemLibrary(name: "CLZ4", path: "Sources/C/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
@@ -149,7 +150,10 @@ let package = Package(
       "Network/StoreNode", ["ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Replication", "Transport"]),
     library(
       "Network/HTTP",
-      ["ByteCoding", "Transport", nioCore, nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"), logging]),
+      [
+        "ByteCoding", "Pipelines", "Transport", nioCore, nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"),
+        logging,
+      ]),
 
     // Service: databases, and the registry as one of them.
     library(
@@ -174,6 +178,7 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
+    library("Service/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
     library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
     library(
       "Service/RegistryHTTP",
@@ -215,6 +220,9 @@ let package = Package(
       "Tools/Shared/ViewToolKit",
       ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit"]),
     library(
+      "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
+    library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),
+    library(
       "Tools/Shared/NodeToolKit",
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "ProtomuxRPC",
@@ -233,7 +241,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "CStatx", "HypercoreCrypto", "Hypercore", "Corestore", "Hyperdrive", "Transport",
         "Registry",
-        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", "ViewToolKit",
+        "RegistryNode", "StoreToolKit", "RegistryToolKit", "TransportToolKit", "ReplicationToolKit", "ModelToolKit",
         systemPackage,
       ]),
     tool(
@@ -264,7 +272,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
-        "RegistryToolKit", "TransportToolKit", "NodeToolKit", logging, deque,
+        "RegistryToolKit", "TransportToolKit", "NodeToolKit", "ModelHub", logging, deque,
       ]),
     tool(
       "rpc-call",

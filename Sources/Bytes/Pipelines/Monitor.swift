@@ -3,12 +3,12 @@ internal import Glibc
 /// A state that threads share: one thread at a time reads or changes it, and others can wait for a change.
 ///
 /// The standard library's lock cannot wait for a change.
-final class Monitor<State>: @unchecked Sendable {
+package final class Monitor<State>: @unchecked Sendable {
   private var state: State
   private let lock = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
   private let changed = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
 
-  init(_ state: State) {
+  package init(_ state: State) {
     self.state = state
     pthread_mutex_init(lock, nil)
     pthread_cond_init(changed, nil)
@@ -24,7 +24,7 @@ final class Monitor<State>: @unchecked Sendable {
   /// Waits until `isReady` accepts the state, changes it, and wakes all waiting threads.
   ///
   /// - Parameter isReady: the condition to wait for. By default the change happens at once.
-  func change<R>(
+  package func change<R>(
     when isReady: (State) -> Bool = { _ in true }, _ body: (inout State) throws -> R
   ) rethrows -> R {
     pthread_mutex_lock(lock)

@@ -1,6 +1,6 @@
 import CSodium
-import HTTP
-import RegistryNode
+package import HTTP
+package import RegistryNode
 
 /// Decides what a request may do. Writing always needs a token, and reading does unless the server is open.
 ///
@@ -14,7 +14,23 @@ import RegistryNode
 /// * by letting its own name lead to this machine (DNS rebinding): without a token, `Host` must therefore be a name that
 ///   always means this machine. A server with a public address also takes the name in that, and IP addresses.
 public struct Access: Sendable {
-  private let tokens: [AccessToken]
+  /// The bearer of a known token.
+  package struct Caller: Sendable {
+    package let name: String
+    package let right: RegistryRights.Need
+    package let token: String
+  }
+
+  package struct Denial: Error {
+    /// With other words, clients of a hub would report that the model is missing.
+    package static let unknownToken = "Invalid credentials in Authorization header"
+
+    package let status: HTTPStatus
+    package let text: String
+  }
+
+  /// Gives the present tokens.
+  package var tokens: @Sendable () -> [AccessToken]
   private let isOpen: Bool
   private let checksHost: Bool
   let address: PublicAddress?
@@ -23,7 +39,7 @@ public struct Access: Sendable {
   ///   - isOpen: whether reading needs no token.
   ///   - checksHost: whether that depends on the name under which the server is asked.
   public init(tokens: [AccessToken], isOpen: Bool, checksHost: Bool = true, address: PublicAddress? = nil) {
-    self.tokens = tokens
+    self.tokens = { tokens }
     self.isOpen = isOpen
     self.checksHost = checksHost
     self.address = address
@@ -31,33 +47,64 @@ public struct Access: Sendable {
 
   /// The right of a request, which includes the one that it needs.
   func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
+    try checkOrigin(request)
+    return try admit(caller(of: request), of: request, needing: need)?.right ?? .read
+  }
+
+  /// For the clients of a hub. They send their user's token for another server unasked, so that one counts as none.
+  package func caller(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Denial) -> Caller? {
+    var isUnknown = false
+    do throws(Refusal) {
+      try checkOrigin(request)
+      var caller: Caller?
+      do { caller = try self.caller(of: request) } catch { isUnknown = true }
+      return try admit(caller, of: request, needing: need)
+    } catch {
+      throw Denial(
+        status: error.status, text: isUnknown && error.status == .unauthorized ? Denial.unknownToken : error.text)
+    }
+  }
+
+  /// The server's own path for that of a request.
+  package func ownPath(_ path: String) -> String { address?.inner(path) ?? path }
+
+  /// The address under which a client knows the server. Only the operator can tell that a proxy is between them.
+  package func base(of request: HTTPRequest) -> String {
     let host = request.fields["Host"]
-    try checkOrigin(request, host: host)
+    guard let address, host == nil || host.flatMap({ Origin(authority: $0) })?.host == address.origin.host else {
+      return "http://" + (host ?? "localhost")
+    }
+    return address.text
+  }
+
+  private func admit(
+    _ caller: Caller?, of request: HTTPRequest, needing need: RegistryRights.Need
+  ) throws(Refusal) -> Caller? {
     let name = need == .admin ? "admin" : "write"
-    if let right = try tokenRight(request) {
-      guard right.includes(need) else {
+    if let caller {
+      guard caller.right.includes(need) else {
         throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token has not the right \(name)")
       }
-      return right
+      return caller
     }
     guard isOpen else { throw unauthorized("this needs a token: Authorization: Bearer TOKEN") }
-    if checksHost, let host { try check(host) }
+    if checksHost, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
       throw unauthorized("this needs a token with the right \(name): Authorization: Bearer TOKEN")
     }
-    return .read
+    return nil
   }
 
-  /// The right of the request's token; nil when it has none.
-  private func tokenRight(_ request: HTTPRequest) throws(Refusal) -> RegistryRights.Need? {
-    var found: RegistryRights.Need?
+  /// Nil when the request has no token.
+  private func caller(of request: HTTPRequest) throws(Refusal) -> Caller? {
+    var found: Caller?
     for value in request.fields.values("Authorization") {
       let words = value.split(separator: " ").map(String.init)
       switch words.first?.lowercased() ?? "" {
       case "bearer" where words.count == 2:
-        guard let right = right(ofToken: words[1]) else { throw unauthorized("the server does not know this token") }
-        return right
-      case "basic" where words.count == 2: found = found ?? Self.password(words[1]).flatMap { right(ofToken: $0) }
+        guard let caller = bearer(of: words[1]) else { throw unauthorized("the server does not know this token") }
+        return caller
+      case "basic" where words.count == 2: found = found ?? Self.password(words[1]).flatMap { bearer(of: $0) }
       case let scheme where scheme == "bearer" || words.count == 1:
         throw unauthorized("the field is Authorization: Bearer TOKEN")
       default: break
@@ -66,13 +113,10 @@ public struct Access: Sendable {
     return found
   }
 
-  private func right(ofToken text: String) -> RegistryRights.Need? {
-    var right: RegistryRights.Need?
+  private func bearer(of text: String) -> Caller? {
     // Looks at all tokens, so that the time does not tell which one matched.
-    for token in tokens where token.matches(text) {
-      right = right.map { $0.includes(token.right) ? $0 : token.right } ?? token.right
-    }
-    return right
+    let strongest = tokens().filter { $0.matches(text) }.max { !$0.right.includes($1.right) }
+    return strongest.map { Caller(name: $0.name, right: $0.right, token: text) }
   }
 
   /// The password in the credentials of `Basic`: `USER:PASSWORD` in base 64.
@@ -102,8 +146,8 @@ public struct Access: Sendable {
 
   private static let remedy = "; rpc-serve --http-url names the address of a proxy"
 
-  private func checkOrigin(_ request: HTTPRequest, host: String?) throws(Refusal) {
-    let text = "pages of other origins may not use this server"
+  private func checkOrigin(_ request: HTTPRequest) throws(Refusal) {
+    let (host, text) = (request.fields["Host"], "pages of other origins may not use this server")
     for value in request.fields.values("Origin") {
       guard let origin = Origin(value),
         origin == address?.origin || origin == host.flatMap({ Origin(authority: $0, isSecure: origin.isSecure) })

@@ -8,6 +8,8 @@ public import RegistryNode
 /// by spaces or tabs. Blank lines and lines that begin with `#` are skipped.
 public struct AccessToken: Sendable {
   public let right: RegistryRights.Need
+  /// The comment of its line.
+  package private(set) var name = ""
   /// Comparing hashes takes the same time wherever two tokens differ, and whatever their lengths.
   private let hash: Fixed32
 
@@ -44,6 +46,7 @@ public struct AccessToken: Sendable {
         throw fail("a token has only letters, digits and -._~+/=")
       }
       tokens.append(AccessToken(token, right: right))
+      tokens[tokens.count - 1].name = words.dropFirst(2).drop { $0 == "#" }.joined(separator: " ")
     }
     guard !tokens.isEmpty else { throw Failure(line: nil, description: "there is no token") }
     return tokens

@@ -7,6 +7,8 @@ public struct PublicAddress: Sendable {
   let origin: Origin
   /// The path without a slash at its end; empty for the root.
   let path: String
+  /// As the operator gave it, without a slash at its end.
+  let text: String
 
   /// Why a text is no such address.
   public struct Failure: Error, CustomStringConvertible {
@@ -36,6 +38,7 @@ public struct PublicAddress: Sendable {
     }
     self.origin = origin
     self.path = String(path)
+    self.text = String(text[..<authority.endIndex] + path)
   }
 
   private static func consists(_ text: String, of others: String) -> Bool {

@@ -5,6 +5,7 @@ import Hyperbee
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
+import ModelToolKit
 import Registry
 import RegistryNode
 import Replication
@@ -40,10 +41,11 @@ final class DrivePeers {
     _ member: StoreMember?
   ) throws {
     self.version = version
-    let own = member.map { member in { try member.link(options, writes: false) } }
+    let own = member.map { member in { try member.link(options.forLinks(), writes: false) } }
     lender = Lender(
       drive,
-      nodes: [own].compactMap(\.self) + options.peers.map { peer in { try NodeLink([peer], options, persists: false) } }
+      nodes: [own].compactMap(\.self)
+        + options.peers.map { peer in { try NodeLink([peer], options.forLinks(), persists: false) } }
     )
     hasNode = member != nil
     (named, dht) = (options.peers, options.dht)
@@ -181,25 +183,5 @@ final class DrivePeers {
     }
     if let signal = Signals.termination { throw ExitCode(128 + signal) }
     dials = job.dials.continued
-  }
-}
-
-extension Drive {
-  /// Whether the store has the list of files that a version pins.
-  func hasList(at pin: ModelVersion.Pin) throws -> Bool {
-    do {
-      guard try log.has(0), try pin.isComparable(with: log) else { return false }
-      _ = try checkout(pin.length).files().collect()
-      return true
-    } catch LogError.blockNotAvailable { return false }
-  }
-
-  /// Whether the store has all files: of the state that a version pins, or else of the newest that it knows.
-  func isWhole(at pin: ModelVersion.Pin?) throws -> Bool {
-    guard try pin.map(hasList) ?? (log.length > 0 && log.contiguousLength == log.length) else { return false }
-    // An encrypted list tells nothing.
-    do {
-      return try checkout(pin?.length ?? version).files().collect().allSatisfy { try $0.content?.isStored() != false }
-    } catch is BeeError { return true }
   }
 }

@@ -1,6 +1,7 @@
 import Corestore
 import Hypercore
 import Hyperdrive
+import ModelToolKit
 import RegistryToolKit
 import StoreToolKit
 import ToolKit
@@ -35,6 +36,11 @@ extension Drive {
 }
 
 extension OpenDrive {
+  func contentStore() throws -> ContentStore {
+    Heap.reusesLargeBuffers()
+    return try ContentStore(drive, in: store)
+  }
+
   func warnOfLostFiles() throws { try drive.warnOfLostFiles(of: store) }
 
   /// Whether large files may lie outside of the store alone. Not if other nodes count on its copy.

@@ -2,6 +2,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import Hyperdrive
+import ModelToolKit
 import Registry
 import RegistryNode
 import Replication

@@ -10,7 +10,8 @@ struct RegistryAdmin: ToolCommand {
     version: Version.current,
     subcommands: [
       InitCommand.self, RunCommand.self, StatusCommand.self, AddWriterCommand.self, RemoveWriterCommand.self,
-      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, BackupCommand.self, RestoreCommand.self,
+      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, MakeTokenCommand.self, BackupCommand.self,
+      RestoreCommand.self,
       AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self,
     ])
 }

@@ -2,6 +2,8 @@ import ArgumentParser
 import Autobase
 import ByteCoding
 import HTTP
+import ModelHub
+import ModelToolKit
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -181,7 +183,8 @@ struct RPCServe: ToolCommand {
     if checksOnly { return }
     for address in addresses { try address.checkPlace() }
     let web = try http.setup()
-    let connectionCount = maximumConnections + (web == nil ? 0 : HTTPServerSettings().connectionCount)
+    // A transfer has a second descriptor of its socket, and a file.
+    let connectionCount = maximumConnections + (web == nil ? 0 : 3 * HTTPServerSettings().connectionCount)
     try Descriptors.prepare(connections: connectionCount, withStore: keyFile == nil)
     let reporter = Reporter(isVerbose: verbose, isJSON: json)
     var daemon = try Daemon(reporter)
@@ -200,9 +203,11 @@ struct RPCServe: ToolCommand {
     daemon.addresses = usesStandardAddress ? nil : addresses
     (daemon.peers, daemon.nodes) = (peers.map(\.peer), nodes)
     (daemon.maximumConnectionCount, daemon.drainMilliseconds) = (maximumConnections, time)
-    if let web {
+    if let web, let path {
+      let link = NodeLink.Options(dht: dht, timeoutMilliseconds: TimeScale.scaled(UInt64(60_000)))
+      let hub = Hub(.init(directory: path, link: link, uploadByteCount: http.uploadByteCount), access: web.access)
       daemon.sideServer = { loop, logger in
-        let server = try service.listen(web, on: loop, logger: logger)
+        let server = try service.listen(web, hub: hub, on: loop, logger: logger)
         return Daemon.SideServer(address: HTTPAddress.text(server.address)) {
           await server.drain(timeoutMilliseconds: $0)
         }

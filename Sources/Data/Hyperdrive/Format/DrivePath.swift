@@ -11,7 +11,7 @@ public struct DrivePath: Hashable, Sendable {
   public static let root = DrivePath(unchecked: [])
 
   /// Takes the bytes as another writer stored them, which may be no path at all; see ``diskProblem``.
-  init(unchecked bytes: [UInt8]) { self.bytes = bytes }
+  package init(unchecked bytes: [UInt8]) { self.bytes = bytes }
 
   /// How names are split into parts.
   public enum Convention: Sendable {

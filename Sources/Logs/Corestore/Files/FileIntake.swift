@@ -78,6 +78,17 @@ package final class FileIntake {
     return Taken(hash: taken.hash, leaves: taken.leaves, part: part)
   }
 
+  /// Takes a file that will never change, and whose hashes are known, by giving it a second name.
+  package func link(_ source: Source, hash: Fixed32, leaves: [Leaf]) throws -> Taken {
+    let part = FileFolder.copyPrefix + "link"
+    try folder.make()
+    unlink(folder.path(part))
+    // Some file systems have no second names.
+    guard Glibc.link(source.path, folder.path(part)) == 0 else { return try take(source) }
+    try StoreError.telling("write", source.path) { try source.descriptor.sync() }
+    return Taken(hash: hash, leaves: leaves, part: part)
+  }
+
   private func copy(_ source: Source, to name: String) throws -> Taken {
     let (part, path) = (try folder.openPart(name), folder.path(name))
     return try StoreError.telling("write", path) {

@@ -13,3 +13,7 @@ package struct Leaf: Equatable, Sendable {
 
   package func matches(_ node: TreeNode?) -> Bool { size == node?.size && hash == node?.hash }
 }
+
+extension Leaf {
+  package init(_ node: TreeNode) { self.init(size: node.size, hash: node.hash) }
+}

@@ -16,6 +16,12 @@ package final class SHA256 {
 
   deinit { if let (library, state) = fast { library.freeDigest(state) } }
 
+  package static func hash(_ bytes: [UInt8]) -> Fixed32 {
+    let hash = SHA256()
+    hash.update(bytes[...])
+    return hash.finalize()
+  }
+
   package func update(_ bytes: ArraySlice<UInt8>) { bytes.withUnsafeBytes { update($0) } }
 
   package func update(_ bytes: UnsafeRawBufferPointer) {

@@ -11,6 +11,12 @@ extension Fixed32 {
     let words = (generator.next(), generator.next(), generator.next(), generator.next())
     return Fixed32 { target in Swift.withUnsafeBytes(of: words) { target.copyMemory(from: $0) } }
   }
+
+  /// 32 bytes from the system's cryptographic source.
+  package static func random() -> Fixed32 {
+    var generator = SystemRandomNumberGenerator()
+    return random(using: &generator)
+  }
 }
 
 /// `count` random bytes.

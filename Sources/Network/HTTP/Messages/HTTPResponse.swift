@@ -22,6 +22,7 @@ public enum HTTPStatus: Int, Sendable {
   case created = 201
   case accepted = 202
   case noContent = 204
+  case partial = 206
   case notModified = 304
   case badRequest = 400
   case unauthorized = 401
@@ -35,6 +36,7 @@ public enum HTTPStatus: Int, Sendable {
   case tooLarge = 413
   case targetTooLong = 414
   case unsupportedMedia = 415
+  case rangeOutside = 416
   case misdirected = 421
   case fieldsTooLarge = 431
   case serverError = 500
@@ -42,6 +44,7 @@ public enum HTTPStatus: Int, Sendable {
   case unavailable = 503
   case gatewayTimeout = 504
   case versionNotSupported = 505
+  case noRoom = 507
 
   /// Whether a response with this status never has a body.
   public var hasNoBody: Bool { self == .noContent || self == .notModified }

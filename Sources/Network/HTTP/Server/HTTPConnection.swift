@@ -1,5 +1,6 @@
 import NIOCore
 import NIOHTTP1
+import Transport
 
 /// One connection of an ``HTTPServer``: collects a request, and writes the answer to it. Belongs to the event loop.
 final class HTTPConnection: ChannelInboundHandler {
@@ -13,6 +14,8 @@ final class HTTPConnection: ChannelInboundHandler {
     /// Owes an answer.
     case answering(HTTPRequestHead)
     case streaming(HTTPStream)
+    /// Another thread reads the body and answers.
+    case transferring(HTTPRequestHead, HTTPTransfer)
     /// Ignores further input until the connection ends.
     case ending
   }
@@ -33,6 +36,7 @@ final class HTTPConnection: ChannelInboundHandler {
   private var alarm: (time: NIODeadline, task: Scheduled<Void>)?
 
   let probe = ClientProbe()
+  let gate = ReadGate()
 
   init(_ server: HTTPServer.State) { self.server = server }
 
@@ -52,6 +56,10 @@ final class HTTPConnection: ChannelInboundHandler {
     case (.head(let head), .idle): begin(head)
     case (.body(let buffer), .receiving): take(buffer)
     case (.end, .receiving(let head)): finish(head)
+    case (.body(let buffer), .transferring(_, let transfer)):
+      phaseTime = .now()
+      if transfer.receive(buffer) { gate.close() }
+    case (.end, .transferring(_, let transfer)): transfer.receiveEnd()
     default: break
     }
   }
@@ -62,19 +70,28 @@ final class HTTPConnection: ChannelInboundHandler {
     let checked: RequestHead
     do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
     if checked.isLast { closesAfterAnswer = true }
+    if let work = (server.service as? any HTTPTransferService)?.work(for: checked.request) {
+      let transfer = HTTPTransfer(checked, self, server)
+      do { try transfer.start(work) } catch { return refuse(.busy) }
+      phase = .transferring(head, transfer)
+      return
+    }
     var body = RequestBody(checked.request, limit: settings.bodyByteCount)
     if checked.bodyByteCount != 0 { body.narrow(to: server.service.bodyByteCount(for: checked.request)) }
     if let size = checked.bodyByteCount, size > body.limit { return refuse(.bodyTooLarge(body.limit)) }
     self.body = body
     guard checked.waitsForContinue else { return }
     if body.isKept {
-      let go = HTTPResponseHead(version: .http1_1, status: .continue)
-      context?.writeAndFlush(wrapOutboundOut(.head(go)), promise: nil)
+      askForBody()
     } else {
       // The client may send its body or not, so nothing can follow on this connection.
       closesAfterAnswer = true
       finish(head)
     }
+  }
+
+  func askForBody() {
+    context?.writeAndFlush(wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
   }
 
   private func take(_ buffer: ByteBuffer) {
@@ -109,6 +126,7 @@ final class HTTPConnection: ChannelInboundHandler {
     guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
     switch phase {
     case .idle, .receiving: refuse(RequestFault(error, settings))
+    case .transferring(_, let transfer): if !transfer.hasWholeBody { refuse(RequestFault(error, settings)) }
     // The fault is in a body that the answer did not wait for.
     case .answering, .streaming, .ending: break
     }
@@ -118,6 +136,10 @@ final class HTTPConnection: ChannelInboundHandler {
   private func refuse(_ fault: RequestFault) {
     var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
     if case .receiving(let begun) = phase { head = begun }
+    if case .transferring(let begun, let transfer) = phase {
+      head = begun
+      transfer.ended()
+    }
     phase = .answering(head)
     body = nil
     closesAfterAnswer = true
@@ -131,9 +153,10 @@ final class HTTPConnection: ChannelInboundHandler {
     case .answering(let head):
       closesAfterAnswer = true
       if !Self.safeMethods.contains(head.method.rawValue), probe.look() == .gone { close() }
+    case .transferring(_, let transfer) where transfer.hasWholeBody: closesAfterAnswer = true
     case .idle where unsentCount > 0: phase = .ending
     case .ending where unsentCount > 0: break
-    case .idle, .receiving, .streaming, .ending: context.close(promise: nil)
+    case .idle, .receiving, .streaming, .transferring, .ending: context.close(promise: nil)
     }
   }
 
@@ -162,8 +185,9 @@ final class HTTPConnection: ChannelInboundHandler {
     let isOld = request.version == .http1_0
     if let length {
       // Without a body, an answer to `HEAD` stands for a stream, whose length is unknown.
-      let hasLength = !response.status.hasNoBody && (length > 0 || request.method != .HEAD)
-      if hasLength { headers.add(name: "Content-Length", value: "\(length)") }
+      var hasLength = length > 0 || request.method != .HEAD
+      if case .transferring = phase { hasLength = true }
+      if hasLength, !response.status.hasNoBody { headers.add(name: "Content-Length", value: "\(length)") }
     } else if !isOld {
       headers.add(name: "Transfer-Encoding", value: "chunked")
     }
@@ -225,6 +249,45 @@ final class HTTPConnection: ChannelInboundHandler {
     requestByteCount = 0
   }
 
+  // MARK: Transfers
+
+  func resumeReading() {
+    phaseTime = .now()
+    gate.open()
+    setAlarm()
+  }
+
+  /// Nil when the server has answered by itself.
+  private func prepareAnswer(of transfer: HTTPTransfer) -> HTTPRequestHead? {
+    guard case .transferring(let head, let present) = phase, present === transfer else { return nil }
+    if !transfer.hasWholeBody { closesAfterAnswer = true }
+    return head
+  }
+
+  func answer(_ transfer: HTTPTransfer, _ response: HTTPResponse) {
+    guard let head = prepareAnswer(of: transfer) else { return }
+    phase = .answering(head)
+    answer(response)
+    gate.open()
+  }
+
+  /// - Parameter reply: gets a second descriptor of the socket when that has taken the head; -1 when there is none.
+  func beginAnswer(_ transfer: HTTPTransfer, _ response: HTTPResponse, length: Int, _ reply: @escaping (Int32) -> Void)
+  {
+    guard let head = prepareAnswer(of: transfer) else { return reply(-1) }
+    writeHead(response, to: head, length: length)
+    flush(.body(.byteBuffer(ByteBuffer()))) { [self] in reply(channel.flatMap { SocketState($0) }?.duplicate() ?? -1) }
+  }
+
+  func endAnswer(_ transfer: HTTPTransfer) {
+    guard prepareAnswer(of: transfer) != nil else { return }
+    send([], 0)
+    gate.open()
+  }
+
+  /// Ends the connection, unless the server has answered by itself.
+  func abort(_ transfer: HTTPTransfer) { if prepareAnswer(of: transfer) != nil { close() } }
+
   // MARK: Streams
 
   func stream(_ response: HTTPResponse) -> HTTPStream {
@@ -263,7 +326,7 @@ final class HTTPConnection: ChannelInboundHandler {
     // The connection ends as soon as the last answer is sent.
     case .idle: phase = .ending
     case .streaming: endStream()
-    case .receiving, .answering, .ending: closesAfterAnswer = true
+    case .receiving, .answering, .transferring, .ending: closesAfterAnswer = true
     }
   }
 
@@ -279,6 +342,7 @@ final class HTTPConnection: ChannelInboundHandler {
     phase = .ending
     self.context = nil
     if case .streaming(let stream) = last { stream.ended() }
+    if case .transferring(_, let transfer) = last { transfer.ended() }
     server.ended(self)
   }
 
@@ -289,6 +353,8 @@ final class HTTPConnection: ChannelInboundHandler {
     case .idle: phaseTime + .milliseconds(settings.idleMilliseconds)
     case .receiving: phaseTime + .milliseconds(settings.requestMilliseconds)
     case .ending: phaseTime + .milliseconds(settings.lingerMilliseconds)
+    case .transferring(_, let transfer):
+      gate.isOpen && !transfer.hasWholeBody ? phaseTime + .milliseconds(settings.requestMilliseconds) : nil
     case .answering, .streaming: nil
     }
   }

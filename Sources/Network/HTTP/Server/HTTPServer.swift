@@ -90,6 +90,7 @@ extension HTTPServer {
         withErrorHandling: false, withEncoderConfiguration: encoding, withDecoderLimitConfiguration: limits)
       let connection = HTTPConnection(self)
       try pipeline.addHandler(connection.probe, position: .first)
+      try pipeline.addHandler(connection.gate, position: .first)
       connections[ObjectIdentifier(connection)] = connection
       try pipeline.addHandler(connection)
     }

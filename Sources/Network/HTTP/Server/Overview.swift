@@ -16,4 +16,6 @@
 /// * make the server keep a body that the service does not want: see ``HTTPService/bodyByteCount(for:)``;
 /// * send more than the limits of one request, or, with others, more than ``HTTPServerSettings/allBodiesByteCount``.
 ///
+/// An ``HTTPTransferService`` can give a request a thread instead, with bodies of any size: see ``HTTPTransfer``.
+///
 /// A connection that is owed an answer stays open for as long as the answer takes.

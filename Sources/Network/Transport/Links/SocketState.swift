@@ -25,6 +25,9 @@ package struct SocketState {
     return ioctl(descriptor, UInt(TIOCOUTQ), &count) == 0 && count > 0
   }
 
+  /// A descriptor for another thread, which keeps the socket open until it is closed; -1 when there is none.
+  package func duplicate() -> Int32 { fcntl(descriptor, F_DUPFD_CLOEXEC, 0) }
+
   /// Makes the next `close` drop unsent output and reset the connection.
   func resetAtClose() {
     var option = linger(l_onoff: 1, l_linger: 0)

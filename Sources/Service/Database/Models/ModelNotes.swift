@@ -81,6 +81,12 @@ package struct ModelNotes {
   package func isEmpty() throws -> Bool { try bee.peek(Self.range) == nil }
   package func has(_ name: String) throws -> Bool { try !notes(of: name, limit: 1).isEmpty }
 
+  /// The first model that has notes, or the next one. Shorter names come first.
+  package func name(after last: String?) throws -> String? {
+    let rest = KeyRange(gt: last.map { Self.prefix($0) + [0xff] } ?? Self.prefix, lt: Self.prefix + [0xff])
+    return try bee.peek(rest).flatMap { Self.subject(of: $0.key)?.name }
+  }
+
   /// - Throws: `DecodingError` for bytes that are no version. Applying does not look into them.
   package func version(_ name: String, _ id: VersionID) throws -> ModelVersion? {
     try value(name, .version(id)).map { try ModelVersion(decoding: $0) }

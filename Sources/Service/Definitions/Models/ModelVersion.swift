@@ -56,6 +56,25 @@ package struct ModelVersion: Sendable, Hashable {
   package func hasSameFiles(as other: ModelVersion) -> Bool {
     files.elementsEqual(other.files) { $0 == $1 && $0.path.isExactly($1.path) }
   }
+
+  package struct Change: Sendable {
+    package enum Kind: String, Sendable { case add, change, remove }
+
+    package let kind: Kind
+    package let path: String
+  }
+
+  /// How its files differ from others, in the order of their paths.
+  package func changes(since others: [File]) -> [Change] {
+    var old = Dictionary(others.map { (ExactText($0.path), $0) }) { first, _ in first }
+    let changes = files.compactMap { file -> Change? in
+      let before = old.removeValue(forKey: ExactText(file.path))
+      return before == file ? nil : Change(kind: before == nil ? .add : .change, path: file.path)
+    }
+    return (changes + old.keys.map { Change(kind: .remove, path: $0.text) }).sorted {
+      ExactText($0.path) < ExactText($1.path)
+    }
+  }
 }
 
 extension ModelVersion: CompactCodable {

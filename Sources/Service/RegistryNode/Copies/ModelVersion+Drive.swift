@@ -33,12 +33,10 @@ extension ModelVersion.File {
   /// - Parameter hash: that of the file's content, if it has one.
   package init(_ file: DriveFile, hash: Fixed32?) throws {
     let text = Array((file.entry.link ?? "").utf8)
-    let digest = SHA256()
-    digest.update(text[...])
     self.init(
       path: String(decoding: file.path.bytes.dropFirst(), as: UTF8.self),
       kind: file.entry.link != nil ? .link : file.entry.isExecutable ? .executable : .plain,
-      byteCount: try file.content?.byteCount() ?? UInt64(text.count), hash: hash ?? digest.finalize())
+      byteCount: try file.content?.byteCount() ?? UInt64(text.count), hash: hash ?? SHA256.hash(text))
   }
 
   /// Compares all but the bytes of the content. Call it once the size of that is known.

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import JSON
+import ModelToolKit
 import Registry
 import StoreToolKit
 import ToolKit
@@ -75,12 +76,7 @@ struct DeleteCommand: ParsableCommand {
   private func delete(_ name: String, _ id: VersionID?, _ access: RegistryAccess) throws {
     let link = try access.link()
     guard let id else {
-      try link.signing("the deletion") {
-        _ = try link.call("delete-entry", EntryName(name).encoded())
-        // Another node would not know which write to wait for.
-        let status = try link.call("status")
-        _ = try link.call(RegistryMethod.waitSigned, status)
-      }
+      try link.deleteModel(name)
       guard try access.read().has(name) else { return }
       throw ToolError(.temporary, "\(name) is still there: another change may have made it again", hint: "run it again")
     }

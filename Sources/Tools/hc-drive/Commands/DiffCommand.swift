@@ -1,6 +1,7 @@
 import ArgumentParser
 import Hyperdrive
 import JSON
+import Registry
 import ToolKit
 
 struct DiffCommand: ParsableCommand {
@@ -11,25 +12,53 @@ struct DiffCommand: ParsableCommand {
   @OptionGroup var peers: PeerOptions
   @OptionGroup var drive: DriveOptions
 
-  @Argument(help: "The older version.")
-  var old: UInt64
+  @Argument(help: "The older version: a number, or for a model a branch, tag or id.")
+  var old: String
 
   @Argument(help: "The newer version (default: the newest).")
-  var new: UInt64?
+  var new: String?
 
   func run() throws {
-    let open = try OpenDrive(reading: drive, peers, at: new)
+    let output = Output.standard()
+    for (kind, path) in try ofModel() ?? ofDrive() {
+      try options.json
+        ? output.line(["change": .string(kind.rawValue), "path": .string(path)])
+        : output.line("\(kind.sign) \(SafeText.line(path))")
+    }
+    try output.flush()
+  }
+
+  /// Nil when numbers name the versions.
+  private func ofModel() throws -> [(MirrorStep.Kind, String)]? {
+    guard case .model(let name) = drive.drive.target, UInt64(old) == nil || UInt64(new ?? "0") == nil else {
+      return nil
+    }
+    func version(_ text: String) throws -> ModelVersion? {
+      try ModelLookup(text: text, location: drive.location, peers: peers.completed(for: drive.drive)).find().pinned?
+        .version
+    }
+    guard let before = try version("\(name)@\(old)"), let after = try version(new.map { "\(name)@\($0)" } ?? name)
+    else {
+      throw ToolError(.negative, "\(name) has no branch main")
+    }
+    return after.changes(since: before.files).map {
+      (MirrorStep.Kind(rawValue: $0.kind.rawValue) ?? .change, "/" + $0.path)
+    }
+  }
+
+  private func ofDrive() throws -> [(MirrorStep.Kind, String)] {
+    func number(_ text: String) throws -> UInt64 {
+      guard let number = UInt64(text) else { throw ValidationError("the version of a drive is a number, not \(text)") }
+      return number
+    }
+    let old = try number(old)
+    let open = try OpenDrive(reading: drive, peers, at: new.map(number))
     guard old <= open.drive.version else {
       throw ToolError(.usage, "version \(old) is newer than \(open.drive.version)", hint: "give the older one first")
     }
     guard try open.drive.isVersion(old) else { throw DriveError.notAVersion(old) }
-    let output = Output.standard()
-    for change in try open.drive.changes(since: old) {
-      let kind: MirrorStep.Kind = change.then == nil ? .add : change.now == nil ? .remove : .change
-      try options.json
-        ? output.line(["change": .string(kind.rawValue), "path": .string("\(change.path)")])
-        : output.line("\(kind.sign) \(SafeText.line("\(change.path)"))")
+    return try open.drive.changes(since: old).map {
+      ($0.then == nil ? .add : $0.now == nil ? .remove : .change, "\($0.path)")
     }
-    try output.flush()
   }
 }

@@ -3,6 +3,7 @@ import Corestore
 import Hypercore
 import Hyperdrive
 import JSON
+import ModelToolKit
 import RegistryToolKit
 import StoreToolKit
 import ToolKit
@@ -34,7 +35,7 @@ struct FreeCommand: ParsableCommand {
         hint: "`hc-drive rm` and `free` without --all delete what is not needed")
     }
     // No version lists the blocks of a running import yet.
-    let locks = try dryRun ? nil : (StoreLock(writing: directory), LogLock(log.key, in: directory))
+    let locks = try dryRun ? nil : (LogLock(log.key, in: directory), StoreLock(writing: directory))
     defer { withExtendedLifetime(locks) {} }
     // Files outside of the store stay as they are.
     let outside = try log.filedBlocks().filter { !$0.file.isOwned }.map(\.blocks)

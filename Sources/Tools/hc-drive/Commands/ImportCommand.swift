@@ -2,6 +2,7 @@ import ArgumentParser
 import Corestore
 import Hyperdrive
 import JSON
+import ModelToolKit
 import ToolKit
 
 struct ImportCommand: ParsableCommand {
@@ -48,7 +49,7 @@ struct ImportCommand: ParsableCommand {
         hint: "check that its disk is mounted; --allow-empty removes them")
     }
     let job = FolderImport(
-      source: source, open: open, contents: try dryRun ? nil : ContentStore(open),
+      source: source, open: open, contents: try dryRun ? nil : open.contentStore(),
       inPlace: try inPlace && open.allowsInPlace(drive.location))
     let steps = try job.run(deletes: deletes)
     let output = Output.standard()

@@ -3,6 +3,7 @@ import ByteCoding
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
+import ModelToolKit
 import Registry
 import StoreToolKit
 import ToolKit
@@ -26,7 +27,7 @@ struct PinCommand: ParsableCommand {
     let access = try registry.open(peersAreNodes: false)
     let signed = try access.read()
     let name = try signed.has(name) ? name : ModelName.plain(name)
-    let publication = try Publication(name, version, access)
+    let publication = try version.publication(of: name, access)
     let entry = try signed.entries.get(name) ?? signed.unsignedEntry(name)
     guard let reference = drive ?? entry.flatMap({ DriveReference(argument: KeyIdentifier.encode($0.driveKey)) }) else {
       throw ToolError(
@@ -38,7 +39,8 @@ struct PinCommand: ParsableCommand {
     let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true)
     try checkFork(of: open.drive, name, signed)
     if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
-    try publication.report(publication.run(open, source: ModelVersion.pinned, location: registry.location), options)
+    let result = try publication.run(open, source: ModelVersion.pinned, registry.location, access)
+    try version.report(result, of: name, options)
   }
 
   /// Nodes keep the blocks of the earlier versions, and a log cannot have both.

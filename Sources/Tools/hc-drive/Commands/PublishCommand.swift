@@ -4,6 +4,7 @@ import Corestore
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
+import ModelToolKit
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -32,14 +33,13 @@ struct PublishCommand: ParsableCommand {
   func run() throws {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
-    let publication = try Publication(name, version, access)
+    let publication = try version.publication(of: name, access)
     let (isMember, former) = (try access.isOfStore(), try formerDrive(access.read()))
-    let (open, lock) = try importFolder(inPlace: !isMember)
-    // The node must not delete contents that no signed version lists yet.
-    defer { withExtendedLifetime(lock) {} }
-    let result = try publication.run(open, source: ModelVersion.published, location: registry.location)
+    let (open, published) = try importFolder(inPlace: !isMember)
+    defer { withExtendedLifetime(published) {} }
+    let result = try publication.run(open, source: ModelVersion.published, registry.location, access)
     if let former { Messages.note("the entry no longer names the drive \(KeyIdentifier.encode(former))") }
-    try publication.report(result, options)
+    try version.report(result, of: name, options)
     guard !isMember else { return }
     // The nodes have it now. Hashes are enough to know a large file again.
     let log = try open.drive.contents()
@@ -54,27 +54,24 @@ struct PublishCommand: ParsableCommand {
   }
 
   /// - Parameter inPlace: whether large files are sent from where they are.
-  private func importFolder(inPlace: Bool) throws -> (OpenDrive, LogLock?) {
+  private func importFolder(inPlace: Bool) throws -> (OpenDrive, PublishedDrive) {
     let (store, directory) = (try registry.location.open(create: true), try registry.location.resolve().path)
+    let published = try PublishedDrive(of: name, branch: version.branch, in: store)
     let turn = try StoreLock(writing: directory)
     defer { withExtendedLifetime(turn) {} }
-    let open = OpenDrive(try drive(in: store), in: store, text: name)
-    let log = try open.drive.contents()
-    let lock = try LogLock(log.key, in: directory)
-    WriteGuard(store).watch(open.drive.log)
-    WriteGuard(store).watch(log)
+    let open = OpenDrive(published.drive, in: store, text: name)
     let exclusions = Exclusions(choice, in: folder)
     let source = try FolderSource(folder, exclusions, StampTable(open.drive), followsLinks: followsLinks)
     exclusions.tell("leaving out")
     try check(source)
-    var mirror = FolderImport(source: source, open: open, contents: try ContentStore(open), inPlace: inPlace)
+    var mirror = FolderImport(source: source, open: open, contents: try open.contentStore(), inPlace: inPlace)
     mirror.notesHashes = true
     _ = try mirror.run(deletes: true)
     try mirror.finish()
     if let first = source.vanished.min() {
       throw ToolError(.temporary, "\(folder)\(first) vanished meanwhile, so nothing is published", hint: "run it again")
     }
-    return (open, lock)
+    return (open, published)
   }
 
   private func check(_ source: FolderSource) throws {
@@ -86,26 +83,5 @@ struct PublishCommand: ParsableCommand {
     throw ToolError(
       .refused, "the link \(folder)\(link) leads out of the folder, so readers would not get its content",
       hint: "--dereference publishes the files that links lead to; --exclude leaves it out")
-  }
-
-  /// The store's drive for this model and branch. After a restore, peers may have more of that, so a new one is made:
-  /// its key comes from no name, and no earlier store can have used it.
-  private func drive(in store: Corestore) throws -> Drive {
-    let suffix = version.branch == ModelOperation.main ? "" : "@" + version.branch
-    let folder = store.namespace("published").namespace(name + suffix)
-    if try folder.has(name: "db"), case let drive = try Drive(in: folder), drive.isWritable, !drive.log.isFrozen,
-      try !store.isInDoubt(about: drive.log)
-    {
-      return drive
-    }
-    let drive = try Drive(key: store.get(keyPair: .random()).key, in: store)
-    try store.write {
-      try KeptDrives.dedicate(drive)
-      for (name, log) in [("db", drive.log), ("blobs", try drive.contents())] {
-        try store.endDoubt(about: log)
-        try folder.setAlias(name, for: log)
-      }
-    }
-    return drive
   }
 }

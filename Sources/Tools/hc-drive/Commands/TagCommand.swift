@@ -1,4 +1,5 @@
 import ArgumentParser
+import ModelToolKit
 import Registry
 import RegistryNode
 import StoreToolKit

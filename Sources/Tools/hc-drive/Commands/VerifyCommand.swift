@@ -1,6 +1,7 @@
 import ArgumentParser
 import Hypercore
 import Hyperdrive
+import ModelToolKit
 import ToolKit
 
 struct VerifyCommand: ParsableCommand {

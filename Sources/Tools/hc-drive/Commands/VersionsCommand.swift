@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import JSON
+import ModelToolKit
 import Registry
 import RegistryNode
 import StoreToolKit

@@ -1,18 +1,9 @@
 import Corestore
 import Glibc
 import Hyperdrive
+import ModelToolKit
 import SystemPackage
 import ToolKit
-
-/// The sizes from which on files are treated differently.
-enum FileSize {
-  /// In a file of the store's folder, and not in its database.
-  static let ownFile = Content.ownFileByteCount
-  /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
-  static let large: UInt64 = 64 << 20
-
-  static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount }
-}
 
 /// Reads a file in blocks for a drive.
 final class FileReader {

@@ -1,13 +1,9 @@
 import Corestore
 import Glibc
 import Hyperdrive
+import ModelToolKit
 import SystemPackage
 import ToolKit
-
-/// Runs `body`, and says what failed if the system refuses.
-func attempt<R>(_ failure: @autoclosure () -> String, _ body: () throws -> R) throws -> R {
-  do { return try body() } catch let error as Errno { throw ToolError.system(failure(), error.rawValue) }
-}
 
 /// An open folder. Names given to it may have slashes.
 final class OpenFolder {
@@ -75,13 +71,6 @@ final class OpenFolder {
 
   /// What messages call something below this folder.
   func place(_ member: DrivePath) -> String { member == .root ? path : path + member.description }
-
-  /// Waits until no other process has the lock, which ends with this object. Some file systems have no locks.
-  func lock(waitingFor work: String) throws {
-    guard flock(descriptor.rawValue, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }
-    Messages.note("waiting for another hc-drive that \(work)")
-    try attempt("cannot lock \(path)") { try FileDescriptor.call { flock(descriptor.rawValue, LOCK_EX) } }
-  }
 }
 
 extension DrivePath {

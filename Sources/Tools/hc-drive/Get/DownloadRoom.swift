@@ -1,6 +1,7 @@
 import Corestore
 import Glibc
 import Hyperdrive
+import ModelToolKit
 import StoreToolKit
 import SystemPackage
 import ToolKit

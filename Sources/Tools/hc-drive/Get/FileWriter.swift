@@ -3,6 +3,7 @@ import Corestore
 import Glibc
 import Hypercore
 import Hyperdrive
+import ModelToolKit
 import SystemPackage
 import ToolKit
 

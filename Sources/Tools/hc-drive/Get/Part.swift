@@ -1,6 +1,7 @@
 import Corestore
 import Glibc
 import Hyperdrive
+import ModelToolKit
 import SystemPackage
 import ToolKit
 

@@ -4,6 +4,7 @@ import Glibc
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
+import ModelToolKit
 import StoreToolKit
 import SystemPackage
 import ToolKit

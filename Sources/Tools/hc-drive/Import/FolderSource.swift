@@ -1,6 +1,7 @@
 import Glibc
 import Hypercore
 import Hyperdrive
+import ModelToolKit
 import ToolKit
 
 /// A folder on the disk, whose files can be copied into a drive.

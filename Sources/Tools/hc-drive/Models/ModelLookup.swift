@@ -1,6 +1,7 @@
 import ByteCoding
 import Corestore
 import HypercoreCrypto
+import ModelToolKit
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -47,7 +48,7 @@ struct ModelLookup {
       if let asked { return try ask(asked) }
       throw noRegistry("the store holds the database \(other.name)")
     }
-    let registry = try SignedRegistry(member)
+    let registry = try SignedRegistry(member, view: asked == nil ? peers?.view?.key : nil)
     let name = try registry.split(text).name
     // What a node that is not running has of versions can be of any age.
     let isOld = try !member.isRunning && registry.notes.has(name)
@@ -96,9 +97,9 @@ struct ModelLookup {
     var (failure, answering) = (ToolError?.none, ServerArgument?.none)
     for (position, peer) in options.peers.enumerated() {
       do {
-        let link = try NodeLink([peer], options, persists: options.peers.count == 1)
+        let link = try NodeLink([peer], options.forLinks(), persists: options.peers.count == 1)
         try checkKind(link)
-        let registry = try SignedRegistry(link, beside: Array(options.peers[position...]), view: options.view?.key)
+        let registry = try SignedRegistry(link, beside: Array(options.peers[position...]))
         if let found = try find(in: registry) { return found }
         answering = peer
       } catch let error as ToolError where options.peers.count > 1 && error.status != .usage {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ModelToolKit
 import ToolKit
 import TransportToolKit
 
@@ -28,6 +29,11 @@ struct PeerOptions: ParsableArguments {
     name: .customLong("timeout"),
     help: ArgumentHelp("Give up after this time without data (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
+
+  func forLinks() throws -> NodeLink.Options {
+    NodeLink.Options(
+      dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)), view: view?.key)
+  }
 
   /// The same options, with the nodes among the peers: they serve the registry, and may serve its drives. For a model,
   /// the servers from the settings stand for those that were not named.

@@ -1,4 +1,6 @@
 import HTTP
+import ModelHub
+import Registry
 import RegistryHTTP
 import RegistryNode
 import Transport
@@ -6,8 +8,9 @@ import Transport
 /// Answers HTTP requests with calls to the registry. Those that arrive at one moment are one batch, like other calls.
 ///
 /// Use it only on the event loop.
-final class HTTPFace: HTTPService, @unchecked Sendable {
+final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let router: Router
+  private let hub: Hub
   private let calls: NodeCalls
   private let loop: TransportLoop
   private let feeds: HTTPFeeds
@@ -15,8 +18,9 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
   private let commands: HTTPCommands
   private var waiting: [NodeCalls.LateCall] = []
 
-  init(_ calls: NodeCalls, router: Router, commands: HTTPCommands, on loop: TransportLoop) {
+  init(_ calls: NodeCalls, router: Router, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
     self.router = router
+    self.hub = hub
     self.commands = commands
     self.calls = calls
     self.loop = loop
@@ -28,6 +32,11 @@ final class HTTPFace: HTTPService, @unchecked Sendable {
   func respond(to exchange: HTTPExchange) { take(router.step(for: exchange.request), exchange) }
 
   func bodyByteCount(for head: HTTPRequest) -> Int? { router.bodyByteCount(for: head) }
+
+  /// Another database may have collections with the names of the hub's paths.
+  func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+    hub.work(for: head).flatMap { (try? calls.host.node.definition().isRegistry) == false ? nil : $0 }
+  }
 
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
     Router.refusal(status, code: code, reason)

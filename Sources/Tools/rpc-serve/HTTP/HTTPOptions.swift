@@ -36,6 +36,11 @@ struct HTTPOptions: ParsableArguments {
   var url: String?
 
   @Option(
+    name: .customLong("http-uploads"),
+    help: ArgumentHelp("The most that unfinished uploads of models may take (default: 500G).", valueName: "size"))
+  var uploadSize: SizeArgument?
+
+  @Option(
     name: .customLong("http-group"),
     help: ArgumentHelp("Let this group use the Unix socket of --http.", valueName: "group"))
   var group: SocketPermissions.Group?
@@ -47,29 +52,36 @@ struct HTTPOptions: ParsableArguments {
 
   func validate() throws {
     let ofSocket = [("--http-group", group != nil), ("--http-mode", mode != nil)]
-    let others = [("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil)]
+    let others = [
+      ("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil),
+      ("--http-uploads", uploadSize != nil),
+    ]
     for (name, isGiven) in ofSocket where isGiven && !isUnix { throw ValidationError("\(name) needs --http unix:PATH") }
     for (name, isGiven) in others where isGiven && listen == nil { throw ValidationError("\(name) needs --http") }
     if let group, group.number == nil { throw ValidationError("this machine has no group \(group.name)") }
   }
 
+  var uploadByteCount: UInt64 { uploadSize.map { UInt64($0.bytes) } ?? 500 << 30 }
+
   private var isUnix: Bool { if case .unix? = listen?.address { true } else { false } }
 
   /// Checks that the options and the settings fit together, without opening the file of tokens.
-  func check() throws { if let listen { _ = try access(at: listen.address, tokens: []) } }
+  func check() throws { if let listen { _ = try access(at: listen.address) } }
 
   /// Nil without `--http`.
   func setup() throws -> HTTPSetup? {
     guard let address = listen?.address else { return nil }
     try address.checkPlace()
-    let tokens = try tokenFile.map { try TokenFile.read($0) } ?? []
+    let file = try tokenFile.map { try TokenFile($0) }
+    var access = try access(at: address)
+    if let file { access.tokens = { file.tokens } }
     return HTTPSetup(
-      address: address, access: try access(at: address, tokens: tokens),
+      address: address, access: access,
       permissions: SocketPermissions(group: group, mode: mode))
   }
 
   /// Other machines need a token even to read, unless the operator says otherwise.
-  private func access(at address: TransportAddress, tokens: [AccessToken]) throws -> Access {
+  private func access(at address: TransportAddress) throws -> Access {
     let settings = try Settings()
     let url = self.url ?? settings.value(.httpURL)
     var publicAddress: PublicAddress?
@@ -87,13 +99,13 @@ struct HTTPOptions: ParsableArguments {
       throw ToolError(
         .usage, "\(cause), but no option names the tokens of those who may use it",
         hints: [
-          "--http-tokens FILE names a file with lines like: read TOKEN who uses it",
+          "--http-tokens FILE names a file of tokens, which `registry-admin make-token FILE NAME` writes",
           "--http-read anyone lets all who can reach the server read",
         ] + (address.isLocal ? [] : ["--http 127.0.0.1:8080 lets only this machine read, without a token"]))
     }
     // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
     let checksHost = !isUnix && (chosen == nil || publicAddress != nil)
-    return Access(tokens: tokens, isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
+    return Access(tokens: [], isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
   }
 
   private func chosenReaders(_ settings: Settings) throws -> Readers? {

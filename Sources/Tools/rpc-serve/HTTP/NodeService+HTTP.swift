@@ -1,6 +1,7 @@
 import Glibc
 import HTTP
 import Logging
+import ModelHub
 import RegistryHTTP
 import RegistryNode
 import ToolKit
@@ -16,12 +17,13 @@ struct HTTPSetup {
 
 extension NodeService {
   /// Starts to answer HTTP requests. Call this from the main thread, after the service has started.
-  func listen(_ setup: HTTPSetup, on loop: TransportLoop, logger: Logger) throws(TransportError) -> HTTPServer {
+  func listen(_ setup: HTTPSetup, hub: Hub, on loop: TransportLoop, logger: Logger) throws(TransportError) -> HTTPServer
+  {
     guard let registry else { preconditionFailure("only a registry answers HTTP requests") }
     let commands = HTTPCommands(service: self, loop: loop)
     let router = Router(
       access: setup.access, observer: self, sharesDrives: registry.host.sharesDrives, commands: commands.methods)
-    let face = HTTPFace(registry, router: router, commands: commands, on: loop)
+    let face = HTTPFace(registry, router: router, hub: hub, commands: commands, on: loop)
     loop.execute {
       registry.counts = [:]
       registry.onTurn = { face.viewMayHaveChanged() }

@@ -1,10 +1,35 @@
 import Glibc
 import RegistryHTTP
+import Synchronization
 import ToolKit
 
 /// The file with the tokens of HTTP clients. Every user who can read it can use them, so only the owner may.
-enum TokenFile {
-  static func read(_ path: String) throws -> [AccessToken] {
+final class TokenFile: Sendable {
+  private let path: String
+  private let known: Mutex<(stamp: [Int], tokens: [AccessToken])>
+
+  init(_ path: String) throws {
+    self.path = path
+    known = Mutex((Self.stamp(path) ?? [], try Self.read(path)))
+  }
+
+  /// Follows the file. One that has gone or cannot be used, as while an editor saves it, changes nothing.
+  var tokens: [AccessToken] {
+    known.withLock { known in
+      guard let stamp = Self.stamp(path), exchange(&known.stamp, with: stamp) != stamp else { return known.tokens }
+      do { known.tokens = try Self.read(path) } catch {
+        Messages.warning("the earlier tokens stay valid: \((error as? ToolError)?.message ?? "\(error)")")
+      }
+      return known.tokens
+    }
+  }
+
+  private static func stamp(_ path: String) -> [Int]? {
+    var status = stat()
+    return stat(path, &status) == 0 ? [status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size] : nil
+  }
+
+  private static func read(_ path: String) throws -> [AccessToken] {
     var status = stat()
     guard stat(path, &status) == 0 else { throw ToolError.system("cannot open \(path)", errno) }
     guard status.st_mode & S_IFMT == S_IFREG else { throw ToolError(.usage, "\(path) is not a file") }
@@ -21,7 +46,7 @@ enum TokenFile {
     do { return try AccessToken.list(lines) } catch {
       throw ToolError(
         .usage, "\(path)\(error.line.map { ":\($0)" } ?? ""): \(error)",
-        hint: "a line is: write TOKEN who uses it; `openssl rand -hex 32` makes a token")
+        hint: "a line is: write TOKEN who uses it; `registry-admin make-token FILE NAME` adds one")
     }
   }
 

@@ -1,35 +1,44 @@
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Glibc
+import Hyperbee
+import Hypercore
 import HypercoreCrypto
-import Hyperdrive
-import Registry
-import RegistryNode
+package import Hyperdrive
+package import Registry
+package import RegistryNode
 import RegistryToolKit
 import StoreToolKit
-import ToolKit
+package import ToolKit
 import Transport
-import TransportToolKit
+package import TransportToolKit
 
 /// The node whose store a command works on.
-struct StoreMember {
-  let node: RegistryNode
-  let directory: String
+package struct StoreMember {
+  package let node: RegistryNode
+  package let directory: String
+
+  package init(directory: String) throws {
+    node = try RegistryNode(Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true)))
+    self.directory = directory
+  }
 
   /// Nil when the store holds no registry, nor another database.
-  init?(_ location: StoreLocation) throws {
+  package init?(_ location: StoreLocation) throws {
     let store: Corestore
     do { store = try location.open(isReadOnly: true) } catch StoreError.missing { return nil }
     guard try RegistryNode.baseKey(in: store) != nil else { return nil }
     (node, directory) = (try RegistryNode(store), try location.resolve().path)
   }
 
-  var isRunning: Bool { NodeLock.holder(directory: directory) != nil }
+  package var isRunning: Bool { NodeLock.holder(directory: directory) != nil }
 
-  func live() -> LiveStatus? { LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status }
+  package func live() -> LiveStatus? { LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status }
 
   /// The running node of a store, if it can fetch a drive for a reader who may need that.
-  static func lending(_ key: Fixed32, _ version: ModelVersion?, _ location: StoreLocation) throws -> StoreMember? {
+  package static func lending(
+    _ key: Fixed32, _ version: ModelVersion?, _ location: StoreLocation
+  ) throws -> StoreMember? {
     guard let member = try StoreMember(location), member.isRunning, access(member.directory, W_OK) == 0,
       member.node.serverKeyPair != nil
     else { return nil }
@@ -43,7 +52,7 @@ struct StoreMember {
   }
 
   /// The peers that the node is connected with, as far as it knows where they listen.
-  func peers(_ dht: DHTOptions) throws -> [ServerArgument] {
+  package func peers(_ dht: DHTOptions) throws -> [ServerArgument] {
     let all = (live()?.peers ?? []).filter { $0.isConnected && !$0.isForeign }.compactMap {
       ServerArgument(argument: $0.name)
     }
@@ -60,9 +69,29 @@ struct StoreMember {
   /// The way to the running node.
   ///
   /// - Parameter writes: whether to come with the key that may write. Each reader needs a key of its own.
-  func link(_ options: PeerOptions, writes: Bool) throws -> NodeLink {
+  package func link(_ options: NodeLink.Options, writes: Bool) throws -> NodeLink {
     let socket = try StoreSocket(.tools, of: node.store, directory: directory)
     let server = PeerAddress(publicKey: try RegistryNode.serverKey(in: node.store), address: .unix(path: socket.path))
     return try NodeLink([ServerArgument(server)], options, as: writes ? socket.keyPair : .random(), socket: socket)
+  }
+}
+
+extension Drive {
+  /// Whether the store has the list of files that a version pins.
+  package func hasList(at pin: ModelVersion.Pin) throws -> Bool {
+    do {
+      guard try log.has(0), try pin.isComparable(with: log) else { return false }
+      _ = try checkout(pin.length).files().collect()
+      return true
+    } catch LogError.blockNotAvailable { return false }
+  }
+
+  /// Whether the store has all files: of the state that a version pins, or else of the newest that it knows.
+  package func isWhole(at pin: ModelVersion.Pin?) throws -> Bool {
+    guard try pin.map(hasList) ?? (log.length > 0 && log.contiguousLength == log.length) else { return false }
+    // An encrypted list tells nothing.
+    do {
+      return try checkout(pin?.length ?? version).files().collect().allSatisfy { try $0.content?.isStored() != false }
+    } catch is BeeError { return true }
   }
 }

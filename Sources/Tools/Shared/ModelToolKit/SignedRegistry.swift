@@ -1,55 +1,60 @@
 import Autobase
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Glibc
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
-import Registry
+package import Registry
 import RegistryNode
 import StoreToolKit
-import ToolKit
+package import ToolKit
 import Transport
-import TransportToolKit
+package import TransportToolKit
 import ViewToolKit
 
 /// The registry as a majority has signed it: in the store, or read from nodes with a proof of each block.
-struct SignedRegistry {
+package struct SignedRegistry {
   /// How long to wait for the signatures of what a node has already, which may be an acknowledged version.
   private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
 
-  let notes: ModelNotes
-  let entries: RegistryView
+  package let notes: ModelNotes
+  package let entries: RegistryView
+  package let length: UInt64
   /// Whether the node has changes that are not signed.
-  let isBehind: Bool
+  package let isBehind: Bool
   /// The entry of a name by the node's word alone.
-  let unsignedEntry: (String) throws -> Entry?
+  package let unsignedEntry: (String) throws -> Entry?
 
   private init(
     _ log: any ReadableLog, at length: UInt64, isBehind: Bool, unsignedEntry: @escaping (String) throws -> Entry?
   ) throws {
     let view = RegistryView(log)
-    entries = try view.at(length) ?? view
+    (entries, self.length) = (try view.at(length) ?? view, length)
     (notes, self.isBehind, self.unsignedEntry) = (ModelNotes(entries.records.bee), isBehind, unsignedEntry)
   }
 
-  init(_ member: StoreMember) throws {
+  /// - Parameters:
+  ///   - key: that of the view which the user expects.
+  ///   - waits: whether to wait a moment for the signatures of what the node has.
+  package init(_ member: StoreMember, view key: Fixed32? = nil, waits: Bool = true) throws {
     func lengths() throws -> (all: UInt64, signed: UInt64) {
       try member.node.base.reload()
       let view = try member.node.base.view(RegistryView.name)
       return (view.length, view.signedLength)
     }
-    let isBehind = try Self.awaitSignatures(waits: member.isRunning, lengths)
+    let isBehind = try Self.awaitSignatures(waits: waits && member.isRunning, lengths)
     let view = try member.node.base.view(RegistryView.name)
+    try Self.check(view.key, of: "the store", against: key)
     let log: any ReadableLog = try view.signedLength == 0 ? MemoryLog() : member.node.store.get(key: view.key)
     try self.init(log, at: min(view.signedLength, log.length), isBehind: isBehind, unsignedEntry: member.node.view.get)
   }
 
-  /// - Parameters:
-  ///   - peers: others that may have a newer state than the node of `link`.
-  ///   - key: that of the view, if the user does not take the node's word for it.
-  init(_ link: NodeLink, beside peers: [ServerArgument], view key: Fixed32?) throws {
+  /// - Parameter peers: others that may have a newer state than the node of `link`.
+  package init(_ link: NodeLink, beside peers: [ServerArgument]) throws {
+    let key = link.options.view
     var status = try link.status()
+    try Self.check(status.viewKey, of: link.place, against: key)
     var first: Status? = status
     let isBehind = try Self.awaitSignatures(waits: true) {
       status = try first.take() ?? link.status()
@@ -59,13 +64,20 @@ struct SignedRegistry {
       try status.signedLength == 0 && key == nil
       ? MemoryLog()
       : SparseView(
-        key: key ?? status.viewKey, peers: [link.server] + peers.filter { $0 != link.server }, dht: link.dht,
+        key: key ?? status.viewKey, peers: [link.server] + peers.filter { $0 != link.server }, dht: link.options.dht,
         directory: nil,
         timeoutMilliseconds: Int64(clamping: link.timeoutMilliseconds), isVerbose: false, mayHaveEnded: false
       ).log()
     try self.init(log, at: log.length, isBehind: isBehind) { name in
       try key != nil ? nil : EntryResult(decoding: link.call("get-entry", EntryName(name).encoded())).entry
     }
+  }
+
+  private static func check(_ found: Fixed32, of place: String, against expected: Fixed32?) throws(ToolError) {
+    guard found != expected ?? found else { return }
+    throw ToolError(
+      .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
+      hint: "it may be another registry; the key also changes with the indexers")
   }
 
   /// - Returns: whether they have not come.
@@ -81,10 +93,10 @@ struct SignedRegistry {
     return false
   }
 
-  func has(_ name: String) throws -> Bool { try notes.has(name) || entries.get(name) != nil }
+  package func has(_ name: String) throws -> Bool { try notes.has(name) || entries.get(name) != nil }
 
   /// The name and the revision in `NAME[@REVISION]`. Names may have an `@` themselves.
-  func split(_ text: String) throws -> (name: String, revision: String?) {
+  package func split(_ text: String) throws -> (name: String, revision: String?) {
     guard let sign = text.utf8.lastIndex(of: UInt8(ascii: "@")), sign != text.startIndex, try !has(text),
       try has(String(text[..<sign])) || !isBehind || unsignedEntry(text) == nil
     else { return (text, nil) }
@@ -92,7 +104,7 @@ struct SignedRegistry {
   }
 
   /// The version that a branch, a tag or the beginning of an id names.
-  func id(of name: String, _ revision: String) throws -> VersionID {
+  package func id(of name: String, _ revision: String) throws -> VersionID {
     if let ref = try notes.ref(name, revision) { return ref.id }
     let ids = try notes.standings(of: name).map(\.id)
     let found = revision.count < 5 ? [] : ids.filter { $0.description.hasPrefix(revision.lowercased()) }
@@ -102,32 +114,34 @@ struct SignedRegistry {
       found.isEmpty ? .negative : .usage,
       found.isEmpty
         ? "\(name) has no branch, tag or version \(revision)" : "several versions of \(name) begin with \(revision)",
-      hint: "`hc-drive versions \(Remedy.word(name))` lists them")
+      hint: "`hc-drive versions \(Remedy.word(name))` lists them; of an id, give at least five digits")
   }
 
-  func version(_ name: String, _ id: VersionID) throws -> ModelVersion {
+  package func version(_ name: String, _ id: VersionID) throws -> ModelVersion {
     do { if let version = try notes.version(name, id) { return version } } catch let error as DecodingError {
       throw ToolError(.incompatible, "the version \(name)@\(id.short) cannot be read: \(error)")
     }
     throw ToolError(.negative, "\(name) has no version \(id.short)")
   }
 
-  func noVersions(_ name: String) throws -> ToolError {
+  package func noVersions(_ name: String) throws -> ToolError {
     guard try entries.get(name) != nil || unsignedEntry(name) != nil else {
       return ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
     }
     return ToolError(.negative, "\(name) has no versions", hint: Self.pinning(name))
   }
 
-  static func pinning(_ name: String) -> String { "`hc-drive pin \(Remedy.word(name))` makes a version of its drive" }
+  package static func pinning(_ name: String) -> String {
+    "`hc-drive pin \(Remedy.word(name))` makes a version of its drive"
+  }
 
   /// Says that the answer may be old.
-  func warnIfBehind() {
+  package func warnIfBehind() {
     if isBehind { Messages.warning("the node has changes that no majority has signed yet: this is the signed state") }
   }
 
   /// Says when the entry has been given another drive since `main` moved last.
-  func warnIfApart(_ name: String) throws {
+  package func warnIfApart(_ name: String) throws {
     guard let main = try notes.ref(name, ModelOperation.main), let entry = try entries.get(name),
       try entry.driveKey != version(name, main.id).drive
     else { return }

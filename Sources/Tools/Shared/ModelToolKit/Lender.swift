@@ -1,4 +1,4 @@
-import ByteCoding
+package import ByteCoding
 import Glibc
 import RegistryNode
 import ToolKit
@@ -6,20 +6,24 @@ import Transport
 import TransportToolKit
 
 /// Asks nodes of a registry to fetch blocks of a drive that they lack, for this reader.
-final class Lender {
+package final class Lender {
   private let drive: Fixed32
   /// The nodes that have not been asked, or have helped so far.
   private var nodes: [() throws -> NodeLink]
   private var link: NodeLink?
 
-  init(_ drive: Fixed32, nodes: [() throws -> NodeLink]) { (self.drive, self.nodes) = (drive, nodes) }
+  package init(_ drive: Fixed32, nodes: [() throws -> NodeLink]) { (self.drive, self.nodes) = (drive, nodes) }
 
-  deinit { if link?.isOfStore == false { _ = try? link?.call(LoanRequest.method) } }
+  // A reader on the node's store may need the blocks longer than this object.
+  deinit { if link?.isOfStore == false { giveBack() } }
+
+  /// Lets the node delete what it has lent.
+  package func giveBack() { _ = try? link?.call(LoanRequest.method) }
 
   /// Waits until a node has the list of files, and the first of some blocks of the contents.
   ///
   /// - Returns: that node; nil when none gets them.
-  func lend(_ blocks: [Range<UInt64>]) -> NodeLink? {
+  package func lend(_ blocks: [Range<UInt64>]) -> NodeLink? {
     let request = LoanRequest(drive: drive, blocks: Array(blocks.prefix(LoanRequest.maximumRangeCount))).encoded()
     while let next = nodes.first {
       link = link ?? (try? next())

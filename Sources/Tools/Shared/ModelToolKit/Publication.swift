@@ -1,54 +1,40 @@
-import ArgumentParser
 import ByteCoding
 import Corestore
 import Glibc
-import Hypercore
-import Hyperdrive
 import JSON
-import Registry
+package import Registry
 import RegistryNode
-import Replication
 import StoreToolKit
-import ToolKit
+package import ToolKit
 import Transport
-
-/// What `publish` and `pin` say of the new version.
-struct PublicationOptions: ParsableArguments {
-  @Option(name: [.customShort("m"), .customLong("message")], help: ArgumentHelp("What is new.", valueName: "text"))
-  var message = ""
-
-  @Option(
-    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
-  var tags: [String] = []
-
-  @Option(name: .customLong("branch"), help: ArgumentHelp("The branch to move to the version.", valueName: "name"))
-  var branch = ModelOperation.main
-
-  @Option(
-    name: .customLong("author"), help: ArgumentHelp("Who publishes it (default: the user's name).", valueName: "name"))
-  var author: String?
-
-  func validate() throws {
-    for ref in tags + [branch] { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
-    if tags.contains(branch) || tags.contains(ModelOperation.main) {
-      throw ValidationError("\(tags.contains(branch) ? branch : ModelOperation.main) is a branch, and cannot be a tag")
-    }
-  }
-}
+import TransportToolKit
 
 /// Makes a state of a drive a version: the nodes hear of it, a majority fetches it, and only then does a branch name it.
 ///
 /// If another publisher was first, the version is put again as the child of that one. No file travels twice for that.
-struct Publication {
-  let name: String
-  let options: PublicationOptions
-  let access: RegistryAccess
+package struct Publication {
+  package typealias Named = (id: VersionID, version: ModelVersion)
+  /// The version that the branch names now.
+  package typealias Outcome = (id: VersionID, version: ModelVersion, isNew: Bool)
+
+  package struct Options {
+    package var (message, author, branch) = ("", "", ModelOperation.main)
+    package var tags: [String] = []
+    /// Called while the publication waits, with the bytes that have moved since. An error ends it, and it takes no effect.
+    package var onWait: (UInt64) throws -> Void = { _ in }
+
+    package init() {}
+  }
+
+  private let name: String
+  private let options: Options
+  private let access: RegistryAccess
 
   /// After this time, the publisher of an unfinished version is taken to have given up.
   private static let abandonedMilliseconds: UInt64 = 24 * 3_600_000
 
   /// Refuses what can be refused before any file is read.
-  init(_ name: String, _ options: PublicationOptions, _ access: RegistryAccess) throws {
+  package init(_ name: String, _ options: Options, _ access: RegistryAccess) throws {
     (self.name, self.options, self.access) = (name, options, access)
     if let excess = name.isEmpty ? "name is empty" : RegistryMethod.excess("name", name) {
       throw ToolError(.usage, "the model's \(excess)")
@@ -73,25 +59,10 @@ struct Publication {
       hint: "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(ref)`")
   }
 
-  /// Serves the drive to the node, unless that has the same store.
-  ///
-  /// - Returns: the version that the branch names now, and whether it is new.
-  func run(
-    _ open: OpenDrive, source: String, location: StoreLocation
-  ) throws -> (id: VersionID, version: ModelVersion, isNew: Bool) {
-    var version = try Self.describe(open)
-    (version.message, version.source) = (options.message, source)
-    version.author = options.author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
-    let link = try access.link()
-    if !link.isOfStore {
-      let (store, key) = (try location.open(), open.drive.key)
-      let (replicator, drive) = (StoreReplicator(store: store), try Drive(key: key, in: store))
-      replicator.admits = { _, _ in false }
-      for log in [drive.log, try drive.contents()] { replicator.activate(log, policy: .none) }
-      link.replicator = replicator
-    }
-    var tried: [(id: VersionID, version: ModelVersion)] = []
-    let result: (id: VersionID, version: ModelVersion, isNew: Bool) = try access.retrying { registry in
+  /// - Parameter make: gives the new version for its parent. The drive must have its files when it returns.
+  package func run(_ make: (Named?, SignedRegistry) throws -> ModelVersion) throws -> Outcome {
+    var tried: [Named] = []
+    let result: Outcome = try access.retrying { registry in
       // The reply to an earlier attempt can have been lost.
       if let done = try tried.first(where: { try registry.notes.standing(name, $0.id)?.isFinished == true }) {
         return (done.id, done.version, true)
@@ -101,14 +72,16 @@ struct Publication {
       let parent = try (head ?? registry.notes.ref(name, ModelOperation.main)).map {
         ($0.id, try registry.version(name, $0.id))
       }
+      var version = try make(parent, registry)
       if let (id, old) = parent, old.hasSameFiles(as: version),
-        source == ModelVersion.published || old.drive == version.drive,
+        version.source == ModelVersion.published || old.drive == version.drive,
         try old.drive == version.drive || hasCopies(id, registry)
       {
         try awaitCopies(of: id, putting: nil)
         return try move(to: id, from: head, registry) ? (id, old, false) : nil
       }
       _ = try moves(to: nil, from: head, registry)
+      (version.message, version.author) = (options.message, options.author)
       (version.parent, version.time) = (parent?.0, max(SystemClock.milliseconds(), (parent?.1.time ?? 0) + 1))
       let bytes = version.encoded()
       try Self.checkSize(bytes, name, fileCount: version.files.count)
@@ -118,37 +91,15 @@ struct Publication {
       return try move(to: id, from: head, registry) ? (id, version, true) : nil
     }
     // The version is safe, whatever becomes of this.
-    try? removeUnfinished(of: version.drive)
+    try? removeUnfinished(of: result.version.drive)
     return result
   }
 
-  // MARK: The version
-
-  private static func describe(_ open: OpenDrive) throws -> ModelVersion {
-    var progress = Progress("hashed", unit: .bytes)
-    let files = try open.drive.files().collect().map { file in
-      if let problem = FolderTarget.problem(file.path) {
-        throw ToolError(.refused, "\(file.path) cannot be a file of a version: \(problem)")
-      }
-      do {
-        return try ModelVersion.File(
-          file, hash: file.content.map { try open.hash(of: $0) { progress.advance(by: $0) } })
-      } catch is LogError { throw DriveError.contentMissing(file.path) }
-    }
-    guard !files.isEmpty else { throw ToolError(.refused, "a version needs files, and there are none") }
-    let length =
-      try open.drive.files().collect().flatMap { try $0.content?.blocks() ?? [] }.map(\.upperBound).max() ?? 0
-    return ModelVersion(
-      list: try .init(open.drive.log, length: open.drive.version),
-      contents: try .init(open.drive.contents(), length: length),
-      files: files)
-  }
-
-  static func checkSize(_ bytes: [UInt8], _ name: String, fileCount: Int) throws(ToolError) {
+  private static func checkSize(_ bytes: [UInt8], _ name: String, fileCount: Int) throws(ToolError) {
     try checkSize(ModelOperation.putVersion(name: name, version: bytes).encoded().count, fileCount: fileCount)
   }
 
-  static func checkSize(_ byteCount: Int, fileCount: Int) throws(ToolError) {
+  package static func checkSize(_ byteCount: Int, fileCount: Int) throws(ToolError) {
     guard byteCount > RegistryMethod.maximumWriteSize else { return }
     throw ToolError(
       .usage,
@@ -167,7 +118,6 @@ struct Publication {
   private func awaitCopies(of id: VersionID, putting bytes: [UInt8]?) throws {
     let link = try access.link()
     let outcome = bytes == nil ? "nothing has changed" : "the version is on no branch, and will not take effect"
-    var progress = Progress("copied", unit: .bytes)
     var (last, time, connection, refusals) = (HoldReply?.none, TransportLoop.now, -1, 0)
     while true {
       var reply: HoldReply?
@@ -183,9 +133,9 @@ struct Publication {
         error.message += "; " + outcome
         throw error
       }
+      try options.onWait((reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
       if let reply, reply.holders.count >= reply.needed { return }
       if reply != last { time = TransportLoop.now }
-      progress.advance(by: (reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
       last = reply
       if let obstacle = reply?.obstacle, refusals + 1 < link.servers.count {
         Messages.warning("\(link.place) cannot keep it: \(obstacle)")
@@ -246,23 +196,5 @@ struct Publication {
       ticket = try access.link().submit(.deleteVersion(name: name, id))
     }
     if let ticket { _ = try access.link().call("outcome", ticket) }
-  }
-
-  func report(_ result: (id: VersionID, version: ModelVersion, isNew: Bool), _ output: OutputOptions) throws {
-    let (id, version, isNew) = result
-    let data = Output.standard()
-    if output.json {
-      try data.line([
-        "name": .string(name), "id": .string("\(id)"), "new": .bool(isNew),
-        "drive": .string(output.text(version.drive)),
-        "files": .integer(Int64(version.files.count)), "size": .integer(Int64(version.byteCount)),
-      ])
-    } else {
-      let size = "\(counted(version.files.count, "file")), \(SizeArgument.text(version.byteCount))"
-      let refs = ([options.branch] + options.tags).joined(separator: ", ")
-      Messages.note("\(name)@\(id.short) (\(refs)) \(isNew ? "is published" : "has these files already"): \(size)")
-      try data.line("\(id)")
-    }
-    try data.flush()
   }
 }

@@ -1,33 +1,44 @@
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Glibc
-import HypercoreCrypto
-import JSON
+package import HypercoreCrypto
+package import JSON
 import ProtomuxRPC
-import Registry
+package import Registry
 import RegistryNode
-import RegistryToolKit
-import Replication
+package import RegistryToolKit
+package import Replication
 import Synchronization
-import ToolKit
+package import ToolKit
 import Transport
-import TransportToolKit
+package import TransportToolKit
 
 /// Calls one of several nodes of a registry, and the next one when that is gone.
-final class NodeLink: @unchecked Sendable {
+package final class NodeLink: @unchecked Sendable {
   /// A node has answered a call with an error.
-  struct Failure: ToolErrorConvertible {
-    let code: String
-    let toolError: ToolError
+  package struct Failure: ToolErrorConvertible {
+    package let code: String
+    package let toolError: ToolError
   }
 
-  let servers: [ServerArgument]
-  let dht: DHTOptions
-  let timeoutMilliseconds: UInt64
+  /// How to reach nodes, and what to expect of them.
+  package struct Options: @unchecked Sendable {
+    package let dht: DHTOptions
+    package let timeoutMilliseconds: UInt64
+    /// The key of the view, if the user does not take a node's word for it.
+    package let view: Fixed32?
+
+    package init(dht: DHTOptions, timeoutMilliseconds: UInt64, view: Fixed32? = nil) {
+      (self.dht, self.timeoutMilliseconds, self.view) = (dht, timeoutMilliseconds, view)
+    }
+  }
+
+  package let servers: [ServerArgument]
+  package let options: Options
   /// Serves drives on each connection. It belongs to the event loop from the first call on.
-  var replicator: StoreReplicator? { didSet { close() } }
+  package var replicator: StoreReplicator? { didSet { close() } }
   /// Increases when another connection is made, whose node may not have heard of the earlier calls.
-  private(set) var connectionCount = 0
+  package private(set) var connectionCount = 0
 
   private let keyPair: KeyPair
   private let loop: TransportLoop
@@ -38,15 +49,14 @@ final class NodeLink: @unchecked Sendable {
   private var position = 0
   private var client: RPCClient?
 
-  init(
-    _ servers: [ServerArgument], _ options: PeerOptions, as keyPair: KeyPair = .random(), socket: StoreSocket? = nil,
+  package init(
+    _ servers: [ServerArgument], _ options: Options, as keyPair: KeyPair = .random(), socket: StoreSocket? = nil,
     persists: Bool = true
   ) throws {
-    (self.servers, self.keyPair, self.socket, dht) = (servers, keyPair, socket, options.dht)
-    timeoutMilliseconds = UInt64(clamping: try Settings.timeoutMilliseconds(options.timeout))
+    (self.servers, self.keyPair, self.socket, self.options) = (servers, keyPair, socket, options)
     self.persists = persists && servers.count == 1
     loop = try .forTool()
-    try loop.find(servers, in: dht)
+    try loop.find(servers, in: options.dht)
   }
 
   deinit {
@@ -54,15 +64,16 @@ final class NodeLink: @unchecked Sendable {
     waiting { [loop] in await loop.shutdown() }
   }
 
-  var server: ServerArgument { servers[position % servers.count] }
-  var isOfStore: Bool { socket != nil }
+  package var server: ServerArgument { servers[position % servers.count] }
+  package var timeoutMilliseconds: UInt64 { options.timeoutMilliseconds }
+  package var isOfStore: Bool { socket != nil }
   /// The node, for messages.
-  var place: String { isOfStore ? "the node of this store" : server.place }
+  package var place: String { isOfStore ? "the node of this store" : server.place }
 
   private func close() { client.take()?.close() }
 
   /// Leaves the node for the next one.
-  func moveOn() {
+  package func moveOn() {
     close()
     position += 1
   }
@@ -70,7 +81,7 @@ final class NodeLink: @unchecked Sendable {
   /// Makes a call that may be made twice.
   ///
   /// - Throws: ``Failure``, or a ``ToolError`` when no node answers.
-  func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
+  package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
     var problems: [ToolError] = []
     repeat {
       do { return try attempt(method, request) } catch let error as ToolError {
@@ -133,6 +144,10 @@ final class NodeLink: @unchecked Sendable {
       problem = ToolError(
         .incompatible, "\(place) does not know \(method)",
         hint: "versions need nodes of 0.2.0 or later, and the address at which they listen for peers")
+    case "NO_DRIVES":
+      problem = ToolError(
+        .refused, "\(place) keeps no files: it runs without --drives",
+        hint: "start it with --drives, or use another node")
     case FailureCode.otherSchema: problem.status = .negative
     case _ where FailureCode.refusals.contains(code): problem.status = .refused
     case FailureCode.storeError, FailureCode.notSigned, "BUSY", "STORE_BUSY", "CATCHING_UP": problem.status = .temporary
@@ -143,12 +158,12 @@ final class NodeLink: @unchecked Sendable {
 
   // MARK: Calls
 
-  func status() throws -> Status { try Status(decoding: call("status")) }
+  package func status() throws -> Status { try Status(decoding: call("status")) }
 
-  func nodeStatus() throws -> JSON { try JSON(parsing: call("node-status")) }
+  package func nodeStatus() throws -> JSON { try JSON(parsing: call("node-status")) }
 
   /// What the node waits for, as a hint; none if it does not say.
-  func waits() -> [String] {
+  package func waits() -> [String] {
     guard let status = try? nodeStatus() else { return [] }
     let texts = ((status["problems"]?.array ?? []) + (status["waiting"]?.array ?? [])).compactMap { $0["text"]?.string }
     var names = NodeNames()
@@ -158,18 +173,28 @@ final class NodeLink: @unchecked Sendable {
   }
 
   /// Has an operation stored, and returns its ticket.
-  func submit(_ operation: ModelOperation) throws -> [UInt8] { try call(ModelOperation.method, operation.encoded()) }
+  package func submit(_ operation: ModelOperation) throws -> [UInt8] {
+    try call(ModelOperation.method, operation.encoded())
+  }
 
   /// Has an operation carried out and signed.
   ///
   /// - Returns: false when another change came first.
-  func carryOut(_ operation: ModelOperation, _ text: String) throws -> Bool {
+  package func carryOut(_ operation: ModelOperation, _ text: String) throws -> Bool {
     try signing(text) { _ = try call("outcome", submit(operation)) }
   }
 
+  /// Deletes an entry with its versions, and waits until that is signed.
+  package func deleteModel(_ name: String) throws {
+    _ = try signing("the deletion") {
+      _ = try call("delete-entry", EntryName(name).encoded())
+      // Another node would not know which write to wait for.
+      _ = try call(RegistryMethod.waitSigned, call("status"))
+    }
+  }
+
   /// Runs calls that write and wait for signatures, and says what is known when they do not come.
-  @discardableResult
-  func signing(_ text: String, _ body: () throws -> Void) throws -> Bool {
+  private func signing(_ text: String, _ body: () throws -> Void) throws -> Bool {
     func unsigned(_ cause: String) -> ToolError {
       ToolError(
         .temporary, "\(text) is not signed, and may still take effect: \(cause)",
@@ -180,7 +205,8 @@ final class NodeLink: @unchecked Sendable {
     } catch let failure as Failure where failure.code == FailureCode.notSigned {
       throw unsigned("it waits for a majority of the indexers")
     } catch let error as ToolError where error.status == .temporary {
-      throw unsigned(error.message)
+      // A node that waits for signatures answers nothing, but can still say why.
+      throw unsigned(waits().isEmpty ? error.message : "it waits for a majority of the indexers")
     }
     return true
   }

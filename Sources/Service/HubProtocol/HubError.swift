@@ -1,0 +1,26 @@
+package import Definitions
+
+/// Why a request of a hub's client fails. Clients choose their exception by the code, and not by the status.
+package struct HubError: Error, Equatable {
+  package let status: Int
+  package let text: String
+  package let code: String?
+  /// The version that lacks a file. Clients remember that for ever.
+  package let version: VersionID?
+
+  package init(_ status: Int, _ text: String, code: String? = nil, version: VersionID? = nil) {
+    (self.status, self.text, self.code, self.version) = (status, text, code, version)
+  }
+
+  package static func bad(_ text: String) -> Self { Self(400, text) }
+  package static func tooLarge(_ text: String) -> Self { Self(413, text) }
+  package static func noModel(_ name: String) -> Self {
+    Self(404, "the registry has no model \(name)", code: "RepoNotFound")
+  }
+  package static func noRevision(_ text: String) -> Self { Self(404, text, code: "RevisionNotFound") }
+
+  /// Only the list of a signed version may be the reason for this.
+  package static func noFile(_ path: String, in version: VersionID?) -> Self {
+    Self(404, "the version has no \(path)", code: "EntryNotFound", version: version)
+  }
+}

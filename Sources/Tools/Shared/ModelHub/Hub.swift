@@ -1,0 +1,132 @@
+import Corestore
+package import HTTP
+import HubProtocol
+import Hypercore
+import JSON
+package import ModelToolKit
+import Registry
+package import RegistryHTTP
+import RegistryNode
+import ToolKit
+
+/// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
+///
+/// Each request has a thread. It reads the signed view and the files from the store, and changes the registry by calling the
+/// node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
+package final class Hub: Sendable {
+  package struct Settings: Sendable {
+    package let directory: String
+    package let link: NodeLink.Options
+    /// The most that unfinished uploads may take.
+    package let uploadByteCount: UInt64
+
+    package init(directory: String, link: NodeLink.Options, uploadByteCount: UInt64) {
+      (self.directory, self.link, self.uploadByteCount) = (directory, link, uploadByteCount)
+    }
+  }
+
+  private let access: Access
+  private let shelf: Shelf
+  private let uploads: Uploads
+  private let passes = Passes()
+
+  package init(_ settings: Settings, access: Access) {
+    self.access = access
+    (shelf, uploads) = (Shelf(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount))
+  }
+
+  /// The work for a request; nil when it is not the hub's.
+  package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+    guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
+      let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
+      case let routes = HubRoute.meanings(head.method, segments), !routes.isEmpty
+    else { return nil }
+    return { [self] transfer in
+      do { try answer(routes, HubRequest(transfer, target, base: access.base(of: head))) } catch {
+        transfer.answer(Self.response(to: error))
+      }
+    }
+  }
+
+  private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
+    var (route, request) = (routes[0], request)
+    if !passes.admits(request, to: route) {
+      request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
+      if routes.count > 1, case .model(let name, _) = route, try !shelf.read({ try $0.has(name) }),
+        case .model(let other, _) = routes[1], try shelf.read({ try $0.has(other) })
+      {
+        route = routes[1]
+      }
+      if route.writes { request.caller = try access.caller(of: request.head, needing: .write) }
+    }
+    let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
+    switch route {
+    case .model(let name, let action): try answer(action, name, request)
+    case .models: try Facts(request, shelf).models()
+    case .whoAmI: try request.answerWhoAmI()
+    case .checkCard:
+      _ = try request.body()
+      request.answer(["errors": [], "warnings": []])
+    case .create: try changes.create()
+    case .delete: try changes.delete()
+    case .move: try changes.move()
+    case .largeFile(let hash): try intake.largeFile(hash)
+    case .xorb(let session, let name): try intake.xorb(name, of: session)
+    case .shard(let session): try intake.shard(of: session)
+    case .unknown:
+      // Xet asks for newer paths first, and goes on over the same connection.
+      _ = try? request.body()
+      throw HubError(404, "this server has no \(request.head.method) \(request.target.path); it serves models alone")
+    }
+  }
+
+  private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {
+    let (facts, download) = (Facts(request, shelf), Download(request, shelf))
+    let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
+    switch action {
+    case .information(let revision): try facts.information(name, revision)
+    case .tree(let revision, let folder):
+      request.answer(try shelf.listing(name, revision).tree(of: folder, isRecursive: request.isSet("recursive")))
+    case .paths(let revision): try facts.paths(name, revision)
+    case .refs: try facts.refs(name)
+    case .commits(let revision): try facts.commits(name, revision)
+    case .versions: try facts.versions(name)
+    case .card(let revision): try download.card(name, revision)
+    case .file(let revision, let path): try download.file(name, revision, path)
+    case .link(let revision, let path): try download.link(name, revision, path, passes)
+    case .manifest(let choice): try download.manifest(name, choice)
+    case .blob(let digest): try download.blob(name, digest)
+    // With any other answer, transformers may post the model's name and a token to a public service.
+    case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
+    case .checkRight:
+      try shelf.read { try $0.require(name) }
+      request.answer([:])
+    case .preupload(let branch): try intake.preupload(name, branch)
+    case .offerFiles: try intake.offer(name)
+    case .xetToken: try intake.beginXet(name)
+    case .commit(let branch): try changes.commit(name, branch)
+    case .makeTag(let revision): try changes.makeRef(request.json()["tag"]?.string ?? "", isTag: true, name, revision)
+    case .makeBranch(let branch):
+      try changes.makeRef(branch, isTag: false, name, request.json()["startingPoint"]?.string ?? ModelOperation.main)
+    case .deleteRef(let ref, let isTag): try changes.deleteRef(ref, isTag: isTag, name)
+    }
+  }
+
+  private static func response(to error: any Error) -> HTTPResponse {
+    switch error {
+    case let error as HubError: return error.response()
+    case let denial as Access.Denial:
+      var response = HubError(denial.status.rawValue, denial.text).response()
+      if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
+      return response
+    case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
+    default:
+      let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")
+      let statuses: [ExitStatus: Int] = [.temporary: 503, .usage: 400, .refused: 400, .negative: 400]
+      let text = ([problem.message] + problem.hints).joined(separator: "; ")
+      // Clients hide most messages, and this one is for the operator.
+      if statuses[problem.status] == nil, !(error is HTTPTransfer.Gone) { Messages.warning("hub: \(text)") }
+      return HubError(statuses[problem.status] ?? 500, text).response()
+    }
+  }
+}

@@ -1,0 +1,195 @@
+import ByteCoding
+import Corestore
+import HubProtocol
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import ModelToolKit
+import Pipelines
+import Registry
+import RegistryNode
+import SystemPackage
+import ToolKit
+
+/// Reads the files of a version from the store. Each block has its hash in a tree that the version pins, or it is not given.
+/// The node fetches what the store lacks, or has damaged.
+final class VersionFiles {
+  /// Blocks that follow each other in a file.
+  private struct Stretch {
+    let path: String
+    let offset: UInt64
+    let nodes: [TreeNode]
+    /// The bytes of the first block that are not wanted.
+    let skipped: Int
+  }
+
+  /// What one look at the store covers, and what the node fetches at a time.
+  private static let windowByteCount: UInt64 = 16 << 20
+  /// The readers that hold blocks. The first ones hold four, which are hashed faster together; then others must wait.
+  private static let readers = Monitor(0)
+  private static let (fastReaderCount, readerCount) = (12, 64)
+
+  private let version: ModelVersion
+  private let shelf: Shelf
+  private var lender: Lender?
+
+  init(_ version: ModelVersion, _ shelf: Shelf) { (self.version, self.shelf) = (version, shelf) }
+
+  deinit { lender?.giveBack() }
+
+  func bytes(of file: ModelVersion.File) throws -> [UInt8] {
+    var bytes: [UInt8] = []
+    try read(0..<file.byteCount, of: file) { bytes += $0 }
+    return bytes
+  }
+
+  func read(_ range: Range<UInt64>, of file: ModelVersion.File, _ send: (ArraySlice<UInt8>) throws -> Void) throws {
+    let place = Self.readers.change(when: { $0 < Self.readerCount }) { exchange(&$0, with: $0 + 1) }
+    defer { Self.readers.change { $0 -= 1 } }
+    var rest = range
+    while !rest.isEmpty {
+      let (start, window) = (rest.lowerBound, rest.prefix(Int(Self.windowByteCount)))
+      func give(_ bytes: ArraySlice<UInt8>) throws {
+        let wanted = bytes.prefix(Int(clamping: rest.upperBound - rest.lowerBound))
+        if !wanted.isEmpty { try send(wanted) }
+        rest = rest.dropFirst(wanted.count)
+      }
+      if let stretch = try with(file, needing: window, { try Self.stretch(window, of: $0.content, $1, $2) }) {
+        try read(stretch, batchByteCount: place < Self.fastReaderCount ? 4 << 20 : 1 << 20, give)
+      }
+      guard rest.lowerBound == start else { continue }
+      let bytes = try with(file, needing: window) { found, _, _ in
+        var (reader, bytes) = (try found.content?.reader(window.prefix(1 << 20)), [UInt8]())
+        reader?.checksBlocks = true
+        while let more = try reader?.next() { bytes += more }
+        return bytes
+      }
+      guard !bytes.isEmpty else { throw file.mismatch }
+      try give(bytes[...])
+    }
+  }
+
+  // MARK: Files of the store
+
+  private static func stretch(
+    _ range: Range<UInt64>, of content: Content?, _ log: Hypercore, _ store: Corestore
+  ) throws -> Stretch? {
+    guard let content, content.fitsFiles,
+      let (first, skipped) = try log.seek(bytes: content.blob.byteOffset + range.lowerBound),
+      content.blob.blocks.contains(first), let place = try store.places(of: first..<first + 1, in: log).first
+    else { return nil }
+    var (nodes, byteCount) = ([TreeNode](), UInt64(0))
+    for index in first..<min(place.blocks.upperBound, content.blob.blocks.upperBound) {
+      guard byteCount < skipped + UInt64(range.count), byteCount == UInt64(nodes.count) * place.file.blockByteCount,
+        let node = try log.treeNode(at: 2 * index), node.size <= Hypercore.maximumBlockSize
+      else { break }
+      nodes.append(node)
+      byteCount += node.size
+    }
+    return Stretch(path: place.file.path, offset: place.offset(of: first), nodes: nodes, skipped: Int(skipped))
+  }
+
+  /// Stops at the first block that is not sound, and leaves it to the store to find out why.
+  private func read(_ stretch: Stretch, batchByteCount: UInt64, _ give: (ArraySlice<UInt8>) throws -> Void) throws {
+    guard let size = stretch.nodes.first?.size, size > 0,
+      let file = try? FileDescriptor.open(stretch.path, .readOnly, options: .closeOnExec)
+    else { return }
+    defer { try? file.close() }
+    let count = Int(max(1, min(batchByteCount / size, max(4, (256 << 10) / size))))
+    for first in stride(from: 0, to: stretch.nodes.count, by: count) {
+      let nodes = stretch.nodes[first...].prefix(count)
+      guard
+        let bytes = try? file.bytes(nodes.reduce(0) { $0 + Int($1.size) }, from: stretch.offset + UInt64(first) * size)
+      else { return }
+      let blocks = stride(from: 0, to: bytes.count, by: Int(size)).map { bytes[$0...].prefix(Int(size)) }
+      let sound = zip(Leaf.all(blocks), nodes).prefix { $0.matches($1) }.map(\.0.size)
+      try give(bytes.prefix(Int(sound.reduce(0, +))).dropFirst(first == 0 ? stretch.skipped : 0))
+      guard sound.count == nodes.count else { return }
+    }
+  }
+
+  // MARK: The drive
+
+  /// Runs `body` with a file of the drive, and again after the node has fetched what it lacked.
+  ///
+  /// - Parameter range: the bytes that are worth fetching then.
+  func with<R>(
+    _ file: ModelVersion.File, needing range: Range<UInt64> = 0..<0,
+    _ body: (DriveFile, Hypercore, Corestore) throws -> R
+  ) throws -> R {
+    var asked: [[Range<UInt64>]] = []
+    while true {
+      var missing: [Range<UInt64>] = []
+      let result: R? = try shelf.borrow { member in
+        let store = member.node.store
+        do {
+          guard let (found, log) = try open(file, in: store, &missing) else { return nil }
+          do { return try body(found, log, store) } catch let error where error is LogError || error is DriveError {
+            switch try found.content?.part(range) {
+            case .blocks(let blocks): missing = blocks.joiningNeighbours()
+            case .probably(let blocks): missing = [blocks]
+            case nil: throw error
+            }
+          }
+        } catch LogError.blockNotAvailable {}
+        return nil
+      }
+      if let result { return result }
+      guard !asked.contains(missing) else {
+        throw HubError(503, "this node has no sound copy of \(file.path), and none of its peers gives one")
+      }
+      asked.append(missing)
+      try fetch(missing)
+    }
+  }
+
+  /// - Returns: nil when too little of the logs is here to compare them with the version.
+  private func open(
+    _ file: ModelVersion.File, in store: Corestore, _ missing: inout [Range<UInt64>]
+  ) throws -> (DriveFile, Hypercore)? {
+    guard try store.has(key: version.drive), try store.has(key: version.contents.key),
+      case let drive = try Drive(key: version.drive, in: store), try drive.log.has(0),
+      try version.list.isComparable(with: drive.log)
+    else { return nil }
+    try version.list.check(drive.log)
+    guard let found = try drive.checkout(version.list.length).file(DrivePath(unchecked: Array("/\(file.path)".utf8)))
+    else {
+      throw file.mismatch
+    }
+    let log = try drive.contents()
+    guard try version.contents.isComparable(with: log) else {
+      missing = [version.contents.length - 1..<version.contents.length]
+      return nil
+    }
+    try version.contents.check(log)
+    if let blob = found.entry.blob, blob.isBlockMap, try !log.has(blob.blocks) {
+      missing = [blob.blocks]
+      return nil
+    }
+    try file.check(found)
+    guard try found.content?.blocks().allSatisfy({ $0.upperBound <= version.contents.length }) != false else {
+      throw file.mismatch
+    }
+    return (found, log)
+  }
+
+  /// Has the node fetch the list of files, and some blocks of the contents.
+  private func fetch(_ blocks: [Range<UInt64>]) throws {
+    let damaged: [UInt64] =
+      try blocks.isEmpty
+      ? []
+      : shelf.borrow { member in
+        let log = try member.node.store.get(key: version.contents.key)
+        return try blocks.joined().filter { try log.has($0) && log.soundBlock($0) == nil }
+      }
+    if !damaged.isEmpty {
+      // The node asks for no block that it believes to have.
+      let store = try shelf.openToWrite()
+      let log = try store.get(key: version.contents.key)
+      try store.write { for range in damaged.map({ $0..<$0 + 1 }).joiningNeighbours() { try log.clear(range) } }
+    }
+    let link = { [shelf] in try shelf.borrow { try $0.link(shelf.settings.link, writes: false) } }
+    lender = lender ?? Lender(version.drive, nodes: [link])
+    if lender?.lend(blocks) == nil { lender = nil }
+  }
+}

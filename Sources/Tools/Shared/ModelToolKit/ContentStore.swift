@@ -1,0 +1,83 @@
+import ByteCoding
+package import Corestore
+package import Hypercore
+package import Hyperdrive
+
+/// The sizes from which on files are treated differently.
+package enum FileSize {
+  /// In a file of the store's folder, and not in its database.
+  package static let ownFile = Content.ownFileByteCount
+  /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
+  package static let large: UInt64 = 64 << 20
+
+  package static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount }
+}
+
+/// Puts the contents of files into a drive's store: large ones into its folder of files, and each of those once.
+package final class ContentStore {
+  package let store: Corestore
+  package let log: Hypercore
+  package let folder: FileFolder
+  package let intake: FileIntake
+  package let unlisted: UnlistedBlocks
+  /// The blocks that have a whole file, so that another entry can name them.
+  private var runs: [BlockFile: Range<UInt64>] = [:]
+
+  package init(_ drive: Drive, in store: Corestore) throws {
+    (self.store, log, folder) = (store, try drive.contents(), try store.fileFolder())
+    Room(store: folder.store).makeReserve()
+    unlisted = try UnlistedBlocks(drive)
+    intake = try FileIntake(folder)
+    for place in try log.filedBlocks() where place.offset == 0 {
+      guard let size = place.file.stamp?.byteCount, place.offset(of: place.blocks.upperBound) >= size else { continue }
+      runs[place.file] = place.blocks
+    }
+  }
+
+  /// Whether a content of this size gets a file of its own. The blocks of an encrypted drive are not the bytes of a file.
+  package func takesFile(_ byteCount: UInt64) -> Bool { log.encryption == nil && byteCount >= FileSize.ownFile }
+
+  /// Deletes what killed runs have left and this one has not used. Call it after the change.
+  package func finish() throws {
+    try unlisted.delete()
+    try store.removeUnusedFiles { $0.hasPrefix(FileFolder.copyPrefix) }
+  }
+
+  /// The content of a file that the log has, and that the file still seems to have.
+  package func blob(in file: BlockFile) throws -> Blob? {
+    guard let blocks = runs[file], let size = file.stamp?.byteCount, file.condition == .sound,
+      try store.places(of: blocks, in: log) == [FiledBlocks(blocks, in: file)]
+    else { return nil }
+    return Blob(
+      blockOffset: blocks.lowerBound, byteOffset: try log.byteOffset(of: blocks.lowerBound),
+      blockLength: UInt64(blocks.count), byteLength: size)
+  }
+
+  /// The blocks that lie in a file. Appends them unless the log has them.
+  package func blob(_ leaves: [Leaf], in file: BlockFile, _ batch: DriveBatch) throws -> Blob {
+    if let known = try blob(in: file),
+      try known.blockLength == leaves.count
+        && zip(known.blocks, leaves).allSatisfy({ try $1.matches(log.treeNode(at: 2 * $0)) })
+    {
+      return known
+    }
+    try unlisted.willAppend()
+    let blob = try batch.append(leaves, lyingIn: file)
+    runs[file] = blob.blocks
+    return blob
+  }
+
+  /// Gives the folder a file that was taken, and runs `body`, which must leave blocks to it, in the same transaction.
+  package func admit<R>(_ taken: FileIntake.Taken, _ source: FileIntake.Source, _ body: (BlockFile) throws -> R) throws -> R {
+    let file = folder.file(taken.hash, byteCount: source.byteCount, blockByteCount: UInt64(source.blockByteCount))
+    return try store.write {
+      if let part = taken.part { try folder.admit(part, as: taken.hash) }
+      guard file.condition == .sound else { throw DriveError.contentsChanged }
+      // It was compared with the source.
+      FileFolder.forgetDamage(file.path)
+      // A killed run may have given it its name.
+      try folder.sync()
+      return try body(file)
+    }
+  }
+}

@@ -1,0 +1,97 @@
+import ArgumentParser
+import ByteCoding
+import Corestore
+import Glibc
+import Hypercore
+import Hyperdrive
+import JSON
+import ModelToolKit
+import Registry
+import Replication
+import StoreToolKit
+import ToolKit
+
+/// What `publish` and `pin` say of the new version.
+struct PublicationOptions: ParsableArguments {
+  @Option(name: [.customShort("m"), .customLong("message")], help: ArgumentHelp("What is new.", valueName: "text"))
+  var message = ""
+
+  @Option(
+    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
+  var tags: [String] = []
+
+  @Option(name: .customLong("branch"), help: ArgumentHelp("The branch to move to the version.", valueName: "name"))
+  var branch = ModelOperation.main
+
+  @Option(
+    name: .customLong("author"), help: ArgumentHelp("Who publishes it (default: the user's name).", valueName: "name"))
+  var author: String?
+
+  func validate() throws {
+    for ref in tags + [branch] { try ModelOperation.flaw(ofRef: ref).map { throw ValidationError("the \($0)") } }
+    if tags.contains(branch) || tags.contains(ModelOperation.main) {
+      throw ValidationError("\(tags.contains(branch) ? branch : ModelOperation.main) is a branch, and cannot be a tag")
+    }
+  }
+
+  func publication(of name: String, _ access: RegistryAccess) throws -> Publication {
+    var options = Publication.Options()
+    (options.message, options.tags, options.branch) = (message, tags, branch)
+    options.author = author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
+    var progress: Progress?
+    options.onWait = { count in
+      if progress == nil { progress = Progress("copied", unit: .bytes) }
+      progress?.advance(by: count)
+    }
+    return try Publication(name, options, access)
+  }
+
+  func report(_ result: Publication.Outcome, of name: String, _ output: OutputOptions) throws {
+    let (id, version, isNew) = result
+    let data = Output.standard()
+    if output.json {
+      try data.line([
+        "name": .string(name), "id": .string("\(id)"), "new": .bool(isNew),
+        "drive": .string(output.text(version.drive)),
+        "files": .integer(Int64(version.files.count)), "size": .integer(Int64(version.byteCount)),
+      ])
+    } else {
+      let size = "\(counted(version.files.count, "file")), \(SizeArgument.text(version.byteCount))"
+      let refs = ([branch] + tags).joined(separator: ", ")
+      Messages.note("\(name)@\(id.short) (\(refs)) \(isNew ? "is published" : "has these files already"): \(size)")
+      try data.line("\(id)")
+    }
+    try data.flush()
+  }
+}
+
+extension Publication {
+  /// Publishes the state of a drive, and serves that to the node unless it has the same store.
+  func run(_ open: OpenDrive, source: String, _ location: StoreLocation, _ access: RegistryAccess) throws -> Outcome {
+    var version = try Self.describe(open)
+    version.source = source
+    let link = try access.link()
+    if !link.isOfStore {
+      let (store, key) = (try location.open(), open.drive.key)
+      let (replicator, drive) = (StoreReplicator(store: store), try Drive(key: key, in: store))
+      replicator.admits = { _, _ in false }
+      for log in [drive.log, try drive.contents()] { replicator.activate(log, policy: .none) }
+      link.replicator = replicator
+    }
+    return try run { _, _ in version }
+  }
+
+  private static func describe(_ open: OpenDrive) throws -> ModelVersion {
+    let paths = try open.drive.files().collect().map(\.path)
+    guard !paths.isEmpty else { throw ToolError(.refused, "a version needs files, and there are none") }
+    for path in paths {
+      try FolderTarget.problem(path).map { throw ToolError(.refused, "\(path) cannot be a file of a version: \($0)") }
+    }
+    var progress = Progress("hashed", unit: .bytes)
+    return try ModelVersion(open.drive) { file, content in
+      do { return try open.hash(of: content) { progress.advance(by: $0) } } catch is LogError {
+        throw DriveError.contentMissing(file.path)
+      }
+    }
+  }
+}

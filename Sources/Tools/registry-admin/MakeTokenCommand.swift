@@ -1,0 +1,64 @@
+import ArgumentParser
+import ByteCoding
+import Glibc
+import HypercoreCrypto
+import SystemPackage
+import ToolKit
+
+struct MakeTokenCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "make-token", abstract: "Add a new token for HTTP clients to a file, and print it.")
+
+  enum Right: String, ExpressibleByArgument, CaseIterable { case read, write, admin }
+
+  @Option(name: .customLong("right"), help: ArgumentHelp("What its bearer may do.", valueName: "right"))
+  var right = Right.write
+
+  @Argument(help: "The file that `rpc-serve --http-tokens` reads; it is made if there is none.", completion: .file())
+  var file: String
+
+  @Argument(help: "Who gets the token: the author of what it uploads.")
+  var name: String
+
+  func validate() throws {
+    guard !name.allSatisfy(\.isWhitespace), name.utf8.count <= 200,
+      !name.unicodeScalars.contains(where: { $0.value < 32 }),
+      !name.contains(where: \.isNewline)
+    else { throw ValidationError("the name is one line of at most 200 bytes") }
+  }
+
+  func run() throws {
+    // llama.cpp sends only tokens that look like this.
+    let token = "hf_" + Hex.encode(Array(Fixed32.random().bytes.prefix(20)))
+    do {
+      let output = try FileDescriptor.open(file, .readWrite, options: [.create, .append], permissions: .ownerReadWrite)
+      try output.closeAfter {
+        let before = try contents(output)
+        try output.writeAll("\(before.last ?? 10 == 10 ? "" : "\n")\(right.rawValue) \(token) \(name)\n".utf8)
+        guard fsync(output.rawValue) == 0 else { throw Errno(rawValue: errno) }
+      }
+    } catch let error as Errno { throw ToolError.system("cannot write \(file)", error.rawValue) }
+    let output = Output.standard()
+    try output.line(token)
+    try output.flush()
+  }
+
+  /// Refuses a file that the server would not take after another line.
+  private func contents(_ input: FileDescriptor) throws -> [UInt8] {
+    var status = stat()
+    guard fstat(input.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size < 16 << 20 else {
+      throw ToolError(.usage, "\(file) is no file of tokens")
+    }
+    guard status.st_mode & 0o077 == 0 else {
+      throw ToolError(
+        .refused, "other users can read or change \(file)",
+        hint: "chmod 600 \(file), and replace its tokens if another user may have read them")
+    }
+    var bytes = [UInt8](repeating: 0, count: status.st_size)
+    _ = try bytes.withUnsafeMutableBytes { try input.read(fromAbsoluteOffset: 0, into: $0) }
+    guard !bytes.contains(0), String(validating: bytes, as: UTF8.self) != nil else {
+      throw ToolError(.usage, "\(file) is not a text in UTF-8", hint: "if it is a file of tokens, save it as UTF-8")
+    }
+    return bytes
+  }
+}
