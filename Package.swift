@@ -386,6 +386,7 @@ let package = Package(
         "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
       ]),
+    tests("Service/HubProtocol"),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
       "Tools/Shared/ApplyProgram",
@@ -414,7 +415,7 @@ let package = Package(
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
         "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
-        "DHTRPC", "UDX", "HyperDHT",
+        "DHTRPC", "UDX", "HyperDHT", "HubProtocol",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",

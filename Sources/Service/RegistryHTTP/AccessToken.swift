@@ -25,7 +25,7 @@ public struct AccessToken: Sendable {
     hash = Blake2b.hash(Array(text.utf8))
   }
 
-  func matches(_ text: String) -> Bool { constantTimeEqual(Blake2b.hash(Array(text.utf8)), hash) }
+  package func matches(_ text: String) -> Bool { constantTimeEqual(Blake2b.hash(Array(text.utf8)), hash) }
 
   /// The shortest token, in characters: enough for 64 random bits.
   public static let minimumLength = 16

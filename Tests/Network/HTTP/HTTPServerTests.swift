@@ -33,7 +33,7 @@ import Transport
   }
 
   private func start(
-    _ echo: Echo = Echo(), _ change: (inout HTTPServerSettings) -> Void
+    _ echo: any HTTPService = Echo(), _ change: (inout HTTPServerSettings) -> Void
   ) async throws -> (server: HTTPServer, port: Int) {
     var settings = HTTPServerSettings()
     // Longer than a test waits, so that only the limit under test ends a connection.
@@ -52,6 +52,41 @@ import Transport
     let answer = try #require(client.readToEnd())
     #expect(answer.hasPrefix("HTTP/1.1 408 "))
     #expect(answer.hasSuffix("TIMEOUT"))
+    await server.drain(timeoutMilliseconds: 0)
+  }
+
+  /// Counts the bytes of a body, and then promises four of its own. For `/half` it sends two.
+  private final class Counter: HTTPTransferService {
+    func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+      { transfer in
+        var count = 0
+        guard (try? transfer.read { count += $0.count }) != nil else { return }
+        try? transfer.begin(HTTPResponse(.ok, ["Count": "\(count)"]), byteCount: 4)
+        try? transfer.write(Array("done".utf8).prefix(head.target == "/half" ? 2 : 4))
+      }
+    }
+
+    func respond(to exchange: HTTPExchange) { exchange.answer(HTTPResponse(.notFound)) }
+    func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse { HTTPResponse(status) }
+  }
+
+  @Test func transfersHaveAnySizeAndKeepTheirConnection() async throws {
+    let (server, port) = try await start(Counter()) { $0.bodyByteCount = 10 }
+    let client = try LoopbackSocket(port: port)
+    client.write(
+      "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 5000000\r\n\r\n" + String(repeating: "x", count: 5_000_000))
+    client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\nGET /half HTTP/1.1\r\nHost: a\r\n\r\n")
+    let answers = try #require(client.readToEnd()).split(separator: "HTTP/1.1 200 OK")
+    #expect(answers.map { $0.split(separator: "\r\n").first } == ["Count: 5000000", "Count: 0", "Count: 0"])
+    #expect(answers.map { $0.split(separator: "\r\n").last } == ["done", "done", "do"], "half an answer ends it")
+    await server.drain(timeoutMilliseconds: 0)
+  }
+
+  @Test func silentTransferEnds() async throws {
+    let (server, port) = try await start(Counter()) { $0.requestMilliseconds = 50 }
+    let client = try LoopbackSocket(port: port)
+    client.write("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 10\r\n\r\nhalf")
+    #expect(client.readToEnd() == "")
     await server.drain(timeoutMilliseconds: 0)
   }
 

@@ -71,8 +71,8 @@ package final class Hub: Sendable {
     case .delete: try changes.delete()
     case .move: try changes.move()
     case .largeFile(let hash): try intake.largeFile(hash)
-    case .xorb(let session, let name): try intake.xorb(name, of: session)
-    case .shard(let session): try intake.shard(of: session)
+    case .xorb(let session, let name): try Self.forXet { try intake.xorb(name, of: session) }
+    case .shard(let session): try Self.forXet { try intake.shard(of: session) }
     case .unknown:
       // Xet asks for newer paths first, and goes on over the same connection.
       _ = try? request.body()
@@ -109,6 +109,15 @@ package final class Hub: Sendable {
     case .makeBranch(let branch):
       try changes.makeRef(branch, isTag: false, name, request.json()["startingPoint"]?.string ?? ModelOperation.main)
     case .deleteRef(let ref, let isTag): try changes.deleteRef(ref, isTag: isTag, name)
+    }
+  }
+
+  /// The client of Xet shows no message, and would go on trying for minutes after a status from 500 on.
+  private static func forXet(_ body: () throws -> Void) throws {
+    do { try body() } catch let error as HubError {
+      let text = error.text + (error.status == 507 ? "; until its commit, an upload by Xet takes twice its size" : "")
+      Messages.warning("hub: an upload is refused: \(text)")
+      throw HubError.bad(text)
     }
   }
 

@@ -13,12 +13,19 @@ final class TokenFile: Sendable {
     known = Mutex((Self.stamp(path) ?? [], try Self.read(path)))
   }
 
-  /// Follows the file. One that has gone or cannot be used, as while an editor saves it, changes nothing.
+  /// Follows the file. One that has gone changes nothing. One with a mistake adds no token, but still takes some away.
   var tokens: [AccessToken] {
     known.withLock { known in
       guard let stamp = Self.stamp(path), exchange(&known.stamp, with: stamp) != stamp else { return known.tokens }
       do { known.tokens = try Self.read(path) } catch {
-        Messages.warning("the earlier tokens stay valid: \((error as? ToolError)?.message ?? "\(error)")")
+        if let lines = try? Self.text(path).split(whereSeparator: \.isNewline) {
+          let words = lines.map { $0.split(whereSeparator: \.isWhitespace) }.filter {
+            $0.first?.hasPrefix("#") == false
+          }
+          known.tokens.removeAll { token in !words.joined().contains { token.matches(String($0)) } }
+        }
+        Messages.warning(
+          "\((error as? ToolError)?.message ?? "\(error)"); of the earlier tokens, \(known.tokens.count) stay valid")
       }
       return known.tokens
     }
