@@ -2,7 +2,7 @@ import CCmark
 
 /// Writes a parsed card as HTML. Every tag comes from this file, and every text of the card is escaped.
 struct CardWriter {
-  typealias Node = UnsafeMutablePointer<cmark_node>
+  typealias Node = OpaquePointer
 
   private(set) var bytes: [UInt8] = []
   /// References repeat their address, so a short text could make a long page. From this size on, links are only text.
