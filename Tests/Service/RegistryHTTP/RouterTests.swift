@@ -84,6 +84,11 @@ import Testing
     #expect(drawing.text.contains("&lt;founder&gt;:71"))
     #expect(!drawing.text.contains("&lt;founder&gt;:9"))
     #expect(drawing.text.hasSuffix("</svg>\n"))
+    func height(of operation: String) throws -> Int {
+      let row = try #require(drawing.text.split(separator: "\n").first { $0.contains(">\(operation)<") })
+      return try #require(Int(row.split(separator: " y=\"").last?.prefix { $0 != "\"" } ?? ""))
+    }
+    #expect(try height(of: "put-entry 69") < height(of: "put-entry 68"))
   }
 
   @Test func statusHasTheNumberOfRecords() throws {
@@ -102,6 +107,8 @@ import Testing
     // A proxy may show the page below a path: its one request begins with the page's own address.
     #expect(response.text.split(separator: "fetch(").dropFirst().map { $0.hasPrefix("root + ") } == [true])
     #expect(!response.text.contains("href=\"/"))
+    // Either would end the script, or change where it ends.
+    #expect(response.text.split(separator: "</script").count == 2 && !response.text.contains("<!--"))
     let tag = try #require(response.fields["ETag"])
     #expect(try Site().send("GET", "/", with: ["If-None-Match": tag]).status == .notModified)
   }

@@ -21,6 +21,9 @@ extension Autobase {
     return try OrderOutline(order(of: writers, from: start, indexerEpochs(from: length)))
   }
 
+  /// The value of one node; nil in an ack.
+  package func value(of node: Checkout) throws -> [UInt8]? { try messages(of: node.key).message(node.length).value }
+
   /// How many nodes of each log are final.
   package func indexedLengths() throws -> [Fixed32: UInt64] {
     Dictionary(uniqueKeysWithValues: try system.allMembers(at: indexedLength).map { ($0.key, $0.member.length) })

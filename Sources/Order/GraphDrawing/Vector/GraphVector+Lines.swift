@@ -3,7 +3,8 @@ import ByteCoding
 extension GraphVector {
   var description: String {
     let final = graph.rows.count(where: \.isIndexed)
-    var text = "\(graph.rows.count) log entries of \(graph.lanes.count) writers in their order, from top to bottom"
+    let direction = isNewestFirst ? "the newest first" : "from top to bottom"
+    var text = "\(graph.rows.count) log entries of \(graph.lanes.count) writers in their order, \(direction)"
     let folded = graph.folds.reduce(0) { $0 + $1.nodes }
     if folded > 0 { text += ", and \(GraphText.number(folded)) more that are folded" }
     text +=
@@ -16,11 +17,12 @@ extension GraphVector {
   /// Draws the background of the rows whose position is final.
   func writeFinal(_ width: Int, _ line: (String) throws -> Void) rethrows {
     guard let last = graph.rows.lastIndex(where: \.isIndexed) else { return }
-    let height = y(lineOfRow[last]) + Self.rowHeight / 2 - Self.top
-    try line("<rect class=\"final\" y=\"\(Self.top)\" width=\"\(width)\" height=\"\(height)\"/>")
-    try line("<text class=\"note\" x=\"\(width - 6)\" y=\"\(Self.top + 14)\" text-anchor=\"end\">final</text>")
+    let height = (lineOfRow[last] + 1) * Self.rowHeight
+    let start = isNewestFirst ? y(lineOfRow[last]) - Self.rowHeight / 2 : Self.top
+    try line("<rect class=\"final\" y=\"\(start)\" width=\"\(width)\" height=\"\(height)\"/>")
+    try line("<text class=\"note\" x=\"\(width - 6)\" y=\"\(start + 14)\" text-anchor=\"end\">final</text>")
     if last + 1 < graph.rows.count {
-      let top = Self.top + height + 14
+      let top = Self.top + (isNewestFirst ? 0 : height) + 14
       try line("<text class=\"note\" x=\"\(width - 6)\" y=\"\(top)\" text-anchor=\"end\">for now</text>")
     }
   }
@@ -41,9 +43,10 @@ extension GraphVector {
     let from = place(number)
     for edge in row.edges {
       guard let lane = edge.lane, lane != row.lane else { continue }
-      // The referenced node is further up or folded: end the line at its lane.
+      // The referenced node is older than all rows, or folded: end the line at its lane.
       guard let target = edge.row else {
-        let end = (x: x(lane), y: max(from.y - Self.rowHeight * 2 / 3, Self.top))
+        let reach = Self.rowHeight * 2 / 3
+        let end = (x: x(lane), y: isNewestFirst ? from.y + reach : max(from.y - reach, Self.top))
         try line("<path class=\"\(colour(lane)) far\" d=\"M\(from.x) \(from.y)L\(end.x) \(end.y)\"/>")
         continue
       }
@@ -52,14 +55,15 @@ extension GraphVector {
     }
   }
 
-  /// A curve from a node to one above it. It follows the lane of the upper node and crosses over just before the lower
+  /// A curve from a node to an older one. It follows the lane of the older node and crosses over just before the newer
   /// one.
   static func curve(_ from: (x: Int, y: Int), _ to: (x: Int, y: Int)) -> String {
     let side = from.x > to.x ? 1 : -1
-    let turn = max(to.y, from.y - rowHeight)
-    let shift = turn > to.y ? to.x + side * 4 : to.x
+    let down = from.y < to.y ? -1 : 1
+    let run = max(0, abs(from.y - to.y) - rowHeight)
+    let shift = run > 0 ? to.x + side * 4 : to.x
     var path = "M\(to.x) \(to.y)"
-    if turn > to.y { path += "L\(shift) \(min(to.y + 8, turn))V\(turn)" }
+    if run > 0 { path += "L\(shift) \(to.y + down * min(8, run))V\(to.y + down * run)" }
     return path + "C\(shift) \(from.y) \(shift) \(from.y) \(from.x) \(from.y)"
   }
 

@@ -44,11 +44,13 @@ extension GraphVector {
     if let yields = row.yields { facts.append("yields \(GraphText.number(yields))") }
     if row.isMerge { facts.append("merge") }
     let more = facts.joined(separator: ", ")
-    if !more.isEmpty { text += "<tspan class=\"more\" dx=\"8\">\(Self.text(more))</tspan>" }
+    var parts = more.isEmpty ? [] : ["<tspan class=\"more\" dx=\"8\">\(Self.text(more))</tspan>"]
     if showsValues, let value = row.preview(limit: 48) {
-      text += "<tspan class=\"value\" dx=\"8\">\(Self.text(value))</tspan>"
+      let style = row.valueLength == nil ? "more" : "value"
+      parts.insert(
+        "<tspan class=\"\(style)\" dx=\"8\">\(Self.text(value))</tspan>", at: isNewestFirst ? 0 : parts.count)
     }
-    return text
+    return text + parts.joined()
   }
 
   /// The full description of a node, shown as its tooltip.
@@ -56,7 +58,7 @@ extension GraphVector {
     var parts = ["\(names.full(row.node.key)):\(row.node.length)"]
     let finality = graph.knowsFinal ? (row.isIndexed ? ", final" : ", for now") : ""
     parts.append("place \(row.index)\(finality)")
-    parts.append(row.preview(limit: 200).map { "value " + $0 } ?? "ack")
+    parts.append(row.valueLength.flatMap { _ in row.preview(limit: 200) }.map { "value " + $0 } ?? "ack")
     if let length = row.valueLength, length > 0, row.value?.isEmpty != true { parts.append("\(length) bytes") }
     if row.batch > 1 { parts.append("\(row.batch - 1) more in its batch") }
     let heads = row.edges.filter { !$0.isImplied }.map(\.node)

@@ -8,6 +8,8 @@ public struct GraphVector {
   let names: NodeNames
   let title: String
   let showsValues: Bool
+  /// Whether to draw the rows from the last to the first, each with its value before the facts about the order.
+  package var isNewestFirst = false
   let lines: [OrderGraph.Line]
   /// Whether to leave room for votes next to the lanes.
   let hasVotes: Bool
@@ -47,7 +49,7 @@ public struct GraphVector {
 
   /// Passes each line to `line`.
   public func write(_ line: (String) throws -> Void) rethrows {
-    let size = (width: textLeft + textWidth, height: y(lines.count) + Self.rowHeight)
+    let size = (width: textLeft + textWidth, height: bottom + Self.rowHeight)
     try line(
       "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"\(size.width)\" height=\"\(size.height)\" "
         + "viewBox=\"0 0 \(size.width) \(size.height)\" role=\"img\" aria-labelledby=\"title desc\">")
@@ -73,7 +75,7 @@ public struct GraphVector {
       graph.knowsFinal
       ? "● indexer · ■ writer · ◆ decided on: what it has seen became final · hollow: ack · dashed: votes"
       : "■ log entry · hollow: no value"
-    try line("<text class=\"note\" x=\"10\" y=\"\(y(lines.count) + 8)\">\(marks)</text>")
+    try line("<text class=\"note\" x=\"10\" y=\"\(bottom + 8)\">\(marks)</text>")
     try line("</svg>")
   }
 }
@@ -81,7 +83,10 @@ public struct GraphVector {
 // MARK: Positions
 
 extension GraphVector {
-  func y(_ line: Int) -> Int { Self.top + line * Self.rowHeight + Self.rowHeight / 2 }
+  func y(_ line: Int) -> Int { y(row: isNewestFirst ? lines.count - 1 - line : line) }
+  private func y(row: Int) -> Int { Self.top + row * Self.rowHeight + Self.rowHeight / 2 }
+  /// The middle of the row below the last one.
+  var bottom: Int { y(row: lines.count) }
   func x(_ lane: Int) -> Int { indexWidth + (hasVotes ? 40 : 14) + lane * Self.laneWidth }
 
   var indexWidth: Int { 8 * String(graph.rows.last?.index ?? 0).count + 10 }
