@@ -51,6 +51,8 @@ public final class NodeDriver {
   public let replicator: StoreReplicator
   /// Exchanges cards with the other nodes of the registry, on all connections.
   public let cards: CardExchange
+  /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
+  package var listening: [String] = []
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.

@@ -88,6 +88,8 @@ public struct LiveStatus: Sendable {
   var programProblem: String?
   /// Nil while the registry has no versions, and the node follows no drives.
   package var copies: CopyStatus?
+  /// The addresses `HOST:PORT` at which the node takes peers and callers. The paths of sockets are nobody's business.
+  package var listening: [String] = []
 
   /// What keeps the node from all its work.
   var obstacles: [NodeWait] {

@@ -26,6 +26,7 @@ extension NodeStatus {
         object["storeProblem"] = problem.json
       }
       if let problem = live.programProblem { object["programProblem"] = .string(problem) }
+      object["listening"] = .array(live.listening.map { .string($0) })
       object["copies"] = live.copies?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
     }
@@ -50,6 +51,7 @@ extension LiveStatus {
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     standstill = json["standstill"]?.unsigned
     programProblem = json["programProblem"]?.string
+    listening = list("listening") { $0.string } ?? []
     copies = CopyStatus(json["copies"])
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)

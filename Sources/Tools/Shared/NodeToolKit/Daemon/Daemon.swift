@@ -98,6 +98,8 @@ package struct Daemon {
     }
     if case .failure = started, let side { waiting { await side.drain(0) } }
     let server = try started.get()
+    let listening = server.addresses.compactMap { if case .tcp = $0 { "\($0)" } else { nil } }
+    loop.execute { host?.driver.listening = listening }
     if let relay { StoreOwner.handOver(relay.path) }
     let tools = listenForTools(service, loop, keyPair, settings)
     LogTime.begin()
