@@ -36,6 +36,9 @@ package struct RecordScan: Sendable {
     (self.query, checksLeft) = (query, maximumCheckCount)
   }
 
+  /// What it costs to check a record.
+  package static func work(for record: Value) -> Int { 1 + record.roughSize >> 10 }
+
   /// - Parameter work: how much this part may do. A record takes one, and one more for each KiB of it.
   /// - Returns: the page; nil when the work is used up before.
   package mutating func advance(

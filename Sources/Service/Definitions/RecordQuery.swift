@@ -59,6 +59,14 @@ package struct RecordQuery: Sendable {
   /// Leaves out a record and all before it.
   package mutating func continueAfter(_ record: Value) { if reverse { bounds.lt = record } else { bounds.gt = record } }
 
+  /// Leaves out all records that begin their ``key`` like this one, and all before them.
+  package mutating func continueAfterAll(like record: Value) {
+    var value = key[0].value(in: record)
+    // A bound ends before its first missing field.
+    if case .undefined = value { value = .null }
+    continueAfter(Self.nested([(key[0].path.split(separator: "."), value)]))
+  }
+
   /// The place of a record, for `after`.
   package func position(of record: Value) throws(DecodingError) -> JSON {
     var object = JSONObject()

@@ -29,6 +29,8 @@ final class Site {
   let service: RegistryService
   let observer: Observer
   let router: Router
+  /// How often the node has been asked.
+  var turnCount = 0
 
   init(isOpen: Bool = true, address: String? = nil) throws {
     let node = try RegistryNode(Corestore.inMemory(primaryKey: Fixed32()))
@@ -53,7 +55,9 @@ final class Site {
       switch step {
       case .answer(let response): return router.complete(response, for: request)
       case .run(_, let value): return HTTPResponse(.ok, body: value)
-      case .ask(let call, let next): step = next(try #require(service.respond(to: [call]).first))
+      case .ask(let call, let next):
+        turnCount += 1
+        step = next(try #require(service.respond(to: [call]).first))
       case .follow: return Router.eventStream
       case .askPeers(let answer): return answer([])
       case .draw: return NodeGraph.response(service.node, names: [service.node.base.key: "<founder>"])

@@ -7,7 +7,8 @@ import RegistryNode
 
 /// Answers `GET /COLLECTION`: a page of records, as `list-COLLECTION` replies.
 ///
-/// It checks more records than that method, so that a search for rare words still answers with a whole page.
+/// It checks more records than that method, so that a search for rare words still answers with a whole page. A
+/// ``ListKind`` asks for other answers about the same selection.
 struct RecordList: Sendable {
   private enum Source {
     /// The state that the client has named.
@@ -21,20 +22,21 @@ struct RecordList: Sendable {
   private let form: RecordForm
   private let selection: RecordSelection
   /// Nil before the first look, which finds out what indexes are complete.
-  private var scan: RecordScan?
+  private var scan: (any ListScan)?
   private var source = Source.first(nil)
   private let fields: HTTPFields
   /// What the address of the next page repeats.
   private let parameters: [(name: String, value: String)]
 
-  private static let maximumCheckCount = 200_000
+  static let maximumCheckCount = 200_000
 
   init(_ form: RecordForm, _ query: Parameters, _ fields: HTTPFields) throws {
     (self.form, self.fields) = (form, fields)
     selection = try RecordSelection(query, form)
+    let flags = try (query.flag("reverse") ? ["reverse"] : []) + [selection.kind.flag].compactMap(\.self)
     parameters =
-      try query.all.filter { !["after", "at", "reverse"].contains($0.name) }
-      + (query.flag("reverse") ? [(name: "reverse", value: "true")] : [])
+      query.all.filter { !(["after", "at", "reverse"] + flags).contains($0.name) }
+      + flags.map { (name: $0, value: "true") }
     if let text = query["at"] { source = .named(try ViewState(text)) }
   }
 
@@ -43,15 +45,15 @@ struct RecordList: Sendable {
   private func look(_ service: RegistryService) throws -> Look {
     var list = self
     let (view, state) = try list.open(service.node)
-    var scan = try self.scan ?? RecordScan(query(in: view, state, service), maximumCheckCount: Self.maximumCheckCount)
+    var scan = try self.scan ?? start(query(in: view, state, service), state)
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
     let database = try view.database()
-    let page = try service.share { try scan.advance(in: database, work: &$0, where: selection.wants) }
+    let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.wants) }
     list.scan = scan
     guard let page else { return .more(list.step) }
-    let json = try form.isEntries ? EntryPaths.page(page.json(for: scan.query)) : page.json(for: scan.query)
+    let json = form.isEntries ? EntryPaths.page(page) : page
     var response = HTTPResponse.json(json, .ok, tag)
     if let next = json["next"] {
       let all = parameters + [(name: "after", value: next.string ?? next.text()), (name: "at", value: "\(state)")]
@@ -59,6 +61,15 @@ struct RecordList: Sendable {
       response.fields["Link"] = "<\(form.path)?\(query.joined(separator: "&"))>; rel=\"next\""
     }
     return .done(response)
+  }
+
+  private func start(_ query: RecordQuery, _ state: ViewState) -> any ListScan {
+    switch selection.kind {
+    case .records: RecordScan(query, maximumCheckCount: Self.maximumCheckCount)
+    case .count: RecordCount(query, countsKeys: selection.isDecided(by: query))
+    case .values: FieldValues(query)
+    case .newest: NewestRecords(query, before: min(selection.lastBlock ?? .max, state.length))
+    }
   }
 
   /// The best query whose index has all records in a state.

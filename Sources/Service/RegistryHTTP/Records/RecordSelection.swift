@@ -8,15 +8,19 @@ import SchemaJSON
 /// The parameters are the members of a ``RecordQuery``. Unlike there, `eq` takes any field, and the index may be left out.
 struct RecordSelection: Sendable {
   static let comparisons = ["eq", "gt", "gte", "lt", "lte"]
-  static let parameters = ["index"] + comparisons + ["search", "limit", "after", "reverse", "at"]
+  static let parameters = ["index"] + comparisons + ["search", "limit", "after", "reverse", "at"] + ListKind.parameters
 
   /// The queries whose records include all that are wanted, the narrowest first. There is at least one.
   let queries: [RecordQuery]
+  let kind: ListKind
+  /// For ``ListKind/newest``: the block at which the last page ended.
+  private(set) var lastBlock: UInt64?
   private let filters: [(path: [String], value: Value)]
   private let search: TextSearch?
 
   init(_ given: Parameters, _ form: RecordForm) throws {
     let (collection, fields) = (form.collection, form.fields)
+    kind = try ListKind(given)
     let equal = try Self.members("eq", given, form)
     filters = try equal.map { path, json in
       guard let field = fields.first(where: { $0.path.isExactly(path) }) else {
@@ -42,10 +46,23 @@ struct RecordSelection: Sendable {
       bounded += members.map(\.0)
     }
     request["after"] = try form.isEntries ? given["after"].map(EntryPaths.position) : given.object("after")
+    if case .newest = kind, let after = request["after"] {
+      guard let block = after["seq"]?.unsigned else { throw FormError("after: expected {\"seq\": …}, found \(after)") }
+      lastBlock = block
+      request["after"] = JSON?.none
+    }
 
     var found: [(query: RecordQuery, rank: [Int])] = []
     var failure: FormError?
-    let indexes: [RecordCollection.Index?] = chosen == nil ? [nil] + collection.indexes.map(Optional.some) : [chosen]
+    var indexes: [RecordCollection.Index?] = chosen == nil ? [nil] + collection.indexes.map(Optional.some) : [chosen]
+    if case .values(let field) = kind {
+      let firsts = indexes.map { RecordQuery(collection, index: $0).key.first?.path ?? "" }
+      indexes = zip(indexes, firsts).filter { $1.isExactly(field) }.map(\.0)
+      guard !indexes.isEmpty else {
+        throw FormError(
+          "only.values takes the first field of the key or of an index: \(firsts.joined(separator: ", "))")
+      }
+    }
     for index in indexes {
       let key = RecordQuery(collection, index: index).key.map(\.path)
       guard chosen != nil || bounded.allSatisfy({ key.containsExactly($0) }) else { continue }
@@ -85,6 +102,12 @@ struct RecordSelection: Sendable {
       members.append((field.path, form.json(text, as: field.type)))
     }
     return members
+  }
+
+  /// Whether all records of one of the ``queries`` are wanted.
+  func isDecided(by query: RecordQuery) -> Bool {
+    let first = query.key.prefix(filters.count).map(\.path)
+    return search == nil && filters.allSatisfy { first.containsExactly($0.path.joined(separator: ".")) }
   }
 
   func wants(_ record: Value) -> Bool {

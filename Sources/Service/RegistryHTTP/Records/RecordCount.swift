@@ -1,0 +1,37 @@
+import CompactEncoding
+import HyperDB
+import JSON
+import Registry
+
+/// Counts the records of a selection: `{"count":N}`.
+///
+/// After ``RecordList/maximumCheckCount`` records, the answer has the number so far, and `next`. Where the bounds alone
+/// decide, it counts keys without reading their records, and gets ``keysPerCheck`` times as far.
+struct RecordCount: ListScan {
+  private var query: RecordQuery
+  /// Whether all records within the bounds are wanted.
+  private let countsKeys: Bool
+  private var count = 0
+  private var checksLeft = RecordList.maximumCheckCount
+
+  private static let keysPerCheck = 8
+
+  init(_ query: RecordQuery, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
+
+  mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
+    // The list that somebody waits for may come later in the same batch.
+    let spared = work / 2
+    guard work > 0 else { return nil }
+    var found = try query.records(in: database)
+    while work > spared {
+      if countsKeys { count += try found.skip(Self.keysPerCheck - 1) }
+      guard let record = try found.next() else { return ["count": .integer(Int64(count))] }
+      if isWanted(record) { count += 1 }
+      query.continueAfter(record)
+      work -= RecordScan.work(for: record)
+      checksLeft -= 1
+      if checksLeft == 0 { return ["count": .integer(Int64(count)), "next": try query.position(of: record)] }
+    }
+    return nil
+  }
+}
