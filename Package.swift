@@ -47,6 +47,12 @@ func product(_ name: String, _ targets: [String]) -> Product {
   .library(name: name, targets: targets + ["ExactText", "DynamicCoding"])
 }
 
+/// The files of the page's script; `Page.swift` joins them.
+let pageScripts = [
+  "card", "changes", "commands", "elements", "files", "filters", "history", "list", "main", "model", "nodes", "place",
+  "record", "requests", "schema", "status", "versions", "words",
+]
+
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.
 let chosenTests = Context.environment["HYPERTOOLS_TESTS"]?.split(separator: ",").map { "\($0)Tests" }
 
@@ -175,12 +181,14 @@ let package = Package(
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
     library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
-    library(
-      "Service/RegistryHTTP",
-      [
+    .target(
+      name: "RegistryHTTP",
+      dependencies: [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTP",
-      ]),
+      ], path: "Sources/Service/RegistryHTTP",
+      resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css")]
+        + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
 
     // Tools, and what they share.
     library("Tools/Shared/ToolKit", ["ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),

@@ -6,9 +6,19 @@ import HypercoreCrypto
 ///
 /// It tells nothing about the database itself, so every client may load it. It runs only the script and the style whose
 /// hashes the header names, so that a text from the database can never become code.
+///
+/// The build embeds `page.html`, `page.css` and the files of `Script`, which become one script with one scope.
 enum Page {
+  private typealias Files = PackageResources
+
+  /// Only the last file does anything at once, so the order of the others does not matter.
+  private static let script = text(
+    Files.elements_js, Files.words_js, Files.requests_js, Files.place_js, Files.schema_js, Files.filters_js,
+    Files.list_js, Files.record_js, Files.history_js, Files.model_js, Files.card_js, Files.files_js, Files.versions_js,
+    Files.commands_js, Files.nodes_js, Files.status_js, Files.changes_js, Files.main_js)
+  private static let style = text(Files.page_css)
   private static let html = Array(
-    body.replacing("/*STYLE*/", with: style).replacing("/*SCRIPT*/", with: script).utf8)
+    text(Files.page_html).replacing("/*STYLE*/", with: style).replacing("/*SCRIPT*/", with: script).utf8)
   private static let tag = "\"\(ViewState.hash(Blake2b.hash(html)))\""
 
   private static let policy = [
@@ -23,6 +33,11 @@ enum Page {
     response.fields["Referrer-Policy"] = "no-referrer"
     response.fields["ETag"] = tag
     return response
+  }
+
+  /// Browsers hash a text without its carriage returns, which a checkout may have added.
+  private static func text(_ files: [UInt8]...) -> String {
+    String(decoding: files.joined().filter { $0 != 0x0d }, as: UTF8.self)
   }
 
   /// The hash of a text between two tags, as a source in a policy.

@@ -1,0 +1,49 @@
+'use strict'
+// Changes as they happen. An EventSource could not send the token.
+
+let stream = new AbortController()
+
+/**
+ * Follows the changes of all records for ever.
+ * @param {() => void} onChange Also called when the connection ends, which may be the end of the node.
+ */
+async function follow(onChange) {
+  let last = ''
+  for (;;) {
+    // A browser keeps only a few connections to a server, so pages in the background have none.
+    while (document.hidden) await new Promise((done) => addEventListener('visibilitychange', done, { once: true }))
+    try {
+      stream = new AbortController()
+      const reply = await ask('/changes', stream.signal, last ? { 'Last-Event-ID': last } : {})
+      if (await needsToken(reply)) {
+        await new Promise((done) => $('gate').addEventListener('submit', done, { once: true }))
+        continue
+      }
+      if (reply.ok && reply.body) {
+        await readEvents(reply.body, (event) => {
+          last = (event.match(/^id: (.*)$/m) || ['', last])[1]
+          if (/^data: /m.test(event)) onChange()
+        }).finally(onChange)
+      }
+    } catch {
+      // The loop tries again.
+    }
+    await new Promise((done) => setTimeout(done, 1500))
+  }
+}
+
+/**
+ * @param {ReadableStream<Uint8Array>} body
+ * @param {(event: string) => void} onEvent
+ */
+async function readEvents(body, onEvent) {
+  const reader = body.pipeThrough(new TextDecoderStream()).getReader()
+  let rest = ''
+  for (;;) {
+    const { done, value } = await reader.read()
+    if (done) return
+    const events = (rest + value).split('\n\n')
+    rest = events.pop() || ''
+    events.forEach(onEvent)
+  }
+}

@@ -1,0 +1,149 @@
+'use strict'
+// Lines to paste into a shell. Names come from strangers, so each is quoted.
+
+/**
+ * A text as one word of a shell.
+ * @param {string} word
+ */
+function shellWord(word) {
+  if (/^[\w@:./][\w@:./=+,-]*$/.test(word)) return word
+  if (!/[^ -~]/.test(word)) return '\'' + word.replaceAll('\'', '\'\\\'\'') + '\''
+  // A terminal acts on control characters even between quotes, and other characters can hide what the line does.
+  const bytes = [...new TextEncoder().encode(word)].map((byte) => {
+    const character = String.fromCharCode(byte)
+    return /[\w@:./ -]/.test(character) ? character : '\\' + byte.toString(8).padStart(3, '0')
+  })
+  return '$\'' + bytes.join('') + '\''
+}
+
+/**
+ * A text for Python that means the same between the double quotes of a shell.
+ * @param {string} word
+ */
+function pythonText(word) {
+  /** @param {string} character */
+  const escaped = (character) => '\\U' + Number(character.codePointAt(0)).toString(16).padStart(8, '0')
+  return '\'' + word.replace(/[^\w@:./=+,-]/gu, escaped) + '\''
+}
+
+/**
+ * A command with one argument, which must not pass for an option.
+ * @type {(command: string, word: string) => string}
+ */
+const shellLine = (command, word) => command + (word.startsWith('-') ? ' -- ' : ' ') + shellWord(word)
+
+/** @param {string} host */
+const isLoopback = (host) => /^(localhost|127\.[\d.]+|\[::1\]|\[::ffff:127\.[\d.]+\])$/i.test(host)
+
+/**
+ * The node as `--server` takes it, with the address that reaches furthest.
+ * @param {NodeState | null} state
+ * @param {string} pageHost
+ * @returns {{ server?: string, remark?: string }}
+ */
+function serverOf(state, pageHost) {
+  const own = state && ownNode(state)
+  if (!state || !own || !own.rpcKey) return { remark: 'The node has not told its address.' }
+  const addresses = (state.listening || []).map((address) => {
+    const colon = address.lastIndexOf(':')
+    const host = address.slice(0, colon)
+    const isAny = host === '0.0.0.0' || host === '[::]'
+    return { host: isAny ? pageHost : host, port: address.slice(colon), isOpen: !isLoopback(host) }
+  })
+  const best = addresses.find(({ host }) => !isLoopback(host)) || addresses.find(({ isOpen }) => isOpen) || addresses[0]
+  const remedy = ' For other machines, start it with --listen 0.0.0.0:PORT.'
+  if (!best) return { remark: 'The node listens on no TCP port, so hc-drive needs its Unix socket or a DHT.' + remedy }
+  const remark = best.isOpen ? '' : 'The node listens only on loopback, so this works only on its machine.' + remedy
+  return { server: own.rpcKey + '@' + best.host + best.port, remark }
+}
+
+/**
+ * The call of the library that the files are made for.
+ * @param {string[]} paths
+ */
+function pythonCall(paths) {
+  /** @type {(module: string, name: string) => string} */
+  const from = (module, name) => `from ${module} import ${name}; ${name}`
+  if (paths.includes('modules.json')) return from('sentence_transformers', 'SentenceTransformer')
+  if (paths.includes('model_index.json')) return from('diffusers', 'DiffusionPipeline') + '.from_pretrained'
+  const hasWeights = paths.some((path) => /\.safetensors$|^pytorch_model.*\.bin$/.test(path))
+  if (hasWeights && paths.includes('config.json')) return from('transformers', 'AutoModel') + '.from_pretrained'
+  return from('huggingface_hub', 'snapshot_download')
+}
+
+/**
+ * @typedef {{ title: string, line?: string, remark?: string }} Command
+ * @param {Model} model
+ * @param {URL} address That of the page.
+ * @returns {Command[]}
+ */
+function hubCommands({ entry: { name }, version, revision, files }, address) {
+  if (!version) return []
+  const paths = files.items.map(({ path }) => path)
+  const endpoint = 'HF_ENDPOINT=' + shellWord(address.href.replace(/\/$/, '')) + ' '
+  const python = pythonCall(paths) + '(' + pythonText(name) + ', revision=' + pythonText(revision) + ')'
+  const chosen = ' --revision' + (revision.startsWith('-') ? '=' : ' ') + shellWord(revision)
+  /** @type {Command[]} */
+  const commands = [
+    { title: 'Python', line: endpoint + 'python -c "' + python + '"' },
+    { title: 'hf', line: endpoint + 'hf download ' + shellWord(name) + chosen }
+  ]
+  if (!paths.some((path) => /\.gguf$/i.test(path))) return commands
+  if (!version.branches.includes('main')) {
+    return [...commands, { title: 'llama.cpp and Ollama', remark: 'They fetch only the branch main.' }]
+  }
+  const source = shellWord(address.host + '/' + name)
+  const pull = 'ollama pull ' + (address.protocol === 'http:' ? '--insecure ' : '') + source
+  const obstacle = address.pathname !== '/' ? 'It cannot use a server below a path.'
+    : name.includes('/') ? '' : 'It needs a name of the form owner/model.'
+  const remark = obstacle || (token ? 'It sends no token, so this works only where reading needs none.' : '')
+  return [...commands, { title: 'llama.cpp', line: endpoint + 'llama-server -hf ' + shellWord(name) },
+    { title: 'Ollama', line: obstacle ? undefined : pull, remark }]
+}
+
+/**
+ * @param {Model} model
+ * @param {ReturnType<serverOf>} node
+ * @returns {Command}
+ */
+function driveCommand({ entry: { name }, version, revision }, { server, remark }) {
+  const folder = name.slice(name.lastIndexOf('/') + 1).replace(/[^\w.-]+/g, '-').replace(/^[.-]+/, '') || 'model'
+  const source = shellWord('model:' + name + (version ? '@' + revision : ''))
+  const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
+  return { title: 'hc-drive', line, remark }
+}
+
+/** @param {Model} model */
+function commandPanel(model) {
+  const address = new URL(root)
+  const node = serverOf(nodeState, address.hostname)
+  const commands = [...hubCommands(model, address), driveCommand(model, node)]
+  /** @param {string} words */
+  const remark = (words) => make('p', { className: 'soft small' }, words)
+  return make('section', { className: 'card' }, make('h3', {}, 'Use this model'),
+    token && model.version && remark('Set HF_TOKEN to your token first.'),
+    ...commands.map((command) => commandBlock(command.title, command.line, command.remark)),
+    isLoopback(address.hostname) && (model.version || !node.remark) &&
+      remark('These lines have the address of this page, which only this machine reaches.'))
+}
+
+/**
+ * @param {string} title
+ * @param {string} [line]
+ * @param {string} [remark]
+ */
+function commandBlock(title, line, remark) {
+  const code = make('code', {}, line)
+  const button = make('button', { type: 'button', ariaLabel: 'Copy: ' + title }, 'Copy')
+  button.onclick = async () => {
+    const selected = getSelection()
+    if (selected) selected.selectAllChildren(code)
+    // Only pages with TLS, or of this machine, have the newer way.
+    const isCopied = navigator.clipboard
+      ? await navigator.clipboard.writeText(line || '').then(() => true, () => false) : document.execCommand('copy')
+    button.textContent = isCopied ? 'Copied' : 'Selected'
+    setTimeout(() => { button.textContent = 'Copy' }, 1500)
+  }
+  return make('div', { className: 'command' }, bar(make('span', {}, title), line && button),
+    line && make('pre', {}, code), remark && make('p', { className: 'soft small' }, remark))
+}

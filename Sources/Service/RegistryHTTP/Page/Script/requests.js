@@ -1,0 +1,100 @@
+'use strict'
+// Requests to the node, and the token that they may need.
+
+/**
+ * @template Item
+ * @typedef {{ items: Item[], more?: () => Promise<Paged<Item>> }} Paged
+ */
+
+// A proxy may show the node below any path, and other nodes beside it.
+const root = location.origin + location.pathname.replace(/\/+$/, '')
+let token = sessionStorage.getItem('token ' + root) || ''
+
+/** An answer that says no. */
+class Refusal extends Error {
+  /**
+   * @param {number} status
+   * @param {{ error?: string, code?: string }} body
+   */
+  constructor(status, body) {
+    super(body.error || 'The server answers with the status ' + status + '.')
+    this.status = status
+    this.code = body.code
+  }
+}
+
+/** @param {unknown} error */
+const isMissing = (error) => error instanceof Refusal && error.status === 404
+
+/** @param {unknown} error */
+const explain = (error) => error instanceof Refusal ? error.message : 'The server does not answer.'
+
+/**
+ * Under a name that the node was not told, reading needs a token, too.
+ * @param {Response} reply
+ */
+const needsToken = async (reply) => reply.status === 401 ||
+  reply.status === 403 && (await reply.clone().json().catch(() => ({}))).code === 'FOREIGN_HOST'
+
+/**
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ * @param {Record<string, string>} fields
+ */
+async function ask(path, signal, fields = {}) {
+  const headers = token ? { Authorization: 'Bearer ' + token, ...fields } : fields
+  const reply = await fetch(root + path, { headers, signal })
+  if (await needsToken(reply)) {
+    $('gate').hidden = false
+    if (headers.Authorization) $('gate').children[0].textContent = 'The server does not know this token'
+  }
+  return reply
+}
+
+/**
+ * @param {Response} reply
+ * @returns {Promise<any>}
+ */
+async function bodyOf(reply) {
+  if (!reply.ok) throw new Refusal(reply.status, await reply.json().catch(() => ({})))
+  return reply.json()
+}
+
+/**
+ * @param {string} path
+ * @param {AbortSignal} [signal]
+ */
+const get = (path, signal) => ask(path, signal).then(bodyOf)
+
+/**
+ * A page of a list whose field `Link` names the next one. Only the query of that is used, so that the token stays here.
+ * @template Item
+ * @param {string} path
+ * @param {(body: any) => Item[]} items
+ * @returns {Promise<Paged<Item>>}
+ */
+async function getPage(path, items) {
+  const reply = await ask(path)
+  const next = (reply.headers.get('Link') || '').match(/<[^>?]*(\?[^>]*)>\s*;\s*rel="?next/)
+  const more = next ? () => getPage(path.split('?')[0] + next[1], items) : undefined
+  return { items: items(await bodyOf(reply)), more }
+}
+
+/**
+ * Shows why a request has failed; without an error, that all is well again.
+ * @param {unknown} [error]
+ */
+function tell(error) {
+  if (error instanceof DOMException && error.name === 'AbortError') return
+  // The form for the token says that already.
+  const isQuiet = !error || error instanceof Refusal && error.status === 401
+  $('notice').hidden = isQuiet
+  $('notice').textContent = isQuiet ? '' : explain(error)
+}
+
+function takeToken() {
+  // No token has other characters, and a browser would not send them.
+  token = control('token').value.trim().replace(/[^!-~]/g, '?')
+  sessionStorage.setItem('token ' + root, token)
+  $('gate').hidden = true
+}

@@ -1,0 +1,127 @@
+'use strict'
+// The schema, which can change while the page is open, and the values of records.
+
+/**
+ * @typedef {Record<string, unknown>} Row A record.
+ * @typedef {{ name: string, namespace?: string, offset?: number, enum?: { key: string }[] }} Kind
+ * @typedef {{ name: string, kind: Kind, isBytes: boolean }} Field
+ * @typedef {{ name: string, key: string[] }} Index
+ * @typedef {object} Collection
+ * @property {string} name
+ * @property {string} path
+ * @property {string[]} key
+ * @property {Index[]} indexes
+ * @property {Field[]} columns
+ * @property {Field[]} filters
+ * @property {string} title
+ * @property {string} noun
+ * @property {boolean} hasModels Whether it is that of the registry.
+ */
+
+/** The text of the last answer to /schema. */
+let schemaText = ''
+/** @type {Collection[]} */
+let collections = []
+/** @type {Promise<boolean> | null} */
+let describing = null
+
+/** A node that has just joined answers when it knows its schema. Returns whether that is a new one. */
+function describe() {
+  describing = describing || get('/schema').then(adopt).finally(() => { describing = null })
+  return describing
+}
+
+/** @param {{ name: string, version: number, schema: { schema: any[] }, database: { schema: any[] } }} schema */
+function adopt(schema) {
+  if (JSON.stringify(schema) === schemaText) return false
+  schemaText = JSON.stringify(schema)
+  const hasModels = schema.version === 0
+  /** @param {Kind} thing */
+  const fullName = (thing) => thing.namespace ? '@' + thing.namespace + '/' + thing.name : thing.name
+  const types = new Map(schema.schema.schema.map((type) => [fullName(type), type]))
+  /** @type {(name: string) => Kind & { fields: { name: string, type: string }[] }} */
+  const resolve = (name) => {
+    const type = types.get(name) || { name }
+    return type.alias ? resolve(type.alias) : type
+  }
+  collections = schema.database.schema.filter((entry) => !entry.collection).map((entry) => {
+    const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry))
+    const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)]
+    /** @param {Field} field */
+    const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
+      : field.isBytes ? 2 : indexed.includes(field.name) ? 0 : 1
+    const columns = resolve(entry.schema).fields.map(({ name, type }) => {
+      const kind = resolve(type)
+      return { name, kind, isBytes: /^(fixed|buffer|raw)/.test(kind.name) && !kind.namespace }
+    }).sort((a, b) => rank(a) - rank(b))
+    return {
+      name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
+      key: entry.key, indexes, columns, filters: columns.filter((field) => indexed.includes(field.name)),
+      title: hasModels ? 'Models' : entry.name, noun: hasModels ? 'model' : 'record', hasModels
+    }
+  })
+  $('title').textContent = hasModels ? 'Registry' : schema.name
+  return true
+}
+
+/**
+ * A value as filters and paths take it.
+ * @param {unknown} value
+ */
+const plain = (value) => typeof value === 'string' ? value : JSON.stringify(value) || ''
+
+/**
+ * A field as people read it.
+ * @param {Row} record
+ * @param {Field} field
+ */
+function text(record, { name, kind }) {
+  const value = Object.hasOwn(record, name) ? record[name] : undefined
+  if (typeof value !== 'number') return plain(value)
+  const member = kind.enum && kind.enum[value - (kind.offset || 0)]
+  if (member) return member.key
+  return kind.name === 'date' && !kind.namespace && new Date(value).toJSON() || plain(value)
+}
+
+/**
+ * The key of a record in the address.
+ * @param {Collection} collection
+ * @param {Row} record
+ */
+function identify(collection, record) {
+  const parts = collection.key.map((name) => plain(record[name]))
+  return parts.length === 1 && /^[^[]/.test(parts[0]) ? parts[0] : JSON.stringify(parts)
+}
+
+/**
+ * The fields of such a key.
+ * @param {string} name
+ * @returns {string[]}
+ */
+function keyParts(name) {
+  try {
+    return name.startsWith('[') ? JSON.parse(name).map(plain) : [name]
+  } catch {
+    return [name]
+  }
+}
+
+/**
+ * @param {Collection} collection
+ * @param {string} name
+ */
+function recordPath(collection, name) {
+  // A browser would take the keys . and .. in a path for folders.
+  const segments = keyParts(name).map((part) => (/^\.{1,2}$/.test(part) ? '=' : '') + encodeURIComponent(part))
+  return [collection.path, ...segments].join('/')
+}
+
+/**
+ * The index that sorts by a field: '' for the key, undefined if there is none.
+ * @param {Collection} collection
+ * @param {Field} field
+ */
+function indexOf(collection, field) {
+  if (field.name === collection.key[0]) return ''
+  return collection.indexes.filter((index) => index.key[0] === field.name).map((index) => index.name)[0]
+}

@@ -1,0 +1,103 @@
+'use strict'
+// The state of the node, and what the top of every view says about it.
+
+/**
+ * @typedef {{ reason: string, text: string, from?: string[] }} Wait
+ * @typedef {{ key: string, role: string | null, length: number, percent: number, waits: string[] }} Log
+ * @typedef {object} Member
+ * @property {string} key
+ * @property {string | null} name
+ * @property {string | null} rpcKey
+ * @property {string | null} software
+ * @property {string} presence
+ * @property {number | null} silence
+ * @typedef {object} NodeState The answer to /status.
+ * @property {number} viewLength
+ * @property {number} signedLength
+ * @property {Record<string, number>} records
+ * @property {Wait[]} waiting
+ * @property {Wait[]} problems
+ * @property {Log[]} logs
+ * @property {Member[]} nodes
+ * @property {string[]} [listening]
+ * @property {unknown} [copies]
+ */
+
+/** @type {NodeState | null} */
+let nodeState = null
+/** Whether the last request for it has failed. */
+let isNodeLost = false
+
+/** @returns {Promise<boolean>} Whether something has changed that a model shows. */
+async function loadStatus() {
+  /** @param {NodeState | null} state */
+  const essence = (state) =>
+    JSON.stringify(state && [state.viewLength, state.signedLength, state.copies, state.listening])
+  const before = essence(nodeState)
+  // A node that hangs is as dead as one that refuses.
+  const request = new AbortController()
+  const timer = setTimeout(() => request.abort(), 15000)
+  try {
+    nodeState = { logs: [], nodes: [], ...await get('/status', request.signal) }
+    isNodeLost = false
+  } catch (error) {
+    // A proxy answers for a node that is gone, but without a code.
+    isNodeLost = !(error instanceof Refusal) || error.status >= 500 && !error.code
+  }
+  clearTimeout(timer)
+  showStatus()
+  return essence(nodeState) !== before
+}
+
+/** @param {Collection} collection */
+const recordCount = (collection) =>
+  nodeState && Object.hasOwn(nodeState.records, collection.name) ? nodeState.records[collection.name] : null
+
+/** @param {NodeState} state */
+const ownNode = ({ nodes, logs }) =>
+  nodes.find((node) => logs.some((log) => log.key === node.key && log.role === 'local'))
+
+/** @param {Member} node */
+const nodeName = (node) => node.name || abridged(node.key)
+
+/**
+ * A text of the node, with names for the keys in it.
+ * @param {NodeState} state
+ * @param {string} words
+ */
+const named = (state, words) => words.replace(/[a-z0-9]{52}/g, (key) => {
+  const node = state.nodes.find((node) => node.key === key || node.rpcKey === key)
+  return node ? nodeName(node) : abridged(key)
+})
+
+/**
+ * What is wrong, in short sentences.
+ * @param {NodeState} state
+ */
+function troubles(state) {
+  const silent = state.nodes.filter((node) => node.presence === 'silent').map(nodeName)
+  const names = listed(silent.length > 3 ? [...silent.slice(0, 2), silent.length - 2 + ' others'] : silent)
+  const others = state.problems.filter(({ reason }) => reason !== 'silent' || !silent.length)
+  /** @type {Record<string, string>} */
+  const known = { quorum: 'Without a majority, no change becomes final.', copies: 'Some versions have too few copies.' }
+  const sentences = [...new Set(others.map(({ reason }) => known[reason] || `An operator must act (${reason}).`))]
+  if (!silent.length) return sentences
+  return [silent.length > 1 ? `The nodes ${names} do not answer.` : `The node ${names} does not answer.`, ...sentences]
+}
+
+function showStatus() {
+  const state = isNodeLost ? null : nodeState
+  const alarms = state ? troubles(state) : []
+  if (isNodeLost) alarms.push('This node does not answer. What you see may be out of date.')
+  fill($('alarm'), alarms.join(' '))
+  $('alarm').hidden = !alarms.length
+  const parts = []
+  if (state) {
+    const count = current && recordCount(current)
+    if (current && count !== null) parts.push(counted(count, current.noun))
+    const upCount = state.nodes.filter((node) => node.presence === 'up' || node === ownNode(state)).length
+    if (state.nodes.length > 1) parts.push(upCount + ' of ' + state.nodes.length + ' nodes up')
+    if (state.signedLength < state.viewLength) parts.push('the newest changes are not final yet')
+  }
+  fill($('summary'), parts.join(' · '))
+}
