@@ -27,7 +27,7 @@ enum ListKind: Sendable {
     let other = given.all.first { name, _ in
       name == "index" || ranges.contains { name == $0 || name.hasPrefix($0 + ".") }
     }
-    if let name = try other?.name ?? (given.flag("reverse") ? "reverse" : nil) {
+    if let name = try given.flag("reverse") ? "reverse" : other?.name {
       throw .badRequest("by.change has an order of its own, so it takes no \(name)")
     }
   }

@@ -89,16 +89,27 @@ function hubCommands({ entry: { name }, version, revision, files }, address) {
     { title: 'hf', line: endpoint + 'hf download ' + shellWord(name) + chosen }
   ]
   if (!paths.some((path) => /\.gguf$/i.test(path))) return commands
-  if (!version.branches.includes('main')) {
-    return [...commands, { title: 'llama.cpp and Ollama', remark: 'They fetch only the branch main.' }]
-  }
-  const source = shellWord(address.host + '/' + name)
-  const pull = 'ollama pull ' + (address.protocol === 'http:' ? '--insecure ' : '') + source
-  const obstacle = address.pathname !== '/' ? 'It cannot use a server below a path.'
-    : name.includes('/') ? '' : 'It needs a name of the form owner/model.'
-  const remark = obstacle || (token ? 'It sends no token, so this works only where reading needs none.' : '')
-  return [...commands, { title: 'llama.cpp', line: endpoint + 'llama-server -hf ' + shellWord(name) },
-    { title: 'Ollama', line: obstacle ? undefined : pull, remark }]
+  const llama = version.branches.includes('main') ? { line: endpoint + 'llama-server -hf ' + shellWord(name) }
+    : { remark: 'It fetches only the branch main.' }
+  return [...commands, { title: 'llama.cpp', ...llama }, ollamaCommand(name, version, revision, address)]
+}
+
+/**
+ * @param {string} name
+ * @param {Version} version
+ * @param {string} revision
+ * @param {URL} address
+ * @returns {Command}
+ */
+function ollamaCommand(name, version, revision, address) {
+  const title = 'Ollama'
+  const ref = [revision, ...namesOf(version)].find((ref) => ref !== version.id && /^\w[\w.-]*$/.test(ref))
+  if (address.pathname !== '/') return { title, remark: 'It cannot use a server below a path.' }
+  if (!name.includes('/')) return { title, remark: 'It needs a name of the form owner/model.' }
+  if (!ref) return { title, remark: 'It needs a branch or a tag, of letters, digits and _.- alone.' }
+  const source = shellWord(address.host + '/' + name + (ref === 'main' ? '' : ':' + ref))
+  const line = 'ollama pull ' + (address.protocol === 'http:' ? '--insecure ' : '') + source
+  return { title, line, remark: token ? 'It sends no token, so this works only where reading needs none.' : '' }
 }
 
 /**

@@ -21,7 +21,11 @@ let tabState = ''
  * Whether clients of a model hub take a name. No other one is a path of the node.
  * @param {string} name
  */
-const isHubName = (name) => /^(\w([\w.-]{0,94}\w)?)(\/\w([\w.-]{0,94}\w)?)?$/.test(name) && !/--|\.\.|\.git$/.test(name)
+function isHubName(name) {
+  const parts = name.split('/')
+  return parts.length <= 2 && !/^(api|v2|entries|entry|drives|calls|outcome)$/.test(parts[0]) &&
+    parts.every((part) => /^\w([\w.-]{0,94}\w)?$/.test(part) && !/--|\.\.|\.git$/.test(part))
+}
 
 /**
  * @param {Collection} collection
