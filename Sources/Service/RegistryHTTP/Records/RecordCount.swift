@@ -14,7 +14,7 @@ struct RecordCount: ListScan {
   private var count = 0
   private var checksLeft = RecordList.maximumCheckCount
 
-  private static let keysPerCheck = 8
+  private static let keysPerCheck = 4
 
   init(_ query: RecordQuery, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
 

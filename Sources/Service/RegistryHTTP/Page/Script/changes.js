@@ -15,7 +15,7 @@ async function follow(onChange) {
     try {
       stream = new AbortController()
       const reply = await ask('/changes', stream.signal, last ? { 'Last-Event-ID': last } : {})
-      if (await needsToken(reply)) {
+      if (await needsToken(reply) && !$('gate').hidden) {
         await new Promise((done) => $('gate').addEventListener('submit', done, { once: true }))
         continue
       }

@@ -121,7 +121,8 @@ function driveCommand({ entry: { name }, version, revision }, { server, remark }
   const folder = name.slice(name.lastIndexOf('/') + 1).replace(/[^\w.-]+/g, '-').replace(/^[.-]+/, '') || 'model'
   const source = shellWord('model:' + name + (version ? '@' + revision : ''))
   const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
-  return { title: 'hc-drive', line, remark }
+  const doubt = line && !version ? 'It needs a node that has the drive. ' : ''
+  return { title: 'hc-drive', line, remark: doubt + (remark || '') }
 }
 
 /** @param {Model} model */

@@ -54,7 +54,7 @@ function offerValues(collection) {
     const box = /** @type {HTMLElement} */ ($('fields').children[number])
     if (field.isBytes || indexOf(collection, field) === undefined) return
     const found = await valuesOf(collection, field, '')
-    if (!found || box.contains(document.activeElement)) return
+    if (!found || !box.isConnected || box.contains(document.activeElement)) return
     if (found.isAll) {
       /** @type {[string, string][]} */
       const choices = [['', 'Any ' + field.name + ' (' + found.choices.length + ')'], ...found.choices]

@@ -42,9 +42,10 @@ const needsToken = async (reply) => reply.status === 401 ||
  * @param {Record<string, string>} fields
  */
 async function ask(path, signal, fields = {}) {
+  const sent = token
   const headers = token ? { Authorization: 'Bearer ' + token, ...fields } : fields
   const reply = await fetch(root + path, { headers, signal })
-  if (await needsToken(reply)) {
+  if (await needsToken(reply) && sent === token) {
     $('gate').hidden = false
     if (headers.Authorization) $('gate').children[0].textContent = 'The server does not know this token'
   }

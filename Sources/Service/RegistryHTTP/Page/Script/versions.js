@@ -66,7 +66,8 @@ const lastingName = (version) => version.tags[0] || version.id
  */
 function copiesOf({ copies }, needed) {
   const words = counted(copies, 'copy', 'copies')
-  return copies >= needed ? words : make('strong', { className: 'bad' }, words + ' of ' + needed + ' needed')
+  if (copies >= needed) return make('span', { className: 'whole' }, words)
+  return make('strong', { className: 'whole bad' }, words + ' of ' + needed + ' needed')
 }
 
 /**
@@ -87,7 +88,7 @@ function versionPanel({ entry, versions, version, revision, needed }) {
   return make('section', { className: 'card' }, make('h3', {}, 'Version'), menu,
     wanted && wanted !== revision && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
     facts([
-      ['Id', make('span', { className: 'key' }, version.id)],
+      ['Id', make('span', { className: 'key', title: version.id }, abridged(version.id))],
       ['Published', moment(version.time)],
       ['Author', version.author],
       ['Size', size(version.size) + ' in ' + counted(version.files, 'file')],

@@ -41,4 +41,4 @@ function moment(time) {
  * A key or an id of which the beginning is enough.
  * @param {string} key
  */
-const abridged = (key) => key.slice(0, 8)
+const abridged = (key) => key.slice(0, 12)
