@@ -6,7 +6,7 @@ import Registry
 /// Counts the records of a selection: `{"count":N}`.
 ///
 /// After ``RecordList/maximumCheckCount`` records, the answer has the number so far, and `next`. Where the bounds alone
-/// decide, it counts keys without reading their records, and gets ``keysPerCheck`` times as far.
+/// decide, it counts keys without reading their records, and gets about ``keysPerCheck`` times as far.
 struct RecordCount: ListScan {
   private var query: RecordQuery
   /// Whether all records within the bounds are wanted.
@@ -24,7 +24,14 @@ struct RecordCount: ListScan {
     guard work > 0 else { return nil }
     var found = try query.records(in: database)
     while work > spared {
-      if countsKeys { count += try found.skip(Self.keysPerCheck - 1) }
+      if countsKeys {
+        // Only the last record of this part is read, for its place.
+        let checks = min(work - spared, checksLeft) - 1
+        let skipped = try found.skip(checks * Self.keysPerCheck)
+        count += skipped
+        work -= skipped / Self.keysPerCheck
+        checksLeft -= checks
+      }
       guard let record = try found.next() else { return ["count": .integer(Int64(count))] }
       if isWanted(record) { count += 1 }
       query.continueAfter(record)

@@ -38,14 +38,42 @@ import Testing
     let models = try load("http://\(server.web())/#entry=%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E", browser)
     #expect(models.page.contains("1 model"))
     #expect(models.page.contains("<h2 dir=\"auto\">&lt;img src=x onerror=alert(1)&gt;</h2>"))
-    #expect(models.page.contains("created</li>"))
-    #expect(models.page.contains("&lt;b&gt;</span><span class=\"soft\">3 B"))
+    #expect(models.page.contains(" 'model:&lt;img src=x onerror=alert(1)&gt;' -o img-src-x-onerror-alert-1-<"))
+    #expect(models.page.contains("&lt;b&gt;</bdi><span class=\"soft\" title=\"\">3 B"))
     let nodes = try load("http://\(server.web())/#view=nodes", browser)
     #expect(nodes.page.contains("<h2>north</h2>"))
     #expect(nodes.page.contains("This node waits for nothing"))
     #expect(nodes.page.contains("src=\"blob:http://127.0.0.1:"))
     // Also nothing that the page's own policy forbids.
     #expect(models.messages + nodes.messages == "")
+    try server.stop()
+  }
+
+  @Test(.enabled("no browser is installed") { browser != nil })
+  func versionHasCardFilesAndLines() throws {
+    let browser = try #require(Self.browser)
+    let store = try Store.withRegistry()
+    let server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
+    #expect(try store.drive("create", "drive").status == 0)
+    for (path, text) in [("README.md", "# Tiny\n<script>alert(1)</script>"), ("a b.gguf", "GGUF")] {
+      #expect(try store.run("hc-drive", ["put", "drive", path], input: Array(text.utf8)).status == 0)
+    }
+    #expect(try store.run("hc-drive", ["pin", "me/tiny", "drive", "--tag", "v1", "-m", "<first>"]).status == 0)
+    let web = try "\(server.web())"
+    let tabs = [
+      "card": [
+        "<h3>Tiny</h3></div>", "HF_ENDPOINT=http://\(web) hf download me/tiny --revision v1<",
+        "snapshot_download('me/tiny', revision='v1')\"<", "ollama pull --insecure \(web)/me/tiny:v1<",
+        " model:me/tiny@v1 -o tiny<",
+      ],
+      "files": ["href=\"http://\(web)/me/tiny/resolve/", "/a%20b.gguf\""],
+      "versions": [">&lt;first&gt;</strong>", ">2 files added<", ">1 copy<"],
+    ]
+    for (tab, parts) in tabs {
+      let (page, messages) = try load("http://\(web)/#entry=me/tiny&model.version=v1&model.tab=\(tab)", browser)
+      for part in parts { #expect(page.contains(part), "\(part)") }
+      #expect(messages == "")
+    }
     try server.stop()
   }
 
@@ -61,9 +89,10 @@ import Testing
     let address = try "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
     let (page, messages) = try load(address, #require(Self.browser))
     for part in [
-      "<title>shop</title>", ">2 records", ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
+      "<title>1 · shop</title>", ">2 records", ">1 record matches<", ">bob</option>", ">Changed count<", ">Created<",
+      ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
     ] { #expect(page.contains(part), "\(part)") }
-    #expect(!page.contains("bob"))
+    #expect(!page.contains("bob</td>"))
     #expect(messages == "")
     try server.stop()
   }
