@@ -423,7 +423,7 @@ let package = Package(
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
         "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
-        "DHTRPC", "UDX", "HyperDHT", "HubProtocol",
+        "DHTRPC", "UDX", "HyperDHT", "HubProtocol", "ModelCard",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",

@@ -5,29 +5,15 @@ import Hypercore
 import HypercoreCrypto
 import Hyperdrive
 import ModelToolKit
-import Pipelines
 import Registry
 import RegistryNode
-import SystemPackage
 import ToolKit
 
 /// Reads the files of a version from the store. Each block has its hash in a tree that the version pins, or it is not given.
 /// The node fetches what the store lacks, or has damaged.
 final class VersionFiles {
-  /// Blocks that follow each other in a file.
-  private struct Stretch {
-    let path: String
-    let offset: UInt64
-    let nodes: [TreeNode]
-    /// The bytes of the first block that are not wanted.
-    let skipped: Int
-  }
-
-  /// What one look at the store covers, and what the node fetches at a time.
+  /// What the node fetches at a time.
   private static let windowByteCount: UInt64 = 16 << 20
-  /// The readers that hold blocks. The first ones hold four, which are hashed faster together; then others must wait.
-  private static let readers = Monitor(0)
-  private static let (fastReaderCount, readerCount) = (12, 64)
 
   private let version: ModelVersion
   private let shelf: Shelf
@@ -44,9 +30,8 @@ final class VersionFiles {
   }
 
   func read(_ range: Range<UInt64>, of file: ModelVersion.File, _ send: (ArraySlice<UInt8>) throws -> Void) throws {
-    let place = Self.readers.change(when: { $0 < Self.readerCount }) { exchange(&$0, with: $0 + 1) }
-    defer { Self.readers.change { $0 -= 1 } }
     var rest = range
+    let blocks = CheckedBlocks()
     while !rest.isEmpty {
       let (start, window) = (rest.lowerBound, rest.prefix(Int(Self.windowByteCount)))
       func give(_ bytes: ArraySlice<UInt8>) throws {
@@ -54,9 +39,11 @@ final class VersionFiles {
         if !wanted.isEmpty { try send(wanted) }
         rest = rest.dropFirst(wanted.count)
       }
-      if let stretch = try with(file, needing: window, { try Self.stretch(window, of: $0.content, $1, $2) }) {
-        try read(stretch, batchByteCount: place < Self.fastReaderCount ? 4 << 20 : 1 << 20, give)
+      let far = rest.prefix(4 * Int(Self.windowByteCount))
+      if case (let run, var skipped)? = try with(file, needing: window, { try Self.run(far, of: $0.content, $1, $2) }) {
+        try blocks.read(run) { try give($0.dropFirst(exchange(&skipped, with: 0))) }
       }
+      // The store has blocks of other kinds, and finds out why one is not sound.
       guard rest.lowerBound == start else { continue }
       let bytes = try with(file, needing: window) { found, _, _ in
         var (reader, bytes) = (try found.content?.reader(window.prefix(1 << 20)), [UInt8]())
@@ -69,11 +56,10 @@ final class VersionFiles {
     }
   }
 
-  // MARK: Files of the store
-
-  private static func stretch(
+  /// The blocks of a range that lie in one file, and how many bytes of the first come before the range.
+  private static func run(
     _ range: Range<UInt64>, of content: Content?, _ log: Hypercore, _ store: Corestore
-  ) throws -> Stretch? {
+  ) throws -> (CheckedBlocks.Run, Int)? {
     guard let content, content.fitsFiles,
       let (first, skipped) = try log.seek(bytes: content.blob.byteOffset + range.lowerBound),
       content.blob.blocks.contains(first), let place = try store.places(of: first..<first + 1, in: log).first
@@ -86,26 +72,7 @@ final class VersionFiles {
       nodes.append(node)
       byteCount += node.size
     }
-    return Stretch(path: place.file.path, offset: place.offset(of: first), nodes: nodes, skipped: Int(skipped))
-  }
-
-  /// Stops at the first block that is not sound, and leaves it to the store to find out why.
-  private func read(_ stretch: Stretch, batchByteCount: UInt64, _ give: (ArraySlice<UInt8>) throws -> Void) throws {
-    guard let size = stretch.nodes.first?.size, size > 0,
-      let file = try? FileDescriptor.open(stretch.path, .readOnly, options: .closeOnExec)
-    else { return }
-    defer { try? file.close() }
-    let count = Int(max(1, min(batchByteCount / size, max(4, (256 << 10) / size))))
-    for first in stride(from: 0, to: stretch.nodes.count, by: count) {
-      let nodes = stretch.nodes[first...].prefix(count)
-      guard
-        let bytes = try? file.bytes(nodes.reduce(0) { $0 + Int($1.size) }, from: stretch.offset + UInt64(first) * size)
-      else { return }
-      let blocks = stride(from: 0, to: bytes.count, by: Int(size)).map { bytes[$0...].prefix(Int(size)) }
-      let sound = zip(Leaf.all(blocks), nodes).prefix { $0.matches($1) }.map(\.0.size)
-      try give(bytes.prefix(Int(sound.reduce(0, +))).dropFirst(first == 0 ? stretch.skipped : 0))
-      guard sound.count == nodes.count else { return }
-    }
+    return (CheckedBlocks.Run(path: place.file.path, offset: place.offset(of: first), nodes: nodes), Int(skipped))
   }
 
   // MARK: The drive

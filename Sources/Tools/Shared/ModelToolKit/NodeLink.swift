@@ -139,7 +139,7 @@ package final class NodeLink: @unchecked Sendable {
     case "NOT_AUTHORIZED":
       problem = ToolError(
         .refused, "\(place) does not let \(KeyIdentifier.encode(keyPair.publicKey)) write",
-        hint: "`rpc-call --make-identity FILE` makes a key for --identity, and the node's --allow-write admits it")
+        hint: "`rpc-call --make-identity` makes a key for --identity, and the node's --allow-write admits it")
     case "UNKNOWN_METHOD":
       problem = ToolError(
         .incompatible, "\(place) does not know \(method)",

@@ -2,11 +2,13 @@ import ByteCoding
 import Definitions
 import HubProtocol
 import HypercoreCrypto
+import ModelCard
 
 extension FuzzTarget {
   /// What the clients of a model hub send.
   static let hub = FuzzTarget(
-    "hub", "paths, names and ranges of a model hub's requests, commits, xorbs with their LZ4 frames, and shards",
+    "hub",
+    "paths, names and ranges of a model hub's requests, commits, xorbs with their LZ4 frames, shards and model cards",
     shapes: [
       Shape("path") { bytes in
         let words = String(decoding: bytes, as: UTF8.self).split(separator: "/").map(String.init)
@@ -60,6 +62,14 @@ extension FuzzTarget {
       Shape("shard") { bytes in
         guard let shard = try? Shard(bytes) else { return .refused }
         try require(shard.files.allSatisfy { $0.pieces.allSatisfy { !$0.chunks.isEmpty } }, "a range is empty")
+        return .accepted
+      },
+      Shape("card") { bytes in
+        for tag in ModelCard.html(bytes).utf8.split(separator: 0x3c, omittingEmptySubsequences: false).dropFirst() {
+          for name in ["script", "img", "style", "iframe", "svg", "link", "object"] {
+            try require(!tag.starts(with: name.utf8), "the card has the element \(name)")
+          }
+        }
         return .accepted
       },
     ], vectors: [])
