@@ -15,6 +15,8 @@ package enum HubRoute: Equatable, Sendable {
     case manifest(choice: String)
     case blob(digest: String)
     case discussions
+    /// One of the addresses that clients print for people.
+    case page
     case checkRight(writes: Bool)
     case preupload(branch: String)
     case offerFiles
@@ -38,9 +40,11 @@ package enum HubRoute: Equatable, Sendable {
 
   /// Names have one or two segments, so a path can have two meanings. The one with the longer name comes first.
   ///
-  /// - Parameter path: decoded segments.
+  /// - Parameters:
+  ///   - path: decoded segments.
+  ///   - isVisit: whether a browser asks.
   /// - Returns: none for a path that is not the hub's.
-  package static func meanings(_ method: String, _ path: [String]) -> [HubRoute] {
+  package static func meanings(_ method: String, _ path: [String], isVisit: Bool = false) -> [HubRoute] {
     let method = method == "HEAD" ? "GET" : method
     func models(_ path: ArraySlice<String>, _ action: ([String]) -> Action?) -> [HubRoute] {
       [2, 1].filter { $0 <= path.count }.compactMap { count in
@@ -62,6 +66,8 @@ package enum HubRoute: Equatable, Sendable {
         return name.hasSuffix(".git") ? [.model(String(name.dropLast(4)), .offerFiles)] : []
       }
       return models(path[...]) { rest in
+        if method == "GET", rest.count > 1, ["commit", "tree", "blob"].contains(rest[0]) { return .page }
+        if method == "GET", isVisit, rest.isEmpty, path.count == 2 { return .page }
         guard method == "GET", rest.count > 2, rest[0] == "resolve" else { return nil }
         return .file(revision: rest[1], path: rest[2...].joined(separator: "/"))
       }

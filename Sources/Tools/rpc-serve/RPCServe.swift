@@ -183,6 +183,7 @@ struct RPCServe: ToolCommand {
     if checksOnly { return }
     for address in addresses { try address.checkPlace() }
     let web = try http.setup()
+    if web != nil { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket, and a file.
     let connectionCount = maximumConnections + (web == nil ? 0 : 3 * HTTPServerSettings().connectionCount)
     try Descriptors.prepare(connections: connectionCount, withStore: keyFile == nil)

@@ -23,6 +23,7 @@ public enum HTTPStatus: Int, Sendable {
   case accepted = 202
   case noContent = 204
   case partial = 206
+  case found = 302
   case notModified = 304
   case badRequest = 400
   case unauthorized = 401

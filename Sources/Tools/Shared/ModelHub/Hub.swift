@@ -39,7 +39,8 @@ package final class Hub: Sendable {
   package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
     guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
       let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
-      case let routes = HubRoute.meanings(head.method, segments), !routes.isEmpty
+      case let routes = HubRoute.meanings(
+        head.method, segments, isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
     else { return nil }
     return { [self] transfer in
       do { try answer(routes, HubRequest(transfer, target, base: access.base(of: head))) } catch {
@@ -50,6 +51,8 @@ package final class Hub: Sendable {
 
   private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
     var (route, request) = (routes[0], request)
+    // The page asks for a token by itself.
+    if case .model(let name, .page) = route { return try answer(.page, name, request) }
     if !passes.admits(request, to: route) {
       request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
       if routes.count > 1, case .model(let name, _) = route, try !shelf.read({ try $0.has(name) }),
@@ -98,6 +101,9 @@ package final class Hub: Sendable {
     case .blob(let digest): try download.blob(name, digest)
     // With any other answer, transformers may post the model's name and a token to a public service.
     case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
+    case .page:
+      request.transfer.answer(
+        HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))"]))
     case .checkRight:
       try shelf.read { try $0.require(name) }
       request.answer([:])

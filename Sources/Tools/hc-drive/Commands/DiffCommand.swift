@@ -28,19 +28,20 @@ struct DiffCommand: ParsableCommand {
     try output.flush()
   }
 
-  /// Nil when numbers name the versions.
+  /// Nil when numbers name states of the drive. A tag may be a number, too, and comes first.
   private func ofModel() throws -> [(MirrorStep.Kind, String)]? {
-    guard case .model(let name) = drive.drive.target, UInt64(old) == nil || UInt64(new ?? "0") == nil else {
+    guard case .model(let name) = drive.drive.target else { return nil }
+    func version(_ revision: String) throws -> ModelVersion? {
+      try ModelLookup(text: "\(name)@\(revision)", location: drive.location, peers: peers.completed(for: drive.drive))
+        .find()
+        .pinned?.version
+    }
+    let before: ModelVersion?
+    do { before = try version(old) } catch let error as ToolError where error.status == .negative && UInt64(old) != nil
+    {
       return nil
     }
-    func version(_ text: String) throws -> ModelVersion? {
-      try ModelLookup(text: text, location: drive.location, peers: peers.completed(for: drive.drive)).find().pinned?
-        .version
-    }
-    guard let before = try version("\(name)@\(old)"), let after = try version(new.map { "\(name)@\($0)" } ?? name)
-    else {
-      throw ToolError(.negative, "\(name) has no branch main")
-    }
+    guard let before, let after = try version(new ?? ModelOperation.main) else { return nil }
     return after.changes(since: before.files).map {
       (MirrorStep.Kind(rawValue: $0.kind.rawValue) ?? .change, "/" + $0.path)
     }

@@ -19,6 +19,10 @@ public enum Heap {
     mallopt(M_TRIM_THRESHOLD, 16 << 20)
   }
 
+  /// Makes threads share their free memory. By default each keeps its own, so many threads that each had large blocks for a
+  /// moment keep them all.
+  package static func sharesBetweenThreads() { mallopt(M_ARENA_MAX, 1) }
+
   /// Keeps a value until the process ends, since the end of a process frees memory faster than destructors do. Call it
   /// only on the main thread.
   public static func keepToTheEnd(_ value: Any) { kept.append(value) }
