@@ -25,13 +25,9 @@ struct BlockReader {
   // These two keep the blocks that wait within 12 MiB.
   private static let cursorLimit = 4
   private static let largestAheadByteCount = 1 << 20
-  private static let trailCount: UInt64 = 16
 
   /// The least recently used one comes first.
   private var cursors: [Cursor] = []
-
-  /// Checked blocks that a second reader is about to ask for, as when two peers fetch a new file. The oldest comes first.
-  private var trail: [Block] = []
 
   /// The number of blocks that were read ahead and wait.
   var aheadCount: Int { cursors.reduce(0) { $0 + $1.ahead.count } }
@@ -40,19 +36,12 @@ struct BlockReader {
     let index = leaf.index / 2
     let cursor = cursors.firstIndex { $0.index == index && $0.file == place.file }.map { cursors.remove(at: $0) }
     var blocks = cursor?.ahead ?? []
-    let known = blocks.first?.leaf == leaf ? nil : trail.firstIndex { $0.leaf == leaf }
-    if let known { blocks = [trail.remove(at: known)] }
     if blocks.first?.leaf != leaf || place.file.condition != .sound {
       let count = cursor != nil && leaf.size <= Self.largestAheadByteCount ? MerkleHash.laneCount : 1
       blocks = Self.load((index..<place.blocks.upperBound).prefix(count), ofSize: Int(leaf.size), in: place)
     }
     guard let first = blocks.first else { return .missing }
     guard first.leaf == leaf else { return .damaged }
-    if known == nil, leaf.size <= Self.largestAheadByteCount,
-      cursors.contains(where: { $0.file == place.file && $0.index <= index && index < $0.index + Self.trailCount })
-    {
-      trail = trail.suffix(Int(Self.trailCount) - 1) + [first]
-    }
     if cursors.count == Self.cursorLimit { cursors.removeFirst() }
     cursors.append(Cursor(file: place.file, index: index + 1, ahead: Array(blocks.dropFirst())))
     return .block(first.bytes)

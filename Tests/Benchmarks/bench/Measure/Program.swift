@@ -67,7 +67,7 @@ struct Program {
     return peak
   }
 
-  private func megabytes(_ name: String) throws -> Double {
+  func megabytes(_ name: String) throws -> Double {
     for line in try readText("/proc/\(process)/status").split(separator: "\n") where line.hasPrefix(name) {
       if let kilobytes = Double(line.split(separator: " ", omittingEmptySubsequences: true).dropLast().last ?? "") {
         return kilobytes / 1024
