@@ -174,7 +174,13 @@ package final class NodeLink: @unchecked Sendable {
 
   /// Has an operation stored, and returns its ticket.
   package func submit(_ operation: ModelOperation) throws -> [UInt8] {
-    try call(ModelOperation.method, operation.encoded())
+    // A member that has just joined is in doubt until other nodes have passed on its card.
+    let end = TransportLoop.now + 3 * CardExchange.Settings().renewalMilliseconds
+    while true {
+      do { return try call(ModelOperation.method, operation.encoded()) } catch let failure as Failure
+        where failure.code == "MEMBER_IN_DOUBT" && TransportLoop.now < end
+      { usleep(50_000) }
+    }
   }
 
   /// Has an operation carried out and signed.
