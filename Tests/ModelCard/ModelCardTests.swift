@@ -4,6 +4,10 @@ import Testing
 @Suite struct ModelCardTests {
   private func html(_ text: String) -> String { ModelCard.html(Array(text.utf8)) }
 
+  @Test(arguments: ["\n", "\r\n", "\r"]) func linesEndInAnyWay(_ end: String) {
+    #expect(ModelCard.html(Array(["---", "license: mit", "---", "# A"].joined(separator: end).utf8)) == "<h1>A</h1>")
+  }
+
   @Test(arguments: [
     ("", ""),
     ("## A *b* **c** ~~d~~ `<e>`", "<h2>A <em>b</em> <strong>c</strong> <del>d</del> <code>&lt;e&gt;</code></h2>"),

@@ -17,7 +17,7 @@ package enum ModelCard {
   package static let maximumByteCount = 128 << 10
 
   package static func html(_ markdown: [UInt8]) -> String {
-    let whole = withoutFrontMatter(markdown[...])
+    let whole = withoutFrontMatter(withLineFeeds(markdown)[...])
     var text = whole.prefix(maximumByteCount)
     if text.count < whole.count, let end = text.lastIndex(of: 0x0a) { text = text[...end] }
     var writer = CardWriter()
@@ -29,6 +29,11 @@ package enum ModelCard {
     }
     if text.count < whole.count { writer.write(note: "The rest is not shown: README.md has all of it.") }
     return String(decoding: writer.bytes, as: UTF8.self)
+  }
+
+  /// Markdown also ends a line at a carriage return alone.
+  private static func withLineFeeds(_ text: [UInt8]) -> [UInt8] {
+    text.indices.compactMap { text[$0] != 0x0d ? text[$0] : text[($0 + 1)...].first == 0x0a ? nil : 0x0a }
   }
 
   private static func withoutFrontMatter(_ markdown: ArraySlice<UInt8>) -> ArraySlice<UInt8> {

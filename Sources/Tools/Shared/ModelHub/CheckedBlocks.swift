@@ -23,9 +23,9 @@ final class CheckedBlocks {
     var recent: [(run: Run, bytes: ArraySlice<UInt8>?)] = []
   }
 
-  // These keep the blocks in memory within about 140 MiB. The first readers take four at a time, which are hashed faster
+  // These keep the blocks in memory within about 150 MiB. The first readers take four at a time, which are hashed faster
   // together, and those beyond the limit wait.
-  private static let (fastReaderCount, readerCount, recentCount) = (10, 48, 14)
+  private static let (fastReaderCount, readerCount, recentCount) = (8, 96, 14)
   private static let shared = Monitor(Shared())
 
   private let isFast: Bool

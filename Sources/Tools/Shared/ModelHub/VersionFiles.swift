@@ -31,7 +31,8 @@ final class VersionFiles {
 
   func read(_ range: Range<UInt64>, of file: ModelVersion.File, _ send: (ArraySlice<UInt8>) throws -> Void) throws {
     var rest = range
-    let blocks = CheckedBlocks()
+    // Small files need not wait for a turn.
+    lazy var blocks = CheckedBlocks()
     while !rest.isEmpty {
       let (start, window) = (rest.lowerBound, rest.prefix(Int(Self.windowByteCount)))
       func give(_ bytes: ArraySlice<UInt8>) throws {

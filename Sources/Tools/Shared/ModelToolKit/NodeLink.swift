@@ -14,7 +14,7 @@ import Transport
 package import TransportToolKit
 
 /// Calls one of several nodes of a registry, and the next one when that is gone.
-package final class NodeLink: @unchecked Sendable {
+package final class NodeLink {
   /// A node has answered a call with an error.
   package struct Failure: ToolErrorConvertible {
     package let code: String
@@ -113,12 +113,13 @@ package final class NodeLink: @unchecked Sendable {
     var settings = TransportSettings(patienceMilliseconds: timeoutMilliseconds)
     if persists { settings.persistenceMilliseconds = timeoutMilliseconds }
     let made = Mutex<RPCClient?>(nil)
-    let problem: TransportError? = waiting { [self, server, settings] in
+    // The connection keeps the function below, and must not keep this object, which ends the loop.
+    nonisolated(unsafe) let replicator = replicator
+    let problem: TransportError? = waiting { [loop, keyPair, server, settings] in
       do throws(TransportError) {
         _ = try await Connector.connect(
           on: loop, to: server.address, serverKey: server.key, keyPair: keyPair, settings: settings
-        ) {
-          [self] peer, connection in
+        ) { peer, connection in
           let (client, calls) = RPCClient.share(connection, serverKey: server.key)
           made.withLock { $0 = client }
           return ConnectionRouter(
@@ -127,7 +128,7 @@ package final class NodeLink: @unchecked Sendable {
         return nil
       } catch { return error }
     }
-    guard let client = made.withLock({ $0 }) else { throw ToolError(problem ?? .closed) }
+    guard let client = made.withLock({ $0.take() }) else { throw ToolError(problem ?? .closed) }
     connectionCount += 1
     return client
   }
