@@ -189,7 +189,9 @@ public final class NodeDriver {
   public var nextDeadline: UInt64? {
     let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
     // After a failure, the base does nothing before the retry.
-    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, copies?.nextDeadline].compactMap { $0 }.min()
+    // While the store fails, the keeper of copies takes its turns with the retries.
+    let keeping = retryTime == nil ? copies?.nextDeadline : nil
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping].compactMap { $0 }.min()
   }
 
   public func expire(at now: UInt64) {

@@ -43,7 +43,7 @@ import Testing
     var rule = RegistryApply()
     let ignored: [([UInt8], RegistryApply.Outcome)] = [
       ([], .undecodable), ([0], .undecodable), ([1, 2, 0x61], .undecodable), ([4], .undecodable),
-      ([5], .undecodable), ([9], .unknownOperation),
+      ([5], .undecodable), ([9], .undecodable), ([99], .unknownOperation),
       ([0xff] + [UInt8](repeating: 0xff, count: 8), .undecodable), ([0xfd, 0, 1, 9], .unknownOperation),
       ([0, 0], .wrongKeyLength), ([0, 31] + [UInt8](repeating: 1, count: 31), .wrongKeyLength),
       ([2, 33] + [UInt8](repeating: 1, count: 33), .wrongKeyLength),
@@ -122,7 +122,7 @@ import Testing
       try expected.put(entry)
       #expect(try application.database(base).get(entry.name) == entry)
       if i % 10 == 9 {
-        _ = try base.append([9, 9])
+        _ = try base.append([99, 9])
         _ = try base.append(RegistryOperation.deleteEntry(EntryName(entry.name)).encoded())
         try expected.delete(entry.name)
       }

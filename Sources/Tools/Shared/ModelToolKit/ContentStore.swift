@@ -10,7 +10,9 @@ package enum FileSize {
   /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
   package static let large: UInt64 = 64 << 20
 
-  package static func blockByteCount(_ byteCount: UInt64) -> Int { byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount }
+  package static func blockByteCount(_ byteCount: UInt64) -> Int {
+    byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount
+  }
 }
 
 /// Puts the contents of files into a drive's store: large ones into its folder of files, and each of those once.
@@ -68,7 +70,9 @@ package final class ContentStore {
   }
 
   /// Gives the folder a file that was taken, and runs `body`, which must leave blocks to it, in the same transaction.
-  package func admit<R>(_ taken: FileIntake.Taken, _ source: FileIntake.Source, _ body: (BlockFile) throws -> R) throws -> R {
+  package func admit<R>(
+    _ taken: FileIntake.Taken, _ source: FileIntake.Source, _ body: (BlockFile) throws -> R
+  ) throws -> R {
     let file = folder.file(taken.hash, byteCount: source.byteCount, blockByteCount: UInt64(source.blockByteCount))
     return try store.write {
       if let part = taken.part { try folder.admit(part, as: taken.hash) }

@@ -14,7 +14,7 @@ import Testing
     try registry.fill(count)
     try registry.append(.deleteEntry(EntryName("model-0003")), .putEntry(RegistryStore.entry(4, version: 2)))
     try registry.append(.addWriter(WriterKey(RegistryStore.entry(1).driveKey)), .putEntry(RegistryStore.entry(5)))
-    try registry.node.base.append([[9, 9], [1, 0xff]])
+    try registry.node.base.append([[99, 9], [1, 0xff]])
     if let local = registry.node.localKey { try registry.append(.removeWriter(WriterKey(local))) }
     try registry.append(.putEntry(RegistryStore.entry(count)))
     return registry
