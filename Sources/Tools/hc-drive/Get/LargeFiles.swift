@@ -50,6 +50,7 @@ final class LargeFiles {
       // Readers of what is complete need not wait for each other.
       if try large.contains(where: { try inPlace || needsCopy($1) })
         || log.filedBlocks().contains(where: { $0.file.stamp == nil })
+        || folder.names().contains(where: { $0.hasPrefix(FileFolder.partPrefix(log)) })
       {
         lock = try LogLock(log.key, in: folder.store)
         try removeOutdatedParts()
