@@ -1,5 +1,6 @@
 import ByteCoding
 import Corestore
+import Glibc
 import HubProtocol
 import Hypercore
 import HypercoreCrypto
@@ -8,12 +9,14 @@ import ModelToolKit
 import Registry
 import RegistryNode
 import ToolKit
+import Transport
 
 /// Reads the files of a version from the store. Each block has its hash in a tree that the version pins, or it is not given.
 /// The node fetches what the store lacks, or has damaged.
 final class VersionFiles {
   /// What the node fetches at a time.
   private static let windowByteCount: UInt64 = 16 << 20
+  private static let patienceMilliseconds: UInt64 = 30_000
 
   private let version: ModelVersion
   private let shelf: Shelf
@@ -85,7 +88,8 @@ final class VersionFiles {
     _ file: ModelVersion.File, needing range: Range<UInt64> = 0..<0,
     _ body: (DriveFile, Hypercore, Corestore) throws -> R
   ) throws -> R {
-    var asked: [[Range<UInt64>]] = []
+    // For each lack: until when to wait for blocks that the node has, and may still be writing.
+    var patience: [[Range<UInt64>]: UInt64] = [:]
     while true {
       var missing: [Range<UInt64>] = []
       let result: R? = try shelf.borrow { member in
@@ -103,11 +107,11 @@ final class VersionFiles {
         return nil
       }
       if let result { return result }
-      guard !asked.contains(missing) else {
+      guard TransportLoop.now < patience[missing] ?? .max else {
         throw HubError(503, "this node has no sound copy of \(file.path), and none of its peers gives one")
       }
-      asked.append(missing)
-      try fetch(missing)
+      if patience[missing] != nil { usleep(20_000) }
+      patience[missing] = try fetch(missing) ? patience[missing] ?? TransportLoop.now + Self.patienceMilliseconds : 0
     }
   }
 
@@ -142,13 +146,21 @@ final class VersionFiles {
   }
 
   /// Has the node fetch the list of files, and some blocks of the contents.
-  private func fetch(_ blocks: [Range<UInt64>]) throws {
+  ///
+  /// - Returns: whether it has them.
+  private func fetch(_ blocks: [Range<UInt64>]) throws -> Bool {
     let damaged: [UInt64] =
       try blocks.isEmpty
       ? []
       : shelf.borrow { member in
         let log = try member.node.store.get(key: version.contents.key)
-        return try blocks.joined().filter { try log.has($0) && log.soundBlock($0) == nil }
+        return try member.node.store.read {
+          try blocks.joined().filter { index in
+            // In a part, the bytes may still be on their way to the disk.
+            try member.node.store.places(of: index..<index + 1, in: log).allSatisfy { $0.file.stamp != nil }
+              && log.has(index) && log.soundBlock(index) == nil
+          }
+        }
       }
     if !damaged.isEmpty {
       // The node asks for no block that it believes to have.
@@ -159,5 +171,6 @@ final class VersionFiles {
     let link = { [shelf] in try shelf.borrow { try $0.link(shelf.settings.link, writes: false) } }
     lender = lender ?? Lender(version.drive, nodes: [link])
     if lender?.lend(blocks) == nil { lender = nil }
+    return lender != nil
   }
 }
