@@ -11,7 +11,8 @@ extension Autobase {
     guard !isClosed else { throw AutobaseError.closed }
     queue.removeAll()
     wantedWriters.removeAll()
-    try load()
+    // A node in another process may end a draft at any time.
+    try storage.isReadOnly ? storage.read { try load() } : load()
   }
 
   /// Reads the stored state. If it is damaged, returns to an earlier one that is complete.

@@ -52,7 +52,7 @@ package final class RegistryAccess {
   package func holders() throws -> Holders {
     let (status, live): (Status, LiveStatus?) =
       switch place {
-      case .store(let member): (try member.node.status(), member.live())
+      case .store(let member): (try member.current { try $0.status() }, member.live())
       case .remote(let link): (try link.status(), (try? link.nodeStatus()).map { LiveStatus($0) })
       }
     let members = (status.writers ?? []).filter { !$0.isRemoved }

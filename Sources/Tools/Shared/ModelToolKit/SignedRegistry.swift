@@ -38,16 +38,19 @@ package struct SignedRegistry {
   ///   - key: that of the view which the user expects.
   ///   - waits: whether to wait a moment for the signatures of what the node has.
   package init(_ member: StoreMember, view key: Fixed32? = nil, waits: Bool = true) throws {
-    func lengths() throws -> (all: UInt64, signed: UInt64) {
-      try member.node.base.reload()
-      let view = try member.node.base.view(RegistryView.name)
-      return (view.length, view.signedLength)
+    var signed = Checkout(key: Fixed32(), length: 0)
+    let isBehind = try Self.awaitSignatures(waits: waits && member.isRunning) {
+      try member.current { node in
+        let view = try node.base.view(RegistryView.name)
+        signed = Checkout(key: view.key, length: view.signedLength)
+        return (view.length, view.signedLength)
+      }
     }
-    let isBehind = try Self.awaitSignatures(waits: waits && member.isRunning, lengths)
-    let view = try member.node.base.view(RegistryView.name)
-    try Self.check(view.key, of: "the store", against: key)
-    let log: any ReadableLog = try view.signedLength == 0 ? MemoryLog() : member.node.store.get(key: view.key)
-    try self.init(log, at: min(view.signedLength, log.length), isBehind: isBehind, unsignedEntry: member.node.view.get)
+    try Self.check(signed.key, of: "the store", against: key)
+    let log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
+    try self.init(log, at: min(signed.length, log.length), isBehind: isBehind) { name in
+      try member.current { try $0.view.get(name) }
+    }
   }
 
   /// - Parameter peers: others that may have a newer state than the node of `link`.

@@ -1,3 +1,4 @@
+import Autobase
 package import ByteCoding
 import Corestore
 import Glibc
@@ -29,6 +30,15 @@ package struct StoreMember {
     do { store = try location.open(isReadOnly: true) } catch StoreError.missing { return nil }
     guard try RegistryNode.baseKey(in: store) != nil else { return nil }
     (node, directory) = (try RegistryNode(store), try location.resolve().path)
+  }
+
+  /// Reads the newest state, signed or not. The running node deletes what is unsigned as it goes on, so `body` must not
+  /// keep any of that.
+  package func current<R>(_ body: (RegistryNode) throws -> R) throws -> R {
+    try node.store.read {
+      try node.base.reload()
+      return try body(node)
+    }
   }
 
   package var isRunning: Bool { NodeLock.holder(directory: directory) != nil }

@@ -24,14 +24,15 @@ package struct Pins {
     // In a writable store, opening the registry would run it.
     var options = StoreOptions()
     options.isReadOnly = true
-    let node = try RegistryNode(Corestore(directory: directory, options: options))
-    let notes = ModelNotes(node.records.bee)
+    let reader = try Corestore(directory: directory, options: options)
     do {
-      let found = try node.store.read { try notes.versions(pinning: log.key) }
-      isHolder = try found.contains {
-        try notes.standing($0.name, $0.id)?.holders.contains { $0 == node.localKey } == true
+      (versions, isHolder) = try reader.read {
+        let node = try RegistryNode(reader)
+        let notes = ModelNotes(node.records.bee)
+        let found = try notes.versions(pinning: log.key)
+        let holders = try found.flatMap { try notes.standing($0.name, $0.id)?.holders ?? [] }
+        return (found, holders.contains { $0 == node.localKey })
       }
-      versions = found
     } catch LogError.blockNotAvailable {
       throw ToolError(
         .temporary, "the node is still fetching the registry, and cannot tell yet what its versions need",

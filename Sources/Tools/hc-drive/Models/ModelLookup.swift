@@ -44,7 +44,7 @@ struct ModelLookup {
         .negative, "the store holds no registry in which to look up \(text)",
         hints: ["--store names another store", "--peer KEY@ADDRESS asks a node of the registry"])
     }
-    if case let other = try member.node.records.definition(), !other.isRegistry {
+    if case let other = try member.current({ try $0.records.definition() }), !other.isRegistry {
       if let asked { return try ask(asked) }
       throw noRegistry("the store holds the database \(other.name)")
     }

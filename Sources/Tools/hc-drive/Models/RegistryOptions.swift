@@ -36,7 +36,7 @@ struct RegistryOptions: ParsableArguments {
         .usage, "no node of a registry is named, and the store holds none",
         hint: "use --server KEY@ADDRESS or HYPERTOOLS_SERVER, or --store with the store of a node")
     }
-    guard case let definition = try member.node.records.definition(), !definition.isRegistry else {
+    guard case let definition = try member.current({ try $0.records.definition() }), !definition.isRegistry else {
       return RegistryAccess(.store(member), options: try peers.forLinks(), member: member)
     }
     throw ToolError(.negative, "the store holds the database \(definition.name), which is no registry")

@@ -46,7 +46,7 @@ final class GraphPainter: @unchecked Sendable {
   private static func drawing(of directory: String, _ names: [Fixed32: String]) -> HTTPResponse {
     do {
       let store = try Corestore(directory: directory, options: StoreOptions(isReadOnly: true))
-      return NodeGraph.response(try RegistryNode(store), names: names)
+      return try store.read { NodeGraph.response(try RegistryNode(store), names: names) }
     } catch {
       return Router.refusal(.unavailable, code: RegistryFailure.storeError, "\(error)")
     }
