@@ -226,7 +226,7 @@ let package = Package(
       ]),
     library(
       "Tools/Shared/ViewToolKit",
-      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit"]),
+      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit", argumentParser]),
     library(
       "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
     library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),
@@ -286,7 +286,7 @@ let package = Package(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", deque,
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "ViewToolKit", deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.

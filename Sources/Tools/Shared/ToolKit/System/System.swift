@@ -70,14 +70,16 @@ package enum System {
   }
 
   /// The value of an environment variable; an empty one counts as not set.
-  static func environment(_ name: String) -> String? {
+  package static func environment(_ name: String) -> String? {
     guard let value = getenv(name), value.pointee != 0 else { return nil }
     return String(cString: value)
   }
 
   /// The folder that an XDG base directory variable names. A relative path counts as not set, as the XDG specification
   /// demands: it would name another folder in each working directory.
-  static func baseFolder(_ name: String) -> String? { environment(name).flatMap { $0.hasPrefix("/") ? $0 : nil } }
+  package static func baseFolder(_ name: String) -> String? {
+    environment(name).flatMap { $0.hasPrefix("/") ? $0 : nil }
+  }
 
   static var monotonicMilliseconds: Int64 {
     var time = timespec()
