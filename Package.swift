@@ -286,7 +286,7 @@ let package = Package(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "ViewToolKit", deque,
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.

@@ -156,6 +156,32 @@ import Testing
     #expect(story["ann"].systemKey == story["cat"].systemKey && story["bob"].systemKey == story["cat"].systemKey)
   }
 
+  /// The logs arrive while the state is being fetched, and lead further than it.
+  @Test func nodeThatOvertakesItsTargetDoesNotGoBack() throws {
+    let story = try Story("ann")
+    try story.joins("bob", "ann", asIndexer: false)
+    try story.writes("ann", 20)
+    story.cluster.blockBudget = 0
+    for _ in 0..<2 { try story.cluster.turn(1, from: [0]) }
+    #expect(story["bob"].isFastForwarding)
+    story.cluster.blockBudget = nil
+    try story.writes("ann", 20)
+    let (source, copy) = (
+      try story.store("ann").get(key: story["ann"].key), try story.store("bob").get(key: story["ann"].key)
+    )
+    try copy.apply(
+      source.proof(for: ProofRequest(upgrade: .init(start: copy.length, length: source.length - copy.length))))
+    for index in 0..<source.length where try !copy.has(index) {
+      try copy.apply(
+        source.proof(for: ProofRequest(block: .init(index: index, nodes: copy.missingNodes(block: index)))))
+    }
+    try story["bob"].advance()
+    let count = story["bob"].fastForwardCount
+    try story.meet("ann", "bob")
+    #expect(story["bob"].fastForwardCount == count)
+    try story.expectAgreement("ann", "bob")
+  }
+
   /// The thief continues the founder's log from the time when it was the only indexer, and outdoes the members by far.
   private func theft() throws -> Story {
     let story = try Story("ann")

@@ -48,6 +48,14 @@ package struct SignedState {
     (info.encryptionLength, head.length) > (other.info.encryptionLength, other.head.length)
   }
 
+  /// Whether the system core is made for a base. That tells a mistake, and is no proof.
+  package func isOf(_ base: Fixed32) -> Bool {
+    let name = ViewIdentity(baseKey: base).namespace(SystemView.name, entropy: info.entropy ?? CoreNamespace.signer)
+    // With other indexers in the last block, the entropy is that of the next core.
+    return head.manifest.signers.first?.namespace == name
+      || info.entropy != nil && info.indexers.map(\.key) != head.manifest.signerLogs
+  }
+
   /// The key of a view that is still empty, which the state does not list.
   package func keyOfEmptyView(_ name: String, in base: Fixed32) -> Fixed32 {
     let signers = head.manifest.signers.map { Manifest(publicKey: $0.publicKey) }

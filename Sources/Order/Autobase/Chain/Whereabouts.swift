@@ -125,7 +125,7 @@ extension Autobase {
   }
 
   /// Makes the base trust nothing but a system core and what follows it, until it has moved there. The store remembers that.
-  package func setCheckpoint(_ core: Fixed32) throws { try whereabouts.setCheckpoint(core) }
+  package func setCheckpoint(_ core: Fixed32) throws { try whereabouts.setCheckpoint(core == systemKey ? nil : core) }
 
   /// Whether all signed blocks of all views are stored.
   package var isWhole: Bool { allViews.allSatisfy { $0.storage.missingRange == nil } }

@@ -1,5 +1,6 @@
 public import ByteCoding
 import Hypercore
+import HypercoreCrypto
 
 /// When a base looks for a better state, and which one it is fetching. The rule is at ``FastForward``.
 struct FastForwardState {
@@ -55,13 +56,16 @@ extension Autobase {
   /// What the running fast-forward waits for, as text for people; nil if none is running.
   public var fastForwardWait: String? {
     guard isFastForwarding, case let state = fastForwardState else { return nil }
-    let target =
-      state.running?.length.map { " to system length \($0)" }
-      ?? state.checkpoint.map { " to the checkpoint \($0.description.prefix(8))" }
+    let name =
+      state.running?.length.map { "a fast-forward to system length \($0)" } ?? state.checkpoint.map(Self.wait)
     let rest = state.running.map { $0.rest.values.reduce(0) { $0 + $1.count } }.flatMap { $0 > 0 ? $0 : nil }
     let wait = state.running.map { $0.needs.wait ?? $0.signatures.wait } ?? state.needs.wait
-    return "a fast-forward\(target ?? "")"
+    return (name ?? "a fast-forward")
       + ((wait ?? rest.map { "\($0) more blocks of the views" }).map { ", which needs \($0)" } ?? "")
+  }
+
+  static func wait(forCheckpoint core: Fixed32) -> String {
+    "a fast-forward to the checkpoint \(KeyIdentifier.encode(core))"
   }
 
   /// When to call ``fastForward(now:)`` even if nothing has happened.
@@ -105,6 +109,9 @@ extension Autobase {
   @discardableResult
   public func fastForward(now: UInt64) throws -> Bool {
     guard mayFastForward else { return false }
+    if fastForwardState.running?.isOutdated(for: self) == true {
+      (fastForwardState.running, fastForwardState.surveyed) = (nil, nil)
+    }
     if fastForwardState.running == nil, let next = try choose(now) {
       // The head of the own core is about to grow beyond what the base can offer.
       if next.id.core == systemKey { try whereabouts.keep(storage.read(whereabouts.state)) }
@@ -130,6 +137,9 @@ extension Autobase {
 
   /// After a failure, memory may hold what was never stored. Blocks may be missing to mend that, which only a move brings.
   func refreshIfStale() throws { if lifeCycle == .stale { do { try refresh() } catch LogError.blockNotAvailable {} } }
+
+  /// The length that a signed state on the same line must exceed. One that is final here, but lacks its signatures, does.
+  var reachedLength: UInt64 { max(signedLength + 1, indexedLength) - 1 }
 
   /// Whether nothing is applied yet. The founder itself may have lost its database.
   var isFresh: Bool { info.members == 0 && (ownLog?.key != key || isRecovering) }
@@ -170,6 +180,7 @@ extension Autobase {
     guard let best = due.max(by: { $1.standing.beats($0.standing) }) else { return nil }
     var next = FastForward(best.id, best.state, awaited: min(best.standing.length, prompt), self, now: now)
     if best.standing.activeCount > 0, whereabouts.isOfferedWhole[best.id.core] == false { next.staysWhole = false }
+    if survey.checkpoint == nil { next.origin = (systemKey, !best.isApart) }
     return next
   }
 

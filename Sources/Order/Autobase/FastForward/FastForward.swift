@@ -37,6 +37,8 @@ struct FastForward {
   /// The length of the head to wait for, and the least that is worth a move.
   private let (awaited, worthwhile): (UInt64, UInt64)
   var staysWhole: Bool
+  /// The core on which the base has chosen the state, and whether its own ordering may get there first.
+  var origin: (core: Fixed32, isOnTheWay: Bool)?
 
   enum Outcome { case waits, ready, failed }
 
@@ -45,6 +47,12 @@ struct FastForward {
     (self.id, self.state, length, self.awaited, self.worthwhile) = (id, state, state?.length, awaited, worthwhile)
     staysWhole = base.options.downloadsViews && base.ownLog?.length ?? 0 > 0 && base.info.members > 0 && base.isWhole
     deadline = now + Self.patienceMilliseconds
+  }
+
+  /// Whether the base has gone on since, so that the state may no longer be better than its own.
+  func isOutdated(for base: Autobase) -> Bool {
+    guard let origin else { return false }
+    return origin.core != base.systemKey || origin.isOnTheWay && length ?? .max <= base.reachedLength
   }
 
   mutating func step(_ base: Autobase, now: UInt64) throws -> Outcome {

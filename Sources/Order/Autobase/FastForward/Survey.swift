@@ -115,9 +115,8 @@ struct Survey {
     let theirs = Standing(
       replacements: replacements, length: max(length, isOwn && state == nil ? base.announcedLength : 0),
       signerCount: core.signers.count, activeCount: try active(on: core).count { try isRemoved($0) != true })
-    // A state that is final here, but lacks its signatures, counts as behind.
     var ours = Standing(
-      replacements: ownReplacements, length: max(base.signedLength + 1, base.indexedLength) - 1,
+      replacements: ownReplacements, length: base.reachedLength,
       signerCount: own.signers.count, activeCount: active(on: own).count)
     if ours.isGreater(than: theirs), ours.activeCount > 0, theirs.hasMajority, checkpoint == nil {
       var needs = NeededBlocks()

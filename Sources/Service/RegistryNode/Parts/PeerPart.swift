@@ -146,6 +146,8 @@ final class PeerPart {
   }
 
   private func replicate(_ core: WantedCore) throws {
+    // Peers ask back for what this node has only looked at, which is nothing to report.
+    if core.role == .fastForward { refused.insert(core.key) }
     let known = replicator.core(discoveryKey(of: core.key))
     let log = try known?.log ?? node.store.get(key: core.key)
     let replication = replicator.activate(log, policy: core.download.policy)

@@ -124,12 +124,14 @@ final class Informants: @unchecked Sendable {
         outcome = Result {
           var logs = Optional(WriterLogs(store))
           let (result, isFinal) = try body(&logs)
-          let missing = isFinal ? [:] : logs?.missing ?? [:]
+          var missing = isFinal ? [:] : logs?.missing ?? [:]
           for (key, blocks) in missing {
             let log = try replicator.core(discoveryKey(of: key))?.log ?? store.get(key: key)
             replicator.activate(log, policy: blocks.isEmpty ? .head : .ranges(blocks.sorted(by: >).map { $0..<$0 + 1 }))
           }
           replicator.flush()
+          // A peer closes the channel of a log that it lacks.
+          missing = missing.filter { replicator.core(discoveryKey(of: $0.key))?.status.peers.isEmpty == false }
           return (result, missing)
         }
         done.signal()

@@ -6,6 +6,7 @@ import HypercoreCrypto
 import Registry
 package import RegistryNode
 import ToolKit
+package import TransportToolKit
 
 /// A signed view as far as one question needs it, with all that ties it to the key of its registry (docs/formats/chain.md).
 package struct ProofFile {
@@ -74,7 +75,9 @@ package struct ProofFile {
       view?.length ?? 0 >= state.info.views.first?.length ?? 0
     else { throw ToolError(.integrity, "\(path) is damaged, or was changed") }
     let anchor = options.system.map { Anchor.checkpoint($0.key) } ?? .base(base)
-    guard try anchor.trail(offer.checkedLinks, [state.head], &none)[state.head.key] != nil else {
+    guard try anchor.trail(offer.checkedLinks, [state.head], &none)[state.head.key] != nil,
+      options.system == nil || state.isOf(base)
+    else {
       throw ToolError(
         .integrity, "\(path) is no proof for the registry \(KeyIdentifier.encode(base))",
         hint: "it may be one for another registry, be damaged, or need the --system with which it was made")

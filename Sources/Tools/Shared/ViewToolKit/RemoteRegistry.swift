@@ -59,6 +59,9 @@ package final class RemoteRegistry {
   private var informants: Informants?
   private var sparse: SparseView?
   private var seen: SeenState?
+  /// Whether a node has proved or offered a state, so that it may have a better one in a moment.
+  private var isAnswered = false
+  private var hasWarned = false
 
   package init(_ name: Name, _ options: Options, on loop: TransportLoop? = nil) throws {
     (self.name, self.options, self.loop) = (name, options, try loop ?? .forTool())
@@ -102,13 +105,14 @@ package final class RemoteRegistry {
       let isLast = TransportLoop.now >= end
       do {
         var found = try ask()
+        isAnswered = true
         goal = min(goal, options.awaitsSignatures ? found.unsignedLength : 0)
         found.isBehind = found.view.length < goal
         if let seen, !options.isPast, seen.view == found.view.key, seen.length > found.view.length {
           throw seen.refusal(key, found: "\(found.view.length) blocks of the view, not \(seen.length)")
         }
         if !found.isBehind || isLast { return found }
-      } catch let error as ToolError where error.status == .temporary && informants != nil && !isLast {}
+      } catch let error as ToolError where error.status == .temporary && informants != nil && isAnswered && !isLast {}
       usleep(20_000)
     }
   }
@@ -133,19 +137,29 @@ package final class RemoteRegistry {
       disconnect()
       throw error
     }
+    isAnswered = answers.contains { $0.reply != nil }
     let links = answers.flatMap { $0.reply?.offer.checkedLinks ?? [] }
     let offered = answers.map { $0.reply.flatMap { try? Excerpt(decoding: $0.offer.state) }.flatMap(SignedState.init) }
     let (states, start) = (offered.compactMap(\.self), options.isPast ? anchor : seen?.core.map(Anchor.core) ?? anchor)
+    var isUnsure = false
     func best(_ logs: inout WriterLogs?) throws -> (result: SignedState?, isFinal: Bool) {
       let trail = try start.trail(links, states.map(\.head), &logs)
       // A node that says where it is also serves the cores that it has left.
       let heads =
         states.isEmpty ? try trail.ends.compactMap { try logs?.head(of: $0.key) }.compactMap(SignedState.init) : states
       let best = heads.filter { trail[$0.head.key] != nil }.max { $1.isLater(than: $0) }
+      let signers = best?.head.manifest.signerLogs ?? []
+      isUnsure = states.isEmpty && 2 * signers.count { logs?.missing[$0] == nil } <= signers.count
       return (best, best != nil && !states.isEmpty)
     }
     var none: WriterLogs?
     guard let state = try best(&none).result ?? nodes.read(best) else { throw try unproven(states, links) }
+    if case .base(let key, _?) = name, !state.isOf(key) {
+      throw ToolError(.integrity, "the core of --system belongs to another registry than \(KeyIdentifier.encode(key))")
+    }
+    if isUnsure, !exchange(&hasWarned, with: true) {
+      Messages.warning("the nodes lack the logs of most indexers: if these have changed, the state is old")
+    }
     guard state.info.views.count <= 1 else {
       throw ToolError(
         .usage,
@@ -238,4 +252,8 @@ package final class RemoteRegistry {
     if case .checkpoint(let key) = anchor { return found.links.filter { $0.key == key }.prefix(1) + links }
     return links
   }
+}
+
+extension BaseOptions {
+  package var name: RemoteRegistry.Name? { base.map { .base($0.key, checkpoint: system?.key) } }
 }

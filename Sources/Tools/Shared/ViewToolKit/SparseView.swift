@@ -23,6 +23,8 @@ package final class SparseView: @unchecked Sendable {
   private let timeoutMilliseconds: Int64
   private let hasOneNamedPeer: Bool
   private let isVerbose: Bool
+  /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
+  package private(set) var doubt: (manifest: Manifest, hints: [String])?
 
   // The following properties belong to the event loop.
   private var store: Corestore?
@@ -75,7 +77,7 @@ package final class SparseView: @unchecked Sendable {
         + withStatus(answers).compactMap { $0.hint(key) })
   }
 
-  /// Refuses a view that has ended or is older than it was, and warns of one that may have ended.
+  /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
   private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
     guard let manifest = try manifest(), ViewIdentity.isOfView(manifest) else { return }
     let seen = try SeenState.read(key)
@@ -93,9 +95,7 @@ package final class SparseView: @unchecked Sendable {
     }
     if length > seen?.length ?? 0 { SeenState(view: key, length: length).write(key) }
     guard !answers.contains(where: { $0.confirms(key) }) else { return }
-    Messages.warning(
-      "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old")
-    for hint in answers.compactMap({ $0.hint(key) }) { Messages.hint(hint) }
+    doubt = (manifest, answers.compactMap { $0.hint(key) })
   }
 
   /// Waits until a peer has sent a head of at least this length.

@@ -3,6 +3,7 @@ import Hypercore
 import Hyperdrive
 import ModelToolKit
 import ToolKit
+import TransportToolKit
 import ViewToolKit
 
 struct VerifyCommand: ParsableCommand {

@@ -47,6 +47,11 @@ final class OpenView {
       source = .peers(view)
       return
     }
+    if options.registry?.system != nil {
+      throw ToolError(
+        .usage, "--system is for reading from other nodes",
+        hint: "`registry-admin init --system` gives it to this store")
+    }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {
       let log = try reference.find(in: store)

@@ -5,7 +5,7 @@ import Hypercore
 import Registry
 import StoreToolKit
 import ToolKit
-import ViewToolKit
+import TransportToolKit
 
 /// The encryption of a view in an encrypted base: `--encryption-key`, `--base`, `--view-name`.
 struct EncryptionOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import StoreToolKit
-import ViewToolKit
+import TransportToolKit
 
 struct ViewOptions: ParsableArguments {
   @Option(

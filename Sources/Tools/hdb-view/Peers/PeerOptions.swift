@@ -36,10 +36,10 @@ struct Fetching {
   var isVerbose = false
 
   /// - Parameter location: keeps the fetched blocks, if the user has named a store.
-  func options(_ location: StoreLocation, isPast: Bool) throws -> RemoteRegistry.Options {
+  func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
     var options = RemoteRegistry.Options(
       nodes.peers, nodes.dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
-    options.directory = location.isNamed ? try location.resolve().path : nil
+    options.directory = location?.isNamed == true ? try location?.resolve().path : nil
     (options.isVerbose, options.isPast) = (isVerbose, isPast)
     return options
   }

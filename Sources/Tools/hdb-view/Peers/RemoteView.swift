@@ -39,7 +39,7 @@ final class RemoteView {
     let stored = peers.isEmpty ? (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing : .nothing
     options = try fetching.options(location, isPast: isPast)
     if let name = named.registry?.name {
-      if stored == .base, named.registry?.system == nil { return nil }
+      if stored == .base, try named.registry?.system == nil || dht.nodes().isEmpty { return nil }
       guard try !peers.isEmpty || !dht.nodes().isEmpty else {
         throw ToolError(
           .usage, "no node of the registry is named, and the store does not hold it",
@@ -60,11 +60,20 @@ final class RemoteView {
 
   private static func way(to key: Fixed32, _ options: RemoteRegistry.Options) throws -> Way {
     do {
-      return .named(
-        try SparseView(
-          key: key, peers: options.servers, dht: options.dht, directory: options.directory,
-          timeoutMilliseconds: Int64(clamping: options.timeoutMilliseconds), isVerbose: options.isVerbose,
-          mayHaveEnded: options.isPast))
+      let view = try SparseView(
+        key: key, peers: options.servers, dht: options.dht, directory: options.directory,
+        timeoutMilliseconds: Int64(clamping: options.timeoutMilliseconds), isVerbose: options.isVerbose,
+        mayHaveEnded: options.isPast)
+      guard let (manifest, hints) = view.doubt else { return .named(view) }
+      // Nodes of other programs do not say, but their logs do. A mirror has none.
+      if let registry = try? RemoteRegistry(.formerView(manifest), options), (try? registry.find()) != nil {
+        return .proven(registry)
+      }
+      Messages.warning(
+        "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old"
+      )
+      for hint in hints { Messages.hint(hint) }
+      return .named(view)
     } catch let replaced as ReplacedView {
       guard let manifest = replaced.manifest else { throw replaced }
       return .proven(try RemoteRegistry(.formerView(manifest), options))
@@ -118,7 +127,7 @@ final class RemoteView {
     let span = Int64(min(milliseconds, 1_000))
     guard let view else { return _ = usleep(UInt32(span) * 1_000) }
     guard try !view.hasGrown(to: length + 1, within: span), case .named(let old) = way else { return }
-    guard let manifest = try old.manifest(), ViewIdentity.isOfView(manifest) else { return }
+    guard old.doubt == nil, let manifest = try old.manifest(), ViewIdentity.isOfView(manifest) else { return }
     way = .proven(try RemoteRegistry(.formerView(manifest), options))
   }
 

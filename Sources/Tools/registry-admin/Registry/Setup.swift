@@ -35,7 +35,7 @@ struct Setup {
     let schema = standing.schema
     if let description, let definition { try compare(definition, of: description, with: schema.definition) }
     let keys = try Keys(node)
-    if let checkpoint, checkpoint != keys.system {
+    if let checkpoint {
       guard ![keys.base, keys.view, keys.local, keys.server].contains(checkpoint) else {
         throw ToolError(
           .usage, "--system needs the key of a system core",

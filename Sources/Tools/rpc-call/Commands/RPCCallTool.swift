@@ -7,7 +7,6 @@ import JSON
 import ToolKit
 import Transport
 import TransportToolKit
-import ViewToolKit
 
 /// `rpc-call(1)`: calls one method on one of several servers.
 @main
@@ -181,9 +180,8 @@ struct RPCCallTool: ToolCommand {
       guard let timeout, timeout.milliseconds > 0 else { throw settings.noTime(text) }
     }
     let keyPair = try identity.map(KeyFile.read) ?? .random()
-    if let name = registry.name {
-      let options = RemoteRegistry.Options(servers, dht, timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000))
-      servers = try RemoteRegistry(name, options, on: TransportLoop.main).servers()
+    if registry.base != nil {
+      servers = try NodeSearch.run(registry, servers, dht, timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
     }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
     return CallSettings(

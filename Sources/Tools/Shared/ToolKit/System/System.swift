@@ -81,6 +81,14 @@ package enum System {
     environment(name).flatMap { $0.hasPrefix("/") ? $0 : nil }
   }
 
+  /// The path of a program in the same folder as this one; nil when there is none.
+  package static func sibling(_ name: String) -> String? {
+    guard let own = realpath("/proc/self/exe", nil) else { return nil }
+    defer { free(own) }
+    let candidate = FilePlace.folder(of: String(cString: own)) + "/" + name
+    return access(candidate, X_OK) == 0 ? candidate : nil
+  }
+
   static var monotonicMilliseconds: Int64 {
     var time = timespec()
     clock_gettime(CLOCK_MONOTONIC, &time)
