@@ -30,8 +30,7 @@ extension Autobase {
       heads: linearizer.currentHeads, views: allViews.map { status(of: $0) },
       writers: try readers.all.map { try status(of: $0) }, votes: votes, polls: openPolls(),
       tipLength: linearizer.tipNodes.count,
-      wait: wait(),
-      obstacle: try obstacle ?? whereabouts.checkpoint().map { .fastForwarding(Self.wait(forCheckpoint: $0)) })
+      wait: wait(), obstacle: obstacle)
   }
 
   /// The record of a writer; nil if there is none, or if it is not stored after a fast-forward. A status request is

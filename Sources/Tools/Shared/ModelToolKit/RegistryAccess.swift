@@ -3,7 +3,6 @@ import ByteCoding
 import Registry
 package import RegistryNode
 import ToolKit
-package import ViewToolKit
 
 /// Reads the registry and calls it, in the same place.
 package final class RegistryAccess {
@@ -15,17 +14,14 @@ package final class RegistryAccess {
   package let place: Place
   private let options: NodeLink.Options
   private let member: StoreMember?
-  private let proven: RemoteRegistry?
   private var ownLink: NodeLink?
 
-  /// - Parameter proven: where to read, if the user has named the registry by its key.
-  package init(_ place: Place, options: NodeLink.Options, member: StoreMember?, proven: RemoteRegistry? = nil) {
-    (self.place, self.options, self.member, self.proven) = (place, options, member, proven)
+  package init(_ place: Place, options: NodeLink.Options, member: StoreMember?) {
+    (self.place, self.options, self.member) = (place, options, member)
   }
 
   package func read() throws -> SignedRegistry {
-    if let proven { return try SignedRegistry(proven, proven.find()) }
-    return switch place {
+    switch place {
     case .store(let member): try SignedRegistry(member, view: options.view)
     case .remote(let link): try SignedRegistry(link, beside: link.servers)
     }

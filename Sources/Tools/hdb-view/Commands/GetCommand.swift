@@ -2,7 +2,6 @@ import ArgumentParser
 import CompactEncoding
 import HyperDB
 import ToolKit
-import ViewToolKit
 
 struct GetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(commandName: "get", abstract: "Print the record with a key.")
@@ -11,7 +10,6 @@ struct GetCommand: ParsableCommand {
   @OptionGroup var view: ViewOptions
   @OptionGroup var peers: PeerOptions
   @OptionGroup var version: VersionOptions
-  @OptionGroup var proof: ProofOptions
   @OptionGroup var options: OutputOptions
 
   @Option(
@@ -32,8 +30,7 @@ struct GetCommand: ParsableCommand {
   }
 
   func run() throws {
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true, proof: proof.source)
-    let made = try proof.target.map { (path: $0, file: try opened.beginProof()) }
+    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try specification.collection(named: collection)
@@ -43,7 +40,6 @@ struct GetCommand: ParsableCommand {
       return nil
     }
     opened.end()
-    if let made { try made.file.write(to: made.path) }
     guard let found else {
       throw ToolError(.negative, "there is no \(entry.definition.name) \(name ?? key.joined(separator: " "))")
     }
