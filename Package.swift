@@ -226,7 +226,7 @@ let package = Package(
       ]),
     library(
       "Tools/Shared/ViewToolKit",
-      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit"]),
+      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit", argumentParser]),
     library(
       "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
     library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),

@@ -91,11 +91,10 @@ import HypercoreCrypto
 /// A base that is at least 16 system blocks behind the signed state does not apply all nodes up to there. It
 /// fetches the signed heads of the system core and of the views, the info, the records of indexers and heads, and
 /// the last block of every core, then moves its views there in one transaction (``Autobase/fastForward(now:)``). In
-/// the same way a base follows a quorum of the known signers to a new system core, and a base that knows only its
-/// key finds the system core through the bootstrap writer's newest block. Blocks of views that were not computed
-/// locally are fetched afterwards; until they are stored, ``Autobase/advance()`` may have to wait for one that
-/// `apply` reads. ``Autobase/orderHistory(keptBytes:)`` also begins after such a state if older nodes are not
-/// stored.
+/// the same way it reaches a later system core, and the first one if it knows only its key (docs/formats/chain.md).
+/// A base that does not write fetches the other blocks of views afterwards; until they are stored,
+/// ``Autobase/advance()`` may have to wait for one that `apply` reads. ``Autobase/orderHistory(keptBytes:)`` also
+/// begins after such a state if older nodes are not stored.
 ///
 /// ## Replacing the indexers by force
 ///
@@ -124,6 +123,7 @@ import HypercoreCrypto
 /// | local log, user data `autobase/recovering` | present while peers must confirm the end of the log |
 /// | local and bootstrap log, user data `autobase/encryption` | the encryption key |
 /// | bootstrap log, user data `autobase/local` | the local writer's key |
+/// | bootstrap log, user data `hypertools/chain`, `/state`, `/checkpoint` | the proof of where the base is, and where it must go |
 /// | view cores, user data `autobase/view` | the view's name |
 ///
 /// Messages, views, boot record and records change in one transaction. After a restart, the nodes of the stored tip
@@ -173,8 +173,7 @@ public final class Autobase {
   /// Set while peers must confirm the end of the local log.
   var recovery: RecoveryWatch?
   var fastForwardState = FastForwardState()
-  /// What is known about the system cores that other members use.
-  var whereabouts = Whereabouts()
+  lazy var whereabouts = Whereabouts(self)
   /// Number of fast-forwards to a state that other indexers signed.
   public internal(set) var fastForwardCount: UInt64 = 0
   /// Values queued for the local log; nil for an ack.

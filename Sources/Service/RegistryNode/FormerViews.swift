@@ -7,11 +7,10 @@ import Registry
 
 /// The keys that the view of a registry had before its indexers changed.
 package enum FormerViews {
-  /// How many of them a node announces in a DHT.
-  private static let maximumCount = 16
-
   /// The newest former keys that a node's store knows.
-  package static func keys(of node: RegistryNode) throws -> [Fixed32] {
+  ///
+  /// - Parameter limit: by default as many as a node announces in a DHT.
+  package static func keys(of node: RegistryNode, limit: Int = 16) throws -> [Fixed32] {
     let (store, present) = (node.store, try node.base.view(RegistryView.name).key)
     return try store.read {
       let keys = try store.cores().map(\.key).filter { key in
@@ -20,7 +19,7 @@ package enum FormerViews {
         return try key != present && log.userData(UserDataKey.view) == Array(RegistryView.name.utf8)
           && log.userData(UserDataKey.referrer) == node.base.key.bytes
       }
-      return Array(keys.suffix(maximumCount))
+      return Array(keys.suffix(limit))
     }
   }
 

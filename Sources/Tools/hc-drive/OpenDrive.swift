@@ -8,6 +8,7 @@ import RegistryNode
 import Replication
 import StoreToolKit
 import ToolKit
+import TransportToolKit
 
 /// A drive in a store, and the peers that have what the store lacks.
 struct OpenDrive {
@@ -38,6 +39,9 @@ struct OpenDrive {
     let reference = options.drive
     var peers = try peers?.completed(for: reference)
     let model = try reference.model(in: options.location, asking: peers)
+    if let nodes = model?.nodes, let named = peers?.peers {
+      peers?.peers = nodes + named.filter { !$0.lacksKey && !nodes.contains($0) }
+    }
     let key = try model?.drive ?? reference.key(in: options.location)
     let pinned = ignoresPin || version != nil ? nil : model?.pinned
     if version != nil, let pinned = model?.pinned {

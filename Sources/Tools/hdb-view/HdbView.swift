@@ -10,6 +10,6 @@ struct HdbView: ToolCommand {
     version: Version.current,
     subcommands: [
       ApplyCommand.self, GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, HistoryCommand.self,
-      DiffCommand.self, WatchCommand.self, SchemaCommand.self, InfoCommand.self,
+      DiffCommand.self, WatchCommand.self, SchemaCommand.self, InfoCommand.self, NodesCommand.self,
     ])
 }

@@ -26,7 +26,7 @@ struct RunCommand: ParsableCommand {
 
   func run() throws {
     let (path, sync) = try location.resolve()
-    let program = Self.sibling("rpc-serve")
+    let program = System.sibling("rpc-serve")
     let arguments =
       ["rpc-serve", "--storage", path, "--sync", sync.rawValue] + (options.json ? ["--json"] : [])
       + Messages.arguments + serverOptions
@@ -48,14 +48,6 @@ struct RunCommand: ParsableCommand {
     guard posix_spawnp(&process, program, nil, nil, words, environ) == 0 else { return }
     while waitpid(process, &status, 0) < 0, errno == EINTR {}
     if status >> 8 != 0 { throw ExitCode(status >> 8) }
-  }
-
-  /// The path of a program in the same folder as this one; nil when there is none.
-  static func sibling(_ name: String) -> String? {
-    let path = Setup.absolute("/proc/self/exe")
-    guard let end = path.lastIndex(of: "/") else { return nil }
-    let candidate = String(path[...end]) + name
-    return access(candidate, X_OK) == 0 ? candidate : nil
   }
 
   static func isOnPath(_ name: String) -> Bool {

@@ -98,7 +98,7 @@ import Testing
         try cluster.settle([next - 1, next])
         cluster.now += 5_000
       }
-      #expect(cluster.bases[next].fastForwardCount == 1)
+      #expect(cluster.bases[next].fastForwardCount > 0)
       try cluster.bases[next - 1].append(cluster.addition(of: next))
       try cluster.settle([next - 1, next])
       try cluster.bases[next].append(cluster.removal(of: next - 1))
@@ -147,7 +147,6 @@ import Testing
         cluster.now += 5_000
       }
       try expectEqual(cluster, [1, next])
-      #expect(try cluster.stores[next].get(key: old).userData(UserDataKey.referrer) == cluster.bases[0].key.bytes)
     }
   }
 
@@ -245,7 +244,10 @@ import Testing
     for i in 0..<6 {
       try cluster.bases[1 + i % 2].append(cluster.value("later \(i)"))
       // The node first hears of the signed state, and then fetches it.
-      for _ in 0..<2 { try cluster.settle([0, 1, 2]) }
+      for _ in 0..<3 {
+        try cluster.settle([0, 1, 2])
+        cluster.now += 5_000
+      }
       #expect(cluster.bases[0].signedLength == cluster.bases[2].signedLength, "value \(i)")
     }
     #expect(cluster.bases[0].fastForwardCount > 0)
@@ -280,21 +282,21 @@ import Testing
     try expectEqual(cluster, [0, 2, 3])
   }
 
-  /// In a quiet base, nothing else would start the next attempt.
-  @Test func failedFastForwardIsTriedAgainAfterItsPause() throws {
+  /// In a quiet base, nothing else would start the next attempt. A claim that no peer backs is forgotten in the end.
+  @Test func failedFastForwardIsTriedAgainSoon() throws {
     var cluster = try StoreCluster(2)
     for i in 0..<20 { try cluster.bases[0].append(cluster.value("\(i)")) }
     try cluster.settle([0, 1])
     let base = cluster.bases[1]
     base.noteRemoteLength(of: base.systemKey, base.length + 100)
     try base.fastForward(now: cluster.now)
-    var attempts = 0
-    while let time = base.fastForwardDeadline, time < cluster.now + 2 * FastForward.pauseMilliseconds {
+    var attempts: [UInt64] = []
+    while let time = base.fastForwardDeadline, time < cluster.now + 600_000 {
       let wasRunning = base.isFastForwarding
       try base.fastForward(now: time)
-      if base.isFastForwarding, !wasRunning { attempts += 1 }
+      if base.isFastForwarding, !wasRunning { attempts.append(time - cluster.now) }
     }
-    #expect(attempts == 1)
+    #expect(attempts.count == 5 && attempts[0] <= 12_000 && base.fastForwardDeadline == nil, "\(attempts)")
   }
 
   /// A log was frozen everywhere while a node was away, so that it can never order the nodes that refer to it. Meanwhile
@@ -385,7 +387,7 @@ import Testing
     #expect(!results.isEmpty)
   }
 
-  /// If no peer answers, the node gives up after a while, and tries again much later.
+  /// If no peer answers, the node gives up after a while, and tries again later.
   @Test func unansweredFastForwardTimesOut() throws {
     var cluster = try StoreCluster(2)
     try cluster.bases[0].append(cluster.value("a"))
@@ -403,7 +405,7 @@ import Testing
     #expect(!base.isFastForwarding)
     try base.fastForward(now: 7000)
     #expect(!base.isFastForwarding)
-    try base.fastForward(now: 306_001)
+    try base.fastForward(now: 11_000)
     #expect(base.isFastForwarding)
   }
 

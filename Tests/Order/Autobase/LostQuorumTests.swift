@@ -27,7 +27,7 @@ import Testing
 
   /// Node `i` replaces the indexers by itself and `others`.
   ///
-  /// - Returns: whether it did; it cannot if blocks of the views that it must restore are missing.
+  /// - Returns: whether it did; it cannot if blocks of the views are missing, or if its own vote changes the indexers.
   @discardableResult
   private func recover(_ cluster: StoreCluster, _ i: Int, with others: [Int] = []) throws -> Bool {
     let base = cluster.bases[i]
@@ -39,9 +39,7 @@ import Testing
       ]
     ]
     try base.append(Array(operation.text().utf8))
-    let isDone = base.info.indexers.map(\.key) == keys
-    #expect(isDone || base.fastForwardCount > 0)
-    return isDone
+    return base.info.indexers.map(\.key) == keys
   }
 
   /// Lets nodes exchange everything, and compare their system cores.
@@ -49,6 +47,7 @@ import Testing
     for _ in 0..<8 {
       try cluster.settle(nodes)
       cluster.now += 150_000
+      for i in nodes { try cluster.bases[i].acknowledge(isStalled: true) }
     }
     try cluster.settle(nodes)
   }
@@ -154,8 +153,8 @@ import Testing
     try expectEqual(cluster, [0, 1, 2])
   }
 
-  /// The others were up, and have replaced the node that thought them lost. It follows them, and its entries from that
-  /// time count as soon as it is a writer again.
+  /// The others were up, and have replaced the node that thought them lost. It follows them. Its return as a writer
+  /// does not bring back the line that it has left, which would undo what they have signed.
   @Test func replacedNodeFollowsTheOthers() throws {
     var cluster = try cluster()
     try cluster.add(seed: 9)
@@ -170,11 +169,13 @@ import Testing
     try meet(&cluster, [0, 1, 2, 3])
     try expectEqual(cluster, [0, 1, 2, 3])
     #expect(cluster.bases[0].activeIndexerCount == 3 && !cluster.bases[0].isWritable)
+    let signed = try cluster.bases[1].view("view").blocks()
     try cluster.bases[1].append(cluster.addition(of: 0))
     try meet(&cluster, [0, 1, 2, 3])
     try expectEqual(cluster, [0, 1, 2, 3])
     #expect(cluster.bases[0].isIndexer)
-    #expect(try values(cluster, 1).isSuperset(of: ["open", "after", "elsewhere"].map { cluster.value($0) }))
+    #expect(try cluster.bases[0].view("view").blocks() == signed && signed.contains(cluster.value("elsewhere")))
+    #expect(cluster.bases[0].encryption.length == 0)
   }
 
   /// A change of the indexers was final only at a node that was then lost.
@@ -211,11 +212,12 @@ import Testing
   }
 
   /// Separate groups replace indexers any number of times; in the end there is one history with all entries.
-  @Test(arguments: 1...(isLong ? 300 : 12) as ClosedRange<UInt64>)
-  func allReplacementsEndInOneHistory(seed: UInt64) throws {
+  @Test(arguments: 1...(isLong ? 300 : 12) as ClosedRange<UInt64>, [false, true])
+  func allReplacementsEndInOneHistory(seed: UInt64, withOffers: Bool) throws {
     var generator = SeededGenerator(seed: seed)
     let count = Int.random(in: 2...5, using: &generator)
     var cluster = try cluster(count)
+    (cluster.makesOffers, cluster.pace) = (withOffers, 300)
     var written = Set((0..<count).map { cluster.value("first \($0)") })
     for base in cluster.bases { (base.application as? RecordedApplication)?.ignoresRefusals = true }
     for round in 0..<Int.random(in: 1...4, using: &generator) {
@@ -223,7 +225,7 @@ import Testing
       var parts: [[Int]] = [[], [], []]
       for i in cluster.bases.indices { parts[Int.random(in: 0..<3, using: &generator)].append(i) }
       for part in parts[..<2] where !part.isEmpty {
-        if Bool.random(using: &generator) { try cluster.settle(part) }
+        if Bool.random(using: &generator) { try cluster.settle(part, rounds: 30) }
         let i = part.randomElement(using: &generator) ?? 0
         let base = cluster.bases[i]
         let isLost = !base.info.indexers.isEmpty && base.system.view.signedLength < base.length
@@ -243,7 +245,7 @@ import Testing
           try cluster.bases[j].append(value)
           written.insert(value)
         }
-        if Bool.random(using: &generator) { try cluster.settle(part) }
+        if Bool.random(using: &generator) { try cluster.settle(part, rounds: 30) }
       }
     }
     let all = Array(cluster.bases.indices)

@@ -117,8 +117,9 @@ import Testing
     for _ in 0..<5 { try cluster.turn(1, from: [2]) }
     #expect(reader.readers[key]?.missing?.key == writer.key)
     try reader.fastForward(now: 200_000)
-    #expect(reader.whereabouts.unread.missing[key] != nil)
-    #expect(reader.fastForwardDeadline == 200_000 + Whereabouts.pauseMilliseconds)
+    #expect(reader.fastForwardState.needs.missing[key] != nil)
+    try reader.fastForward(now: 200_001)
+    #expect(reader.fastForwardDeadline != nil)
   }
 
   @Test func applyWaitsForABlock() throws {

@@ -18,6 +18,12 @@ struct StoreCluster {
   /// How long a turn takes.
   var pace: UInt64 = 10
 
+  /// How many more blocks travel before the lines break; nil for any number.
+  var blockBudget: Int?
+
+  /// Whether the nodes tell each other where they are. Those of other programs and of earlier releases do not.
+  var makesOffers = false
+
   var options = Autobase.Options()
   var encryptionKey: Fixed32?
 
@@ -77,7 +83,8 @@ struct StoreCluster {
           guard try !copy.has(index), try source.has(index) else { continue }
           let request = ProofRequest(
             block: .init(index: index, nodes: try copy.missingNodes(block: index)))
-          guard let proof = try proof(source, request) else { continue }
+          guard blockBudget != 0, let proof = try proof(source, request) else { continue }
+          blockBudget? -= 1
           try copy.apply(proof)
           if wanted.role != .writer { downloaded[i] += 1 }
           isNew = true
@@ -87,29 +94,42 @@ struct StoreCluster {
     return isNew
   }
 
-  /// A node's answer; nil when it continued from a signed state and lacks a part of the tree for the proof.
+  /// A node's answer; nil when it continued from a signed state and lacks a part of the tree, or when its head is shorter.
   private func proof(_ source: Hypercore, _ request: ProofRequest) throws -> Proof? {
-    do { return try source.proof(for: request) } catch MerkleError.missingNode { return nil }
+    do { return try source.proof(for: request) } catch is MerkleError { return nil }
   }
 
   /// One round of node `i`: downloads, fast-forwards, advances, acknowledges.
   @discardableResult
   mutating func turn(_ i: Int, from others: [Int], acknowledges: Bool = true) throws -> Bool {
     now += pace
-    var isNew = try download(i, from: others)
-    if try bases[i].fastForward(now: now) { isNew = true }
+    var isNew = false
+    if makesOffers {
+      var company = Company()
+      company.offers = try others.filter { $0 != i }.map { try bases[$0].offer() }
+      company.absent = bases.indices.filter { $0 != i && !others.contains($0) }.compactMap { bases[$0].local?.key }
+      company.hasPlainPeer = false
+      bases[i].hear(company)
+      // Offers arrive before any blocks.
+      if !bases[i].isFastForwarding { isNew = try bases[i].fastForward(now: now) }
+    }
+    let before = bases[i].wantedCores
+    if try download(i, from: others) { isNew = true }
+    if try bases[i].fastForward(now: now) || bases[i].wantedCores != before { isNew = true }
     do { try bases[i].advance() } catch AutobaseError.manifestUnknown { return isNew }
     if acknowledges, bases[i].needsAck(), try bases[i].acknowledge() { isNew = true }
     return isNew
   }
 
   /// Lets the given nodes exchange everything until none has anything new.
-  mutating func settle(_ nodes: [Int]) throws {
-    for _ in 0..<200 {
+  ///
+  /// - Parameter rounds: for nodes that may lack a majority for a change of indexers, and then vote without end.
+  mutating func settle(_ nodes: [Int], rounds: Int? = nil) throws {
+    for _ in 0..<(rounds ?? 200) {
       var isQuiet = true
       for i in nodes { if try turn(i, from: nodes) { isQuiet = false } }
       if isQuiet { return }
     }
-    Issue.record("the nodes never came to rest")
+    if rounds == nil { Issue.record("the nodes never came to rest") }
   }
 }

@@ -65,13 +65,14 @@ public final class Acknowledger {
   /// Postpones the next check after blocks of other writers were stored: more will probably follow.
   public func bump(now: UInt64) { timer.bump(now: now, using: &generator) }
 
-  /// Takes note of changes in the base since the last call. A new indexer appends its first node at once.
+  /// Takes note of changes in the base since the last call. A new indexer appends its first node at once, and so
+  /// does one that has moved to another system core.
   ///
   /// - Returns: whether the local writer appended something.
   @discardableResult
   public func update(now: UInt64) throws -> Bool {
     observe(now)
-    guard base.isPendingIndexer, base.needsAck() else { return false }
+    guard base.isPendingIndexer || base.isMoveUntold, base.needsAck() else { return false }
     let isAppended = try base.acknowledge()
     observe(now)
     return isAppended

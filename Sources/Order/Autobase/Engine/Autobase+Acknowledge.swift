@@ -12,8 +12,10 @@ extension Autobase {
     guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil, !ownLog.hasConflict else {
       return false
     }
+    // After a fast-forward, the writer's own nodes may refer to others that have not arrived again.
+    guard readers[ownLog.key]?.missing == nil else { return false }
     // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
-    if isPendingIndexer { return isWritable }
+    if isPendingIndexer { return isWritable && !awaitsViews }
     if isMoveUntold { return isWritable }
     guard isIndexer, !isFastForwarding else { return false }
     let isChanging = info.indexers.count > linearizer.consensus.indexers.count
@@ -30,11 +32,17 @@ extension Autobase {
     }
   }
 
-  /// Whether the local writer's newest node is from before the base moved to another system core. After a forced
-  /// replacement of the indexers, peers must know which core each member uses: see ``followedSystemCore(_:)``.
-  private var isMoveUntold: Bool {
-    guard encryption.length > 0, !isFastForwarding, let digest = signatures.own.digest else { return false }
-    return digest.value != system.view.key
+  /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.
+  private var awaitsViews: Bool {
+    options.downloadsViews && !isWhole && whereabouts.isOfferedWhole[systemKey] == true
+  }
+
+  /// Whether the local writer's newest node is from before the base moved to another system core. An indexer's next node
+  /// is the link to that core. Where indexers were replaced by force, peers must know which core each member uses.
+  var isMoveUntold: Bool {
+    guard let digest = signatures.own.digest, digest.value != systemKey, !isFastForwarding else { return false }
+    return isIndexer && storage is CorestoreStorage || encryption.length > 0
+      || signatures.own.encryption?.value.length ?? 0 > 0
   }
 
   /// Number of values that are not indexed yet.

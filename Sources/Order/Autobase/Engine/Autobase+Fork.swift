@@ -38,7 +38,7 @@ extension Autobase {
 
   /// Whether a flush ended at this system length and all views can be truncated to it. After a fast-forward,
   /// earlier blocks may not be stored. The base then finds the new core of the other members by itself: see
-  /// ``followedSystemCore(_:)``.
+  /// ``FastForward``.
   private func canRewind(to length: UInt64) -> Bool {
     guard length > 0, length <= system.length, let info = try? system.info(at: length) else { return false }
     let lengths = userViews.map(info.length)

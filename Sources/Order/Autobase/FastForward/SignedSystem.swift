@@ -1,76 +1,56 @@
+import AutobaseOrder
 import ByteCoding
 import Hyperbee
 import Hypercore
 
 /// The system core of a state that indexers signed, read independently of the base's own.
 struct SignedSystem {
-  /// Number of signed blocks, as far as is known here.
+  let core: any ViewStorage
+  /// The number of blocks that are read.
   let length: UInt64
-  /// The blocks of the encryption core it names: one for each forced replacement of the indexers.
-  let replacements: [[UInt8]]
-  private let core: any ViewStorage
-  private let log: DecryptedLog
+  private let bee: Hyperbee
 
-  /// Reads the stored part of a system core; nil while required blocks are missing.
+  /// Nil while the head or the keys of its blocks are missing.
   ///
-  /// - Parameter length: the minimum signed length.
-  /// - Throws: ``AutobaseError/corrupt(_:)`` if it cannot be a system core.
-  init?(_ key: Fixed32, length: UInt64, _ base: Autobase, _ needs: inout NeededBlocks) throws {
-    guard let core = try needs.core(key, length, "the system core", in: base.storage) else { return nil }
+  /// - Parameter length: that of the state; nil for the stored head, if it has at least `least` blocks.
+  init?(_ key: Fixed32, length: UInt64?, least: UInt64 = 1, _ base: Autobase, _ needs: inout NeededBlocks) throws {
+    guard let core = try needs.core(key, length ?? least, "the system core", in: base.storage),
+      let blocks = try Self.replacements(before: core.manifest, base, &needs)
+    else { return nil }
     let keys = BlockKeys(baseKey: base.key, encryptionKey: base.encryptionKey)
-    var blocks: [[UInt8]] = []
-    if core.manifest.version >= 2 {
-      guard let linked = core.manifest.linked?.first else {
-        throw AutobaseError.corrupt("the system core \(key) names no encryption core")
-      }
-      guard let encryption = try needs.core(linked, 1, "the encryption core", in: base.storage) else { return nil }
-      for index in 0..<encryption.signedLog.length {
-        let block = try needs.read(linked, "the encryption core") { try encryption.signedLog.block(at: index) }
-        if let block { blocks.append(block) }
-      }
-      guard needs.isEmpty else { return nil }
-      try keys.update(length: UInt64(blocks.count)) { blocks[Int($0)] }
-    }
-    self.core = core
-    self.length = core.signedLog.length
-    replacements = blocks
-    log = DecryptedLog(core.signedLog, keys.view(SystemView.name, core.manifest))
+    try keys.update(length: UInt64(blocks.count)) { blocks[Int($0)] }
+    (self.core, self.length) = (core, length ?? core.signedLog.length)
+    bee = Hyperbee(DecryptedLog(core.signedLog, keys.view(SystemView.name, core.manifest))).at(self.length)
   }
 
-  func bee(at length: UInt64) -> Hyperbee { Hyperbee(log).at(length) }
-
-  /// The blocks before `length` that name the indexers of this core, in ranges that double in size, the newest range first.
-  /// Earlier blocks of the prologue name indexers that may have been removed since.
-  func ranges(before length: UInt64) -> [Range<UInt64>] {
-    let start = max(core.manifest.prologue?.length ?? 0, 1) - 1
-    var (ranges, end, size): ([Range<UInt64>], UInt64, UInt64) = ([], length, 64)
-    while end > start {
-      let first = end - min(size, end - start)
-      ranges.append(first..<end)
-      (end, size) = (first, size * 2)
+  /// The blocks of the encryption core that a system core names; nil while some are missing.
+  static func replacements(before core: Manifest, _ base: Autobase, _ needs: inout NeededBlocks) throws -> [[UInt8]]? {
+    guard core.version >= 2 else { return [] }
+    guard let linked = core.linked?.first else {
+      throw AutobaseError.corrupt("the system core \(core.key) names no encryption core")
     }
-    return ranges
+    guard let log = try needs.core(linked, 1, "the encryption core", in: base.storage)?.signedLog else { return nil }
+    guard log.length <= 1 << 12 else { throw AutobaseError.corrupt("the encryption core \(linked) is too long") }
+    let blocks = try (0..<log.length).compactMap { index in
+      try needs.read(linked, "the encryption core") { try log.block(at: index) }
+    }
+    return blocks.count == log.length ? blocks : nil
   }
 
-  /// A stored info from the first of the ranges that has one.
-  func storedInfo(in ranges: [Range<UInt64>]) throws -> SystemInfo? {
-    guard let stored = core.signedLog as? Hypercore else { return nil }
-    for range in ranges {
-      // Every node adds an info, so a few blocks are enough.
-      for index in try stored.storedBlockIndexes(in: range, limit: 256).reversed() {
-        if let info = try SystemView.info(at: index + 1, bee(at: index + 1)) { return info }
-      }
+  /// Nil while its block is missing.
+  func info(_ needs: inout NeededBlocks) throws -> SystemInfo? {
+    guard let found = try needs.read(core.key, "the system core", { try SystemView.info(at: length, bee) }) else {
+      return nil
     }
-    return nil
+    guard let found, found.members > 0 else { throw AutobaseError.corrupt("\(core.key) does not end with a state") }
+    return found
   }
 
-  /// Whether a block is the same in the base's own system core, as far as is known here.
-  func shares(_ index: UInt64, with own: View) -> Bool {
-    guard let theirs = try? core.signedLog.block(at: index), let ours = try? own.storage.block(at: index) else {
-      return false
-    }
-    return theirs == ours
+  /// The record of a writer, and the block with it; nil if there is none, or while blocks are missing.
+  @discardableResult
+  func member(_ writer: Fixed32, _ needs: inout NeededBlocks) throws -> (member: Member, index: UInt64)? {
+    let entry = try needs.read(core.key, "the system core") { try bee.get(SystemView.memberKey(writer)) }
+    guard let entry = entry ?? nil, let value = entry.value else { return nil }
+    return (try Member(decoding: value), entry.sequence)
   }
-
-  func treeHash(at length: UInt64) throws -> Fixed32 { try MerkleTree(length: length, fork: 0, from: core).hash }
 }

@@ -18,11 +18,21 @@ extension Autobase {
         key: view.key, role: .view(view.name), download: missing.isEmpty ? .nothing : .head(blocks: missing),
         isActive: true)
     }
-    // A core can be in several lists: its first entry wins.
-    var keys: Set<Fixed32> = []
-    return (fastForwardCores + manifestCores + writerCores + unreadCores + views).filter {
-      keys.insert($0.key).inserted
+    var cores = manifestCores + writerCores + views
+    // What a fast-forward needs, or the search for one, comes before all other blocks of a core.
+    for (key, blocks) in fastForwardState.wanted.sorted(by: { $0.key < $1.key }) {
+      guard let index = cores.firstIndex(where: { $0.key == key }) else {
+        cores.append(WantedCore(key: key, role: .fastForward, download: .head(blocks: blocks), isActive: true))
+        continue
+      }
+      cores[index].isActive = true
+      switch cores[index].download {
+      case .nothing: cores[index].download = .head(blocks: blocks)
+      case .head(let others): cores[index].download = .head(blocks: blocks + others)
+      case .everything: if !blocks.isEmpty { cores[index].download = .head(blocks: blocks + [0..<UInt64(1) << 53]) }
+      }
     }
+    return cores
   }
 
   private var writerCores: [WantedCore] {
@@ -51,37 +61,14 @@ extension Autobase {
     }.map { WantedCore(key: $0, role: .writer, download: .head(blocks: []), isActive: true) }
   }
 
-  /// The logs of writers that are not open, and of which the base must know the newest node.
-  private var unreadCores: [WantedCore] {
-    guard !isFastForwarding else { return [] }
-    return whereabouts.unread.missing.keys.sorted().filter { readers[$0] == nil }.map { key in
-      WantedCore(key: key, role: .writer, download: .head(blocks: unreadBlocks(of: key)), isActive: true)
-    }
-  }
-
-  private func unreadBlocks(of writer: Fixed32) -> [Range<UInt64>] {
-    (whereabouts.unread.missing[writer] ?? []).sorted().map { $0..<$0 + 1 }
-  }
-
-  private var fastForwardCores: [WantedCore] {
-    let running = fastForwardState.running
-    let needs = [running?.needs].compactMap(\.self) + whereabouts.others.compactMap(\.needs)
-    return needs.flatMap { $0.missing.sorted { $0.key < $1.key } }.map { key, blocks in
-      let earlier = key == running?.key ? running?.earlierBlocks ?? [] : []
-      let ranges = blocks.sorted().map { $0..<$0 + 1 } + earlier
-      return WantedCore(key: key, role: .fastForward, download: .head(blocks: ranges), isActive: true)
-    }
-  }
-
   /// All blocks; or, if the writer was opened after a fast-forward, only the blocks after the part that was already
-  /// final. A block that tells where the writer is comes first.
+  /// final.
   private func download(of reader: WriterReader) -> WantedCore.Download {
-    let unread = unreadBlocks(of: reader.key)
     guard let log = (reader.source as? LoggedMessages)?.log, log.contiguousLength < reader.start else {
-      return unread.isEmpty ? .everything : .head(blocks: unread + [0..<UInt64(1) << 53])
+      return .everything
     }
     let signatures = reader.missingBlock.map { [$0..<$0 + 1] } ?? []
-    return .head(blocks: unread + signatures + [reader.start..<UInt64(1) << 53])
+    return .head(blocks: signatures + [reader.start..<UInt64(1) << 53])
   }
 
   private func isWanted(_ reader: WriterReader) -> Bool {

@@ -30,7 +30,8 @@ extension Autobase {
       heads: linearizer.currentHeads, views: allViews.map { status(of: $0) },
       writers: try readers.all.map { try status(of: $0) }, votes: votes, polls: openPolls(),
       tipLength: linearizer.tipNodes.count,
-      wait: wait(), obstacle: obstacle)
+      wait: wait(),
+      obstacle: try obstacle ?? whereabouts.checkpoint().map { .fastForwarding(Self.wait(forCheckpoint: $0)) })
   }
 
   /// The record of a writer; nil if there is none, or if it is not stored after a fast-forward. A status request is

@@ -22,6 +22,7 @@ enum MethodHandler: Sendable {
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
+    StateReply.method: .read { service, _ in try StateReply(service.node).encoded() },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
     "add-writer": writing { (batch, writer: WriterKey) in try batch.addWriter(writer) },
     "add-plain-writer": writing { (batch, writer: WriterKey) in try batch.addPlainWriter(writer) },

@@ -1,3 +1,4 @@
+import Autobase
 public import ByteCoding
 public import HypercoreCrypto
 public import Protomux
@@ -12,7 +13,7 @@ public import Protomux
 /// carries the capability of the registry's key (`SharedCapability`), so that only peers that know the key get cards.
 /// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
-/// moment ago. Only type 1 shows that a node is up.
+/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -49,6 +50,11 @@ public final class CardExchange {
   /// Returns the members. Called only when the table is full.
   var members: () -> Set<Fixed32> = { [] }
   private var knownMembers: Set<Fixed32>?
+  /// Returns the offer of this node; nil while it cannot be made.
+  var makeOffer: () -> Offer? = { nil }
+  /// The offers of the peers, each link in only one of them, and who is not up.
+  private(set) var company = Company()
+  var onCompany: () -> Void = {}
 
   /// - Parameter author: writes the cards of this node; nil for a node that only listens.
   init(registry: Fixed32, author: CardAuthor?, settings: Settings) {
@@ -103,12 +109,14 @@ public final class CardExchange {
     listeningSince = listeningSince ?? now
     if earliestRenewalTime <= now { renew(now) }
     renewalTime = renewalTime ?? now + settings.renewalMilliseconds
+    makeOffer().map(peer.send)
     peer.send(table, now: now)
   }
 
   func closed(_ peer: CardPeer, now: UInt64) {
     peers.removeAll { $0 === peer }
     guard peer.isOpen else { return }
+    defer { noteCompany(now) }
     if let key = peer.remotePublicKey, !isOpen(with: key) {
       table.lost(server: key, now: now)
     }
@@ -185,13 +193,28 @@ public final class CardExchange {
     renewalTime = now + settings.renewalMilliseconds
     knownMembers = nil
     renew(now)
-    for peer in peers { peer.send(table, now: now) }
+    let offer = makeOffer()
+    for peer in peers {
+      offer.map(peer.send)
+      peer.send(table, now: now)
+    }
+    noteCompany(now)
+  }
+
+  func noteCompany(_ now: UInt64) {
+    var (new, links) = (Company(), Set<[UInt8]>())
+    new.offers = peers.compactMap(\.offer)
+    for index in new.offers.indices { new.offers[index].links.removeAll { !links.insert($0).inserted } }
+    new.absent = table.writers.filter { presence(of: $0, now: now) != .up }
+    if exchange(&company, with: new) != new { onCompany() }
   }
 
   // MARK: Asking
 
   /// Whether the peer with this server key has proved that it knows the registry's key.
   func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
+
+  func makesOffers(_ server: Fixed32?) -> Bool { peers.contains { $0.offer != nil && $0.remotePublicKey == server } }
 
   public func presence(of writer: Fixed32, now: UInt64) -> NodePresence {
     if writer == author?.writer { return .up }

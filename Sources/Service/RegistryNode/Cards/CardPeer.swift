@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 import HypercoreCrypto
 public import Protomux
@@ -18,6 +19,9 @@ public final class CardPeer {
   private var known: [Fixed32: UInt64] = [:]
   /// Signatures checked for the other side since the last renewal.
   private var checkedCount = 0
+  /// The newest offer of the other side; nil if it makes none.
+  private(set) var offer: Offer?
+  private var sentOffer: Offer?
 
   init(
     _ exchange: CardExchange, carrier: any MuxCarrier, channel: MuxChannel, remotePublicKey: Fixed32?, expected: Fixed32
@@ -69,6 +73,12 @@ public final class CardPeer {
 
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
+    guard type != .offer else {
+      guard var new = try? Offer(decoding: Array(payload)) else { return }
+      if new.links.isEmpty { new.links = offer?.links ?? [] }
+      offer = new
+      return exchange.noteCompany(now)
+    }
     let cards: [SealedCard]
     do {
       var reader = Reader(payload.span.bytes)
@@ -82,6 +92,15 @@ public final class CardPeer {
         return checkedCount <= exchange.settings.maximumCheckCount
       }
     }
+  }
+
+  func send(_ offer: Offer) {
+    guard isOpen, !isClosed, case let before = Swift.exchange(&sentOffer, with: offer), before != offer else { return }
+    var message = offer
+    if offer.links == before?.links { message.links = [] }
+    // Peers would not take a chain that does not fit into a frame either.
+    try? carrier.mux.send(type: CardMessage.offer.rawValue, on: channel) { $0.value(message) }
+    carrier.setNeedsFlush()
   }
 
   func send(_ table: CardTable, now: UInt64) {
@@ -105,10 +124,12 @@ public final class CardPeer {
   }
 }
 
-/// The types of the channel's messages. Each message is a list of cards.
+/// The types of the channel's messages.
 enum CardMessage: UInt64 {
   /// Cards from an earlier run, or of nodes that were heard of some time ago.
   case remembered = 0
   /// Cards written a moment ago.
   case news = 1
+  /// An `Offer`. One without links keeps those of the one before.
+  case offer = 2
 }

@@ -71,14 +71,20 @@ final class OrderPart {
   ///   It fails for example when a block of a view is missing. The work is then done in separate steps.
   func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) throws {
     let before = hinted
+    node.base.hear(news().company)
     let isDone = together {
       try take()
       try acknowledger.update(now: now)
       if isVoteDue(now) { try acknowledger.run(now: now) }
     }
-    if !isDone {
-      hinted = before
-      try takeOrPass(now)
+    do {
+      if !isDone {
+        hinted = before
+        try take()
+      }
+    } catch  where error is LogError || error is AutobaseError {
+      // What ordering lacks may be nowhere any more. A signed state needs none of it.
+      guard try fastForward(now) else { throw error }
     }
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
@@ -104,19 +110,6 @@ final class OrderPart {
     if !hints.isEmpty { try node.base.hint(hints) }
     try node.base.advance()
     if !hints.isEmpty { hinted = (Set(news.hints), news.announcementCount) }
-  }
-
-  /// If blocks or manifests for ordering are missing, jumps to a signed state that needs none of them: peers that did so
-  /// themselves do not have them either. A jump that has begun also holds back other downloads until it ends.
-  private func takeOrPass(_ now: UInt64) throws {
-    do { try take() } catch {
-      let isMissing =
-        switch error {
-        case LogError.blockNotAvailable, AutobaseError.manifestUnknown: true
-        default: false
-        }
-      guard isMissing, try fastForward(now) else { throw error }
-    }
   }
 
   /// Jumps to a state that a quorum has signed, when it is far ahead of what is applied here.

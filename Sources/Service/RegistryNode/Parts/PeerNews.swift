@@ -12,6 +12,7 @@ struct PeerNews: Equatable {
   var hints: [Autobase.Hint] = []
   /// Increases with each announcement, since the base may have dropped an equal one.
   var announcementCount: UInt64 = 0
+  var company = Company()
 }
 
 extension PeerNews: CompactCodable {
@@ -30,6 +31,7 @@ extension PeerNews: CompactCodable {
       writer.uint64(hint.length ?? 0)
     }
     writer.uint(announcementCount)
+    writer.value(company)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -43,5 +45,6 @@ extension PeerNews: CompactCodable {
       hints.append(Autobase.Hint(key: key, length: hasLength ? length : nil))
     }
     announcementCount = try reader.uint()
+    company = try reader.value()
   }
 }

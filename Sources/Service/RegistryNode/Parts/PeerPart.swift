@@ -25,6 +25,8 @@ final class PeerPart {
   private let sharing: Sharing
   private let topic: WakeupTopic
   private var foreignPeers = ForeignPeers()
+  /// The connections on which logs of writers are replicated, with the keys of their peers.
+  private var nodes: [ObjectIdentifier: Fixed32?] = [:]
   private var served = Needs()
   /// Logs that peers were refused. Each is reported once.
   private var refused: Set<Fixed32> = []
@@ -49,7 +51,9 @@ final class PeerPart {
     replicator.offers = { [unowned self] in copies.logs.offers($0, on: $1) }
     replicator.onStream = { [weak self] stream in
       self?.foreignPeers.forget(stream)
-      if stream.isClosed { self?.copies.closed(stream) }
+      guard stream.isClosed else { return }
+      self?.copies.closed(stream)
+      self?.nodes[ObjectIdentifier(stream)] = nil
     }
     replicator.onPeer = { [unowned self] stream, core, change in
       if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection(key) }
@@ -59,11 +63,19 @@ final class PeerPart {
       guard role != nil || isOfRegistry(core.log) else {
         return copies.heard(of: core.log.discoveryKey, on: stream, isStored: true)
       }
+      if role == .writer { nodes[ObjectIdentifier(stream)] = .some(stream.remotePublicKey) }
       if role == .writer, copies.logs.isNode(at: stream) { copies.membersChanged() }
       // A new peer may know of a longer log, which shows how far behind this node is.
       onNews()
     }
     for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
+    cards.exchange.onCompany = { [weak self] in self?.onNews() }
+    cards.exchange.makeOffer = { [unowned self] in
+      do { return try node.base.reading(node.base.offer) } catch {
+        if !(error is LogError) { onFailure(error) }
+        return nil
+      }
+    }
     topic.onLookup = { [unowned self] peer, _ in announce(to: peer) }
     topic.onPeer = { [unowned self] peer, change in if change == .active { announce(to: peer) } }
     topic.onAnnounce = { [unowned self] _, hints in hear(hints) }
@@ -74,7 +86,8 @@ final class PeerPart {
 
   /// - Parameter withOwnLog: whether that part may want to know where the node's own log ends.
   func news(withOwnLog: Bool) -> PeerNews {
-    var news = PeerNews(hints: hints, announcementCount: announcementCount)
+    var news = PeerNews(hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
+    news.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
     if let key = key(ofView: "_system"), let status = replicator.core(discoveryKey(of: key))?.status,
       status.remoteLength > status.length
     {
@@ -133,6 +146,8 @@ final class PeerPart {
   }
 
   private func replicate(_ core: WantedCore) throws {
+    // Peers ask back for what this node has only looked at, which is nothing to report.
+    if core.role == .fastForward { refused.insert(core.key) }
     let known = replicator.core(discoveryKey(of: core.key))
     let log = try known?.log ?? node.store.get(key: core.key)
     let replication = replicator.activate(log, policy: core.download.policy)

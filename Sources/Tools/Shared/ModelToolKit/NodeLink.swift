@@ -12,6 +12,7 @@ import Synchronization
 package import ToolKit
 import Transport
 package import TransportToolKit
+package import ViewToolKit
 
 /// Calls one of several nodes of a registry, and the next one when that is gone.
 package final class NodeLink {
@@ -30,6 +31,12 @@ package final class NodeLink {
 
     package init(dht: DHTOptions, timeoutMilliseconds: UInt64, view: Fixed32? = nil) {
       (self.dht, self.timeoutMilliseconds, self.view) = (dht, timeoutMilliseconds, view)
+    }
+
+    package func forReading(_ servers: [ServerArgument]) -> RemoteRegistry.Options {
+      var options = RemoteRegistry.Options(servers, dht, timeoutMilliseconds: timeoutMilliseconds)
+      options.awaitsSignatures = true
+      return options
     }
   }
 

@@ -3,6 +3,7 @@ import ByteCoding
 import Registry
 package import RegistryNode
 import ToolKit
+package import ViewToolKit
 
 /// Reads the registry and calls it, in the same place.
 package final class RegistryAccess {
@@ -14,14 +15,17 @@ package final class RegistryAccess {
   package let place: Place
   private let options: NodeLink.Options
   private let member: StoreMember?
+  private let proven: RemoteRegistry?
   private var ownLink: NodeLink?
 
-  package init(_ place: Place, options: NodeLink.Options, member: StoreMember?) {
-    (self.place, self.options, self.member) = (place, options, member)
+  /// - Parameter proven: where to read, if the user has named the registry by its key.
+  package init(_ place: Place, options: NodeLink.Options, member: StoreMember?, proven: RemoteRegistry? = nil) {
+    (self.place, self.options, self.member, self.proven) = (place, options, member, proven)
   }
 
   package func read() throws -> SignedRegistry {
-    switch place {
+    if let proven { return try SignedRegistry(proven, proven.find()) }
+    return switch place {
     case .store(let member): try SignedRegistry(member, view: options.view)
     case .remote(let link): try SignedRegistry(link, beside: link.servers)
     }

@@ -11,7 +11,7 @@ import StoreToolKit
 package import ToolKit
 import Transport
 package import TransportToolKit
-import ViewToolKit
+package import ViewToolKit
 
 /// The registry as a majority has signed it: in the store, or read from nodes with a proof of each block.
 package struct SignedRegistry {
@@ -46,7 +46,10 @@ package struct SignedRegistry {
         return (view.length, view.signedLength)
       }
     }
-    try Self.check(signed.key, of: "the store", against: key)
+    // The store knows the keys that the view had before.
+    if let key, key != signed.key, try !FormerViews.keys(of: member.node, limit: .max).contains(key) {
+      throw Self.stranger(signed.key, of: "the store")
+    }
     let log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
     try self.init(log, at: min(signed.length, log.length), isBehind: isBehind) { name in
       try member.current { try $0.view.get(name) }
@@ -57,7 +60,18 @@ package struct SignedRegistry {
   package init(_ link: NodeLink, beside peers: [ServerArgument]) throws {
     let key = link.options.view
     var status = try link.status()
-    try Self.check(status.viewKey, of: link.place, against: key)
+    if let key, key != status.viewKey {
+      let servers = [link.server] + peers.filter { $0 != link.server }
+      guard
+        let old = try? SparseView(
+          key: key, peers: servers, dht: link.options.dht, directory: nil,
+          timeoutMilliseconds: Int64(clamping: link.timeoutMilliseconds), isVerbose: false, mayHaveEnded: true
+        ).manifest()
+      else { throw Self.stranger(status.viewKey, of: link.place) }
+      let registry = try RemoteRegistry(.formerView(old), link.options.forReading(servers))
+      try self.init(registry, registry.find())
+      return
+    }
     var first: Status? = status
     let isBehind = try Self.awaitSignatures(waits: true) {
       status = try first.take() ?? link.status()
@@ -76,11 +90,19 @@ package struct SignedRegistry {
     }
   }
 
-  private static func check(_ found: Fixed32, of place: String, against expected: Fixed32?) throws(ToolError) {
-    guard found != expected ?? found else { return }
-    throw ToolError(
+  package init(_ registry: RemoteRegistry, _ found: RemoteRegistry.Found) throws {
+    let log: any ReadableLog = try registry.view(of: found)?.log(at: found.view.length) ?? MemoryLog()
+    try self.init(log, at: log.length, isBehind: found.isBehind) { _ in withExtendedLifetime(registry) { nil } }
+  }
+
+  package init(_ proof: ProofFile) throws {
+    try self.init(proof.log, at: proof.log.length, isBehind: false) { _ in nil }
+  }
+
+  private static func stranger(_ found: Fixed32, of place: String) -> ToolError {
+    ToolError(
       .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
-      hint: "it may be another registry; the key also changes with the indexers")
+      hint: "it may be another registry; --base takes the key of the registry, which never changes")
   }
 
   /// - Returns: whether they have not come.

@@ -36,6 +36,24 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
     return server
   }
 
+  /// The same, but an address alone will do: a reader that checks everything against the key of a registry need not know
+  /// who answers.
+  @Sendable package static func parseAddress(_ text: String) throws -> ServerArgument {
+    guard ServerArgument(argument: text) == nil, !text.contains("@") || text.hasPrefix("unix:"), !text.contains("://"),
+      let peer = PeerAddress("\(Fixed32())@\(text)")
+    else { return try parse(text) }
+    return ServerArgument(peer)
+  }
+
+  /// Whether only the address was given.
+  package var lacksKey: Bool { key == Fixed32() }
+
+  /// Refuses an address alone.
+  package static func requireKeys(_ servers: [ServerArgument], option: String) throws {
+    guard let server = servers.first(where: \.lacksKey) else { return }
+    throw ValidationError("\(option) \(server.address): \(flaw(of: "\(server.address)")); with --base it is not needed")
+  }
+
   private static func flaw(of text: String) -> String {
     let source = "the server prints it after \"listening\" when it starts"
     if text.hasPrefix("http://") || text.hasPrefix("https://") {

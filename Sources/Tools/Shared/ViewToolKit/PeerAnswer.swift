@@ -9,8 +9,8 @@ import TransportToolKit
 /// What a peer says about a view.
 ///
 /// A view gets another key whenever its indexers change, and peers go on serving the old one. Its blocks do not show that
-/// it has ended: the old indexers need not sign the handover. So only the word of peers tells, and that is never enough
-/// to read another view than the one that the user trusts.
+/// it has ended: the old indexers need not sign the handover. So only the word of peers tells that it is
+/// time to look for a chain to the next one.
 struct PeerAnswer: Sendable {
   enum Holding {
     /// It is one of our nodes, and waits for new blocks of the view.

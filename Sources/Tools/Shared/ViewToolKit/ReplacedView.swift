@@ -1,4 +1,5 @@
 package import ByteCoding
+package import Hypercore
 import HypercoreCrypto
 package import ToolKit
 
@@ -11,9 +12,11 @@ package struct ReplacedView: ToolErrorConvertible {
   package let successor: Fixed32
   /// The peer that says so; nil when the base in the store does.
   package var teller: String?
+  /// That of the old view, from whose signers a chain may lead to the present one.
+  package var manifest: Manifest?
 
-  package init(key: Fixed32, successor: Fixed32, teller: String? = nil) {
-    (self.key, self.successor, self.teller) = (key, successor, teller)
+  package init(key: Fixed32, successor: Fixed32, teller: String? = nil, manifest: Manifest? = nil) {
+    (self.key, self.successor, self.teller, self.manifest) = (key, successor, teller, manifest)
   }
 
   package var toolError: ToolError {
@@ -21,6 +24,6 @@ package struct ReplacedView: ToolErrorConvertible {
     let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
     return ToolError(
       .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
-      hints: ["--view \(new) reads the present records"] + check)
+      hints: ["--view \(new) reads the present records, and so does --base with the key of the registry"] + check)
   }
 }

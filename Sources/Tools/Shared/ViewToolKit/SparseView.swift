@@ -2,6 +2,7 @@ import Autobase
 package import CompactEncoding
 import Corestore
 import Dispatch
+import Glibc
 package import Hypercore
 import HypercoreCrypto
 import Registry
@@ -9,7 +10,7 @@ import RegistryNode
 import Replication
 import Synchronization
 import ToolKit
-import Transport
+package import Transport
 package import TransportToolKit
 
 /// A view that is read from other nodes. Its head is fetched when it is opened, and each block when it is first read.
@@ -22,10 +23,13 @@ package final class SparseView: @unchecked Sendable {
   private let timeoutMilliseconds: Int64
   private let hasOneNamedPeer: Bool
   private let isVerbose: Bool
+  /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
+  package private(set) var doubt: (manifest: Manifest, hints: [String])?
 
   // The following properties belong to the event loop.
   private var store: Corestore?
   private var replicator: CoreReplicator?
+  private var connections: [Connection] = []
   private var connectionCount = 0
   private var pending: [Int: (ToolError) -> Void] = [:]
   private var nextPending = 0
@@ -42,9 +46,9 @@ package final class SparseView: @unchecked Sendable {
   ///   have other keys; ``ReplacedView``.
   package init(
     key: Fixed32, peers: [ServerArgument], dht: DHTOptions, directory: String?, timeoutMilliseconds: Int64,
-    isVerbose: Bool, mayHaveEnded: Bool
+    isVerbose: Bool, mayHaveEnded: Bool, on shared: TransportLoop? = nil
   ) throws {
-    loop = try .forTool()
+    loop = try shared ?? .forTool()
     try loop.find(peers, in: dht)
     self.key = key
     self.timeoutMilliseconds = timeoutMilliseconds
@@ -60,33 +64,56 @@ package final class SparseView: @unchecked Sendable {
       replicator?.flush()
     }
     guard length > 0 else { throw absence(answers) }
-    if !mayHaveEnded { try checkPresence(answers) }
+    if !mayHaveEnded { try checkPresence(answers, length) }
     if isVerbose { Messages.note("the view has \(counted(length, "block"))") }
   }
 
   private func absence(_ answers: [PeerAnswer]) -> ToolError {
     ToolError(
       .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
-      hints: ["the key changes when indexers are added or removed; `registry-admin status` prints the current one"]
+      hints: [
+        "the key changes when indexers are added or removed; --base takes the key of the registry, which does not"
+      ]
         + withStatus(answers).compactMap { $0.hint(key) })
   }
 
-  /// Refuses a view that has ended, and warns of one that may have.
-  private func checkPresence(_ answers: [PeerAnswer]) throws {
+  /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
+  private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
     guard let manifest = try manifest(), ViewIdentity.isOfView(manifest) else { return }
-    let answers = withStatus(answers)
-    for answer in answers {
-      guard let successor = answer.successor(of: manifest) else { continue }
+    let seen = try SeenState.read(key)
+    func leave(for successor: Fixed32, teller: String?) throws {
       try ask("the store") { [self] done in
         done(Result { try replicator?.log.setUserData(ReplacedView.successorKey, successor.bytes) ?? () })
       }
-      throw ReplacedView(key: key, successor: successor, teller: "\(answer.peer)")
+      throw ReplacedView(key: key, successor: successor, teller: teller, manifest: manifest)
     }
+    if let seen, seen.view != key { try leave(for: seen.view, teller: nil) }
+    let answers = withStatus(answers)
+    for answer in answers { try answer.successor(of: manifest).map { try leave(for: $0, teller: "\(answer.peer)") } }
+    if let seen, try !hasGrown(to: seen.length, within: 2_000) {
+      throw seen.refusal(key, found: "\(length) blocks of the view, not \(seen.length)")
+    }
+    if length > seen?.length ?? 0 { SeenState(view: key, length: length).write(key) }
     guard !answers.contains(where: { $0.confirms(key) }) else { return }
-    Messages.warning(
-      "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old")
-    for hint in answers.compactMap({ $0.hint(key) }) { Messages.hint(hint) }
+    doubt = (manifest, answers.compactMap { $0.hint(key) })
   }
+
+  /// Waits until a peer has sent a head of at least this length.
+  package func hasGrown(to goal: UInt64, within milliseconds: Int64) throws -> Bool {
+    let end = TransportLoop.now + UInt64(clamping: milliseconds)
+    while try log().length < goal {
+      guard TransportLoop.now < end else { return false }
+      usleep(10_000)
+    }
+    return true
+  }
+
+  func awaitLength(_ goal: UInt64) throws {
+    guard try !hasGrown(to: goal, within: timeoutMilliseconds) else { return }
+    throw ToolError(.temporary, "the head of the view did not arrive within \(timeoutMilliseconds) ms")
+  }
+
+  func close() { loop.execute { [self] in for connection in exchange(&connections, with: []) { connection.close() } } }
 
   /// The number of blocks, all of which are signed.
   private var length: UInt64 { replicator?.log.length ?? 0 }
@@ -157,6 +184,7 @@ package final class SparseView: @unchecked Sendable {
       ) { [self] _, connection in
         guard let replicator else { preconditionFailure("the store is opened before connections are made") }
         let session = SparseSession(replicator, connection)
+        connections.append(connection)
         connectionCount += 1
         if isVerbose { Messages.note("connected to \(peer)") }
         session.onClose = { [self] reason in ended(reason) }
@@ -267,19 +295,31 @@ package final class SparseView: @unchecked Sendable {
   }
 
   package func treeHash(at length: UInt64) throws -> Fixed32 {
-    try ask("the tree") { [self] done in
+    // The proof of the last block brings the roots.
+    if length > 0 { _ = try block(at: length - 1) }
+    return try ask("the tree") { [self] done in
       guard let replicator else { return }
       done(Result { try replicator.log.treeHash(at: length) })
     }
+  }
+
+  /// The head with blocks that were read.
+  func excerpt(_ indexes: Set<UInt64>) throws -> Excerpt {
+    try Excerpt(
+      decoding: ask("the proof") { [self] done in
+        guard let replicator else { return }
+        done(Result { try Excerpt(of: replicator.log, blocks: indexes).encoded() })
+      })
   }
 
   package func manifest() throws -> Manifest? {
     try ask("the manifest") { [self] done in done(.success(replicator?.log.manifest)) }
   }
 
-  package func log() throws -> SparseLog {
+  /// - Parameter given: an earlier length.
+  package func log(at given: UInt64? = nil) throws -> SparseLog {
     let length: UInt64 = try ask("the length") { [self] done in done(.success(self.length)) }
-    return SparseLog(self, length: length)
+    return SparseLog(self, length: given ?? length)
   }
 
   package func tell() {
@@ -291,7 +331,7 @@ package final class SparseView: @unchecked Sendable {
   }
 }
 
-private final class Shared<Value: ~Copyable & Sendable>: Sendable {
+final class Shared<Value: ~Copyable & Sendable>: Sendable {
   let value: Value
   init(_ value: consuming Value) { self.value = value }
 }

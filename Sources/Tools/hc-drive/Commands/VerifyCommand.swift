@@ -3,6 +3,8 @@ import Hypercore
 import Hyperdrive
 import ModelToolKit
 import ToolKit
+import TransportToolKit
+import ViewToolKit
 
 struct VerifyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -12,6 +14,7 @@ struct VerifyCommand: ParsableCommand {
   @OptionGroup var version: VersionOptions
   @OptionGroup var options: OutputOptions
   @OptionGroup var peers: PeerOptions
+  @OptionGroup var proof: ProofOptions
   @OptionGroup var choice: FileChoice
   @OptionGroup var drive: DriveOptions
 
@@ -28,14 +31,19 @@ struct VerifyCommand: ParsableCommand {
     {
       throw ValidationError("--json, --peer, --server, --view, --exclude and --include need a folder to compare")
     }
+    if peers.registry.base != nil || proof.source != nil || proof.target != nil {
+      throw ValidationError("--base, --proof and --save-proof need a folder to compare")
+    }
   }
 
   private func compare(_ folder: String) throws {
-    guard let model = try drive.drive.model(in: drive.location, asking: peers.completed(for: drive.drive)) else {
+    guard case .model(let text) = drive.drive.target else {
       throw ToolError(
         .usage, "only a version of a model is compared with a folder: write model:NAME",
         hint: "`hc-drive get --dry-run --delete DRIVE -o FOLDER` says what differs from any drive")
     }
+    let model = try ModelLookup(text: text, location: drive.location, peers: peers.completed(for: drive.drive)).find(
+      proof)
     guard let pinned = model.pinned else {
       throw ToolError(
         .negative, "nothing pins the files of \(model.name): it has no version",

@@ -8,6 +8,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
+import ViewToolKit
 
 /// A model as readers get it.
 struct FoundModel {
@@ -22,6 +23,8 @@ struct FoundModel {
   let drive: Fixed32
   /// Nil for an entry without versions.
   let pinned: Pinned?
+  /// The nodes that were found by the key of the registry, and may have its drive.
+  var nodes: [ServerArgument]?
 
   func warnIfUnpinned() {
     guard pinned == nil else { return }
@@ -38,6 +41,12 @@ struct ModelLookup {
 
   func find() throws -> FoundModel {
     let (member, asked) = (try StoreMember(location), peers.flatMap { $0.peers.isEmpty ? nil : $0 })
+    if let remote = try peers?.remote(member) {
+      let found = try remote.find()
+      var model = try require(in: SignedRegistry(remote, found))
+      model.nodes = found.servers
+      return model
+    }
     guard let member else {
       if let asked { return try ask(asked) }
       throw ToolError(
@@ -55,11 +64,35 @@ struct ModelLookup {
     if let asked, try isOld || asked.view != nil || !registry.has(name) && registry.unsignedEntry(name) == nil {
       return try ask(asked)
     }
-    guard let found = try find(in: registry) else {
-      throw ToolError(.negative, "the registry has no entry \(name)", hint: "`hdb-view scan` lists the entries")
-    }
+    let found = try require(in: registry)
     if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
     return found
+  }
+
+  /// Finds the model in a proof, or makes one.
+  func find(_ options: ProofOptions) throws -> FoundModel {
+    guard let peers else { return try find() }
+    if let path = options.source { return try require(in: SignedRegistry(ProofFile(path: path, peers.registry))) }
+    guard let path = options.target else { return try find() }
+    let member = try StoreMember(location)
+    let remote = try peers.remote(member)
+    guard let proof = try remote.map(ProofFile.init) ?? (peers.peers.isEmpty ? member?.current(ProofFile.init) : nil)
+    else {
+      throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
+    }
+    let model = try require(in: SignedRegistry(proof))
+    // Whoever checks the proof may name the version by its id.
+    if let pinned = model.pinned {
+      _ = try ModelLookup(text: pinned.text, location: location, peers: nil).find(in: SignedRegistry(proof))
+    }
+    try proof.write(to: path)
+    return model
+  }
+
+  private func require(in registry: SignedRegistry) throws -> FoundModel {
+    if let found = try find(in: registry) { return found }
+    let name = try registry.split(text).name
+    throw ToolError(.negative, "the registry has no entry \(name)", hint: "`hdb-view scan` lists the entries")
   }
 
   private func find(in registry: SignedRegistry) throws -> FoundModel? {

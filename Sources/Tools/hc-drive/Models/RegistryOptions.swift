@@ -8,6 +8,7 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 import TransportToolKit
+import ViewToolKit
 
 /// Where the verbs about versions find the registry.
 struct RegistryOptions: ParsableArguments {
@@ -25,10 +26,15 @@ struct RegistryOptions: ParsableArguments {
   /// - Parameter peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
   func open(peersAreNodes: Bool = true) throws -> RegistryAccess {
     let member = try StoreMember(location)
+    let keyPair = try identity.map(KeyFile.read) ?? .random()
+    if let remote = try peers.remote(member) {
+      let link = try NodeLink(remote.servers(), peers.forLinks(), as: keyPair)
+      return RegistryAccess(.remote(link), options: link.options, member: member, proven: remote)
+    }
     var servers = peers.servers + (peersAreNodes || member == nil && peers.servers.isEmpty ? peers.peers : [])
     if servers.isEmpty, member?.isRunning != true { servers = try ServerArgument.list(in: Settings()) }
     if !servers.isEmpty {
-      let link = try NodeLink(servers, peers.forLinks(), as: identity.map(KeyFile.read) ?? .random())
+      let link = try NodeLink(servers, peers.forLinks(), as: keyPair)
       return RegistryAccess(.remote(link), options: link.options, member: member)
     }
     guard let member else {

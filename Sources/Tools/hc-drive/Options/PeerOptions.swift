@@ -1,7 +1,10 @@
 import ArgumentParser
+import Autobase
 import ModelToolKit
+import RegistryNode
 import ToolKit
 import TransportToolKit
+import ViewToolKit
 
 /// The peers to fetch missing blocks from.
 struct PeerOptions: ParsableArguments {
@@ -9,13 +12,13 @@ struct PeerOptions: ParsableArguments {
     name: .customLong("peer"),
     help: ArgumentHelp(
       "Fetch what is missing from this peer: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "peer"),
-    transform: ServerArgument.parse)
+    transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []
 
   @Option(
     name: .customLong("server"),
     help: ArgumentHelp("A node of the registry, named like a peer; repeatable.", valueName: "node"),
-    transform: ServerArgument.parse)
+    transform: ServerArgument.parseAddress)
   var servers: [ServerArgument] = []
 
   @Option(
@@ -23,12 +26,38 @@ struct PeerOptions: ParsableArguments {
     help: ArgumentHelp("Read models only from the registry whose view has this key.", valueName: "key"))
   var view: KeyArgument?
 
+  @OptionGroup var registry: BaseOptions
   @OptionGroup var dht: DHTOptions
 
   @Option(
     name: .customLong("timeout"),
     help: ArgumentHelp("Give up after this time without data (default: 30s).", valueName: "time"))
   var timeout: DurationArgument?
+
+  func validate() throws {
+    if registry.base != nil, view != nil {
+      throw ValidationError("--base finds the view by itself, so leave out --view")
+    }
+    guard registry.base == nil else { return }
+    try ServerArgument.requireKeys(peers, option: "--peer")
+    try ServerArgument.requireKeys(servers, option: "--server")
+  }
+
+  /// The registry that `--base` names; nil without that option, or when the running node of the store belongs to it and no
+  /// other node is named.
+  func remote(_ member: StoreMember?) throws -> RemoteRegistry? {
+    guard let name = registry.name else { return nil }
+    var nodes = servers + peers.filter { !servers.contains($0) }
+    if nodes.isEmpty, member?.node.base.key == registry.base?.key, member?.isRunning == true, registry.system == nil {
+      return nil
+    }
+    if nodes.isEmpty, try dht.nodes().isEmpty { nodes = try ServerArgument.list(in: Settings()) }
+    guard try !nodes.isEmpty || !dht.nodes().isEmpty else {
+      throw ToolError(
+        .usage, "no node of the registry is named", hint: "--peer HOST:PORT names one, and --dht NODES finds them")
+    }
+    return try RemoteRegistry(name, forLinks().forReading(nodes))
+  }
 
   func forLinks() throws -> NodeLink.Options {
     NodeLink.Options(
@@ -40,7 +69,11 @@ struct PeerOptions: ParsableArguments {
   func completed(for reference: DriveReference) throws -> PeerOptions {
     var options = self
     options.peers = servers + peers.filter { !servers.contains($0) }
-    if options.peers.isEmpty, case .model = reference.target { options.peers = try ServerArgument.list(in: Settings()) }
+    guard case .model = reference.target else {
+      try ServerArgument.requireKeys(options.peers, option: "--peer")
+      return options
+    }
+    if options.peers.isEmpty, registry.base == nil { options.peers = try ServerArgument.list(in: Settings()) }
     return options
   }
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import CompactEncoding
 import HyperDB
 import ToolKit
+import ViewToolKit
 
 struct GetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(commandName: "get", abstract: "Print the record with a key.")
@@ -10,6 +11,7 @@ struct GetCommand: ParsableCommand {
   @OptionGroup var view: ViewOptions
   @OptionGroup var peers: PeerOptions
   @OptionGroup var version: VersionOptions
+  @OptionGroup var proof: ProofOptions
   @OptionGroup var options: OutputOptions
 
   @Option(
@@ -30,7 +32,8 @@ struct GetCommand: ParsableCommand {
   }
 
   func run() throws {
-    let opened = try OpenView(location, view, peers, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true, proof: proof.source)
+    let made = try proof.target.map { (path: $0, file: try opened.beginProof()) }
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try specification.collection(named: collection)
@@ -40,6 +43,7 @@ struct GetCommand: ParsableCommand {
       return nil
     }
     opened.end()
+    if let made { try made.file.write(to: made.path) }
     guard let found else {
       throw ToolError(.negative, "there is no \(entry.definition.name) \(name ?? key.joined(separator: " "))")
     }

@@ -10,6 +10,7 @@ struct WatchCommand: ParsableCommand {
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
+  @OptionGroup var nodes: NodeOptions
   @OptionGroup var version: VersionOptions
   @OptionGroup var options: OutputOptions
 
@@ -24,38 +25,53 @@ struct WatchCommand: ParsableCommand {
   }
 
   func run() throws {
-    // Made before the first read, so that no commit in between is missed.
-    let watcher = StoreWatcher(directory: try location.resolve().path)
     let clock = ContinuousClock()
     let deadline = timeout.map { clock.now + .milliseconds($0.milliseconds) }
-    let opened = try OpenView(location, view)
+    let opened = try OpenView(location, view, Fetching(nodes: nodes))
+    // Made before the first read, so that no commit in between is missed.
+    let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
     let first = try opened.reading(at: version.at)
     var known = try opened.read { try KnownLengths(first.state, from: first.length) }
     var left = count ?? Int.max
-    while true {
+    // How far the changes are printed, for another attempt after a connection has ended among them.
+    var printed: (start: UInt64, count: Int)?
+    func report() throws {
+      var next = known
       // Read the first changes together with the state: a moment later, the order may have replaced them.
       let (state, change, specification, changes, head) = try opened.read {
         let state = try opened.current()
-        let change = try known.take(state)
+        let change = try next.take(state)
         // Any new block may hold another definition.
         let specification = change.start < state.length ? try opened.specification(of: state) : first.specification
-        var changes = try state.database(specification, at: state.length).changes(
-          Bounds(gte: Int64(change.start)), limit: left == Int.max ? nil : left)
+        var changes = try state.database(specification, at: state.length).changes(Bounds(gte: Int64(change.start)))
         let head = Portion(limit: 500) { try changes.next().map { try AuthoredChange($0, in: state) } }
         return (state, change, specification, changes, head)
       }
       let writer = ChangeWriter(specification, options)
-      if change.isTruncation { try writer.truncate(to: change.start) }
-      var later = changes
-      try opened.forEach(after: head, { try later.next().map { try AuthoredChange($0, in: state) } }) { change in
+      defer { try? writer.flush() }
+      if printed?.start != change.start {
+        if change.isTruncation || printed != nil { try writer.truncate(to: change.start) }
+        printed = (change.start, 0)
+      }
+      var (later, skipped) = (changes, printed?.count ?? 0)
+      let rest = { left > 0 ? try later.next().map { try AuthoredChange($0, in: state) } : nil }
+      try opened.forEach(after: head, rest) { change in
+        guard skipped == 0 else { return skipped -= 1 }
+        guard left > 0 else { return }
         left -= 1
+        printed?.count += 1
         try writer.write(change)
       }
       try writer.flush()
+      (known, printed) = (next, nil)
+    }
+    while true {
+      if let remote = opened.remote { try remote.persisting(report) } else { try report() }
       if left == 0 { return }
       let rest = deadline.map { clock.now.duration(to: $0).milliseconds }
       if let rest, rest <= 0 { break }
-      _ = watcher.wait(timeoutMilliseconds: min(rest ?? 60_000, 60_000))
+      _ = watcher?.wait(timeoutMilliseconds: min(rest ?? 60_000, 60_000))
+      try opened.remote?.wait(milliseconds: rest ?? .max)
       try opened.checkFiles()
     }
     // Reaching the timeout is a failure only if --count asked for more changes.

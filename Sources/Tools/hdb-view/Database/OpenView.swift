@@ -16,27 +16,41 @@ import ViewToolKit
 /// Nothing is written, so this works while a node is running. All reads use one state of the view, the snapshot that
 /// ``current()`` takes.
 final class OpenView {
-  private let source: Source
+  private var source: Source
   private let encryption: EncryptionOptions
   /// The definition of `--spec`.
   private let given: Specification?
-  /// Tells whether a stored view has ended; nil when that does not matter.
+  /// Finds the successor of a stored view that has ended; nil when that does not matter.
   private var present: PresentViews?
 
   private enum Source {
     case registry(RegistryNode)
     /// A name stands for another log when the indexers of a view change, so it is looked up for each state.
     case log(LogReference, name: String?, Corestore)
-    case peers(SparseView)
+    case peers(RemoteView)
+    /// A proof that is being made, or checked.
+    case proof(ProofFile)
   }
 
   /// - Parameter isPast: whether only states at given lengths are read, which a view that has ended has as well.
-  init(_ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions? = nil, isPast: Bool = false) throws {
+  init(
+    _ location: StoreLocation, _ options: ViewOptions, _ peers: Fetching? = nil, isPast: Bool = false,
+    proof: String? = nil
+  ) throws {
     encryption = options.encryption
     given = try options.spec.map { try Specification(directory: $0) }
-    if let peers, let view = try Self.connect(location, options, peers, isPast: isPast) {
+    if let proof {
+      source = .proof(try ProofFile(path: proof, encryption.registry))
+      return
+    }
+    if let peers, let view = try RemoteView(location, options, peers, isPast: isPast) {
       source = .peers(view)
       return
+    }
+    if options.registry?.system != nil {
+      throw ToolError(
+        .usage, "--system is for reading from other nodes",
+        hint: "`registry-admin init --system` gives it to this store")
     }
     let store = try options.view == nil ? location.openNode(isReadOnly: true) : location.open(isReadOnly: true)
     if let reference = options.view {
@@ -50,7 +64,11 @@ final class OpenView {
         )
       }
     } else if try RegistryNode.baseKey(in: store) != nil {
-      source = .registry(try RegistryNode(store))
+      let node = try RegistryNode(store)
+      guard options.registry?.base?.key ?? node.base.key == node.base.key else {
+        throw ToolError(.negative, "the store holds another registry than that of --base")
+      }
+      source = .registry(node)
     } else if try store.has(name: RegistryView.name), let reference = LogReference(argument: RegistryView.name) {
       source = .log(reference, name: RegistryView.name, store)
     } else {
@@ -60,59 +78,31 @@ final class OpenView {
     }
   }
 
-  /// Opens the view that `--view` names by its key, from peers; nil when it is read from the store. If a store was named,
-  /// it keeps the fetched blocks.
-  private static func connect(
-    _ location: StoreLocation, _ options: ViewOptions, _ peers: PeerOptions, isPast: Bool
-  ) throws -> SparseView? {
-    guard let key = options.view?.key else {
-      if peers.peers.isEmpty { return nil }
-      throw ToolError(
-        .usage, "--peer needs the key of the view", hint: "--view KEY; `registry-admin status` on a node prints it")
+  /// Reads the signed state from now on, and notes the blocks.
+  func beginProof() throws -> ProofFile {
+    let proof: ProofFile
+    if case .registry(let node) = source {
+      proof = try read {
+        try node.base.reload()
+        return try ProofFile(node)
+      }
+    } else if let registry = remote?.registry {
+      proof = try ProofFile(registry)
+    } else {
+      throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
     }
-    func fetch() throws -> SparseView {
-      try SparseView(
-        key: key, peers: peers.peers, dht: peers.dht, directory: location.isNamed ? location.resolve().path : nil,
-        timeoutMilliseconds: peers.timeoutMilliseconds(), isVerbose: peers.verbose, mayHaveEnded: isPast)
-    }
-    guard peers.peers.isEmpty else { return try fetch() }
-    // Ask the store first: finding the DHT may take a look-up of a name.
-    let stored = (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing
-    guard stored != .original, try !peers.dht.nodes().isEmpty else { return nil }
-    do { return try fetch() } catch let error as ToolError where stored == .copy && error.status == .temporary {
-      Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
-      for hint in error.hints { Messages.hint(hint) }
-      return nil
-    }
+    source = .proof(proof)
+    return proof
   }
 
-  private enum StoredAs {
-    case nothing
-    /// A view that was fetched from peers, which may have more of it now.
-    case copy
-    /// A view of a base that the store keeps, or a log that is no view of a base.
-    case original
-
-    init(_ key: Fixed32, in store: Corestore) throws {
-      guard try store.has(key: key) else {
-        self = .nothing
-        return
-      }
-      let log = try store.get(key: key, isReadOnly: true)
-      guard let manifest = log.manifest else {
-        self = log.length == 0 ? .nothing : .original
-        return
-      }
-      self = try ViewIdentity.isOfView(manifest) && log.userData(UserDataKey.referrer) == nil ? .copy : .original
-    }
-  }
+  var remote: RemoteView? { if case .peers(let view) = source { view } else { nil } }
 
   /// Checks that the store still exists. A store that was moved or removed gets no more changes.
   func checkFiles() throws {
     switch source {
     case .registry(let node): try node.store.checkFiles()
     case .log(_, _, let store): try store.checkFiles()
-    case .peers: break
+    case .peers, .proof: break
     }
   }
 
@@ -125,7 +115,7 @@ final class OpenView {
       switch source {
       case .registry(let node): try node.store.read(body)
       case .log(_, _, let store): try store.read(body)
-      case .peers: try body()
+      case .peers, .proof: try body()
       }
     }
   }
@@ -152,7 +142,7 @@ final class OpenView {
   private func missing(_ what: String) -> ToolError {
     var hints = [
       "a running node fetches missing blocks on request: try again later, or use `rpc-call`",
-      "--peer KEY@ADDRESS --view KEY reads missing blocks from a node",
+      "--base KEY --peer HOST:PORT reads from another node",
     ]
     if case .log = source { hints[0] = "if `hdb-view apply` made the log, apply the same order again" }
     return ToolError(.temporary, "\(what) is not stored here", hints: hints)
@@ -210,8 +200,8 @@ final class OpenView {
         state.writers = try writers(of: node)
         return state
       case .log(let reference, let name, let store):
-        let core = try reference.find(in: store)
-        try present?.check(core)
+        let named = try reference.find(in: store)
+        let core = try present?.successor(of: named) ?? named
         var state = try ViewState(name: name, core, log: nil, cipher: encryption.cipher(core.manifest))
         if try core.local(AppliedMark.key) != nil {
           state.writers = AppliedWriters(log: core)
@@ -219,7 +209,10 @@ final class OpenView {
           state.writers = try writers(of: node)
         }
         return state
-      case .peers(let view): return try ViewState(view, cipher: encryption.cipher(view.manifest()))
+      case .peers(let view): return try view.current(encryption)
+      case .proof(let proof):
+        return try ViewState(proof.key, signed: proof.log) { _ in throw ToolError(.usage, "a proof has no tree hashes")
+        }
       }
     }
   }
@@ -232,5 +225,5 @@ final class OpenView {
   }
 
   /// Prints what was fetched from peers, if --verbose was given.
-  func end() { if case .peers(let view) = source { view.tell() } }
+  func end() { remote?.tell() }
 }

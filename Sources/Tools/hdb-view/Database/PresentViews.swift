@@ -4,7 +4,6 @@ import Corestore
 import Hypercore
 import Registry
 import RegistryNode
-import ViewToolKit
 
 /// Finds the present keys of the views of the bases that a store keeps.
 final class PresentViews {
@@ -14,13 +13,12 @@ final class PresentViews {
 
   init(_ store: Corestore) { self.store = store }
 
-  /// - Throws: ``ReplacedView`` if the log is a view that its base has left.
-  func check(_ log: Hypercore) throws {
-    guard let base = try log.userData(UserDataKey.referrer), let name = try log.userData(UserDataKey.view) else {
-      return
-    }
-    let present = try keys(name, of: base)
-    if let first = present.first, !present.contains(log.key) { throw ReplacedView(key: log.key, successor: first) }
+  /// Nil unless the log is a view that its base has left.
+  func successor(of log: Hypercore) throws -> Hypercore? {
+    guard let base = try log.userData(UserDataKey.referrer), let name = try log.userData(UserDataKey.view),
+      case let present = try keys(name, of: base), let first = present.first, !present.contains(log.key)
+    else { return nil }
+    return try store.get(key: first, isReadOnly: true)
   }
 
   /// Several namespaces may keep the same base.

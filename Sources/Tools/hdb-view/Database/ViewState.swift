@@ -5,7 +5,6 @@ import Hyperbee
 import Hypercore
 import Registry
 import ToolKit
-import ViewToolKit
 
 /// A view at one moment.
 struct ViewState {
@@ -19,15 +18,9 @@ struct ViewState {
   /// The number of entries of a registry that its node has stored with the view.
   private let counted: EntryCount?
 
-  /// The state that peers have. All of it is signed.
-  init(_ view: SparseView, cipher: (any BlockEncryption)?) throws {
-    name = nil
-    key = view.key
-    let log = try view.log()
-    self.log = cipher == nil ? log : DecryptedLog(log, cipher)
-    signedLength = log.length
-    hash = { try view.treeHash(at: $0) }
-    counted = nil
+  /// A state that does not come from the store.
+  init(_ key: Fixed32, signed log: any ReadableLog, hash: @escaping (UInt64) throws -> Fixed32) throws {
+    (name, self.key, self.log, signedLength, self.hash, counted) = (nil, key, log, log.length, hash, nil)
     try checkFormat()
   }
 

@@ -5,6 +5,7 @@ import Hypercore
 import Registry
 import StoreToolKit
 import ToolKit
+import TransportToolKit
 
 /// The encryption of a view in an encrypted base: `--encryption-key`, `--base`, `--view-name`.
 struct EncryptionOptions: ParsableArguments {
@@ -14,10 +15,7 @@ struct EncryptionOptions: ParsableArguments {
     completion: .file())
   var file: EncryptionKeyArgument?
 
-  @Option(
-    name: .customLong("base"),
-    help: ArgumentHelp("With --encryption-key: the base's key.", valueName: "key"))
-  var base: KeyArgument?
+  @OptionGroup var registry: BaseOptions
 
   @Option(
     name: .customLong("view-name"),
@@ -25,13 +23,12 @@ struct EncryptionOptions: ParsableArguments {
   var viewName = RegistryView.name
 
   func validate() throws {
-    if file != nil, base == nil { throw ValidationError("--encryption-key needs --base, the base's key") }
-    if file == nil, base != nil { throw ValidationError("--base needs --encryption-key") }
+    if file != nil, registry.base == nil { throw ValidationError("--encryption-key needs --base, the base's key") }
   }
 
   /// The encryption of a view with this manifest; nil without these options.
   func cipher(_ manifest: Manifest?) throws -> (any BlockEncryption)? {
-    guard let file, let base else { return nil }
+    guard let file, let base = registry.base else { return nil }
     guard let manifest else {
       throw ToolError(.temporary, "the manifest of the view is not stored here", hint: "--peer asks a node for it")
     }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import StoreToolKit
+import TransportToolKit
 
 struct ViewOptions: ParsableArguments {
   @Option(
@@ -14,6 +15,13 @@ struct ViewOptions: ParsableArguments {
   var spec: String?
 
   @OptionGroup var encryption: EncryptionOptions
+
+  /// The registry that `--base` names, unless that only serves to decrypt.
+  var registry: BaseOptions? { encryption.file == nil && encryption.registry.base != nil ? encryption.registry : nil }
+
+  func validate() throws {
+    if registry != nil, view != nil { throw ValidationError("--base finds the view by itself, so leave out --view") }
+  }
 }
 
 struct VersionOptions: ParsableArguments {

@@ -1,17 +1,22 @@
 import ArgumentParser
 import ToolKit
 import TransportToolKit
+import ViewToolKit
 
-/// The peers to fetch missing blocks from: `--peer`, `--timeout`, `--verbose`.
-struct PeerOptions: ParsableArguments {
+/// Where other nodes are: `--peer`, `--dht`.
+struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("peer"),
-    help: ArgumentHelp(
-      "Fetch missing blocks of the view from this node; repeatable.",
-      valueName: "key@address"), transform: ServerArgument.parse)
+    help: ArgumentHelp("Read from this node; repeatable. With --base, its address will do.", valueName: "key@address"),
+    transform: ServerArgument.parseAddress)
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
+}
+
+/// The peers to fetch missing blocks from, and how.
+struct PeerOptions: ParsableArguments {
+  @OptionGroup var nodes: NodeOptions
 
   @Option(
     name: .customLong("timeout"),
@@ -21,6 +26,21 @@ struct PeerOptions: ParsableArguments {
   @Flag(name: .shortAndLong, help: "Show how many blocks were fetched.")
   var verbose = false
 
-  /// The timeout for a peer or a block, in milliseconds.
-  func timeoutMilliseconds() throws -> Int64 { try Settings.timeoutMilliseconds(timeout) }
+  var fetching: Fetching { Fetching(nodes: nodes, timeout: timeout, isVerbose: verbose) }
+}
+
+/// How to read from other nodes.
+struct Fetching {
+  let nodes: NodeOptions
+  var timeout: DurationArgument?
+  var isVerbose = false
+
+  /// - Parameter location: keeps the fetched blocks, if the user has named a store.
+  func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
+    var options = RemoteRegistry.Options(
+      nodes.peers, nodes.dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
+    options.directory = location?.isNamed == true ? try location?.resolve().path : nil
+    (options.isVerbose, options.isPast) = (isVerbose, isPast)
+    return options
+  }
 }

@@ -17,7 +17,7 @@ extension Checkup {
       )
     ]
     findings.append(
-      RunCommand.sibling("rpc-serve") != nil || RunCommand.isOnPath("rpc-serve")
+      System.sibling("rpc-serve") != nil || RunCommand.isOnPath("rpc-serve")
         ? .ok("programs", "rpc-serve was found")
         : .warn("programs", "rpc-serve is neither beside registry-admin nor on the PATH", hint: "`run` needs it"))
     do {

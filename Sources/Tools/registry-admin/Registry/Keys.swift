@@ -6,11 +6,12 @@ import Registry
 import RegistryNode
 import ToolKit
 
-/// The four keys of a node, with the names that the JavaScript workshop uses.
+/// The keys of a node. It prints four of them, with the names that the JavaScript workshop uses.
 struct Keys {
   let local: Fixed32?
   let base: Fixed32
   let view: Fixed32
+  let system: Fixed32
   /// Nil when the store's secrets are missing.
   let server: Fixed32?
 
@@ -18,6 +19,7 @@ struct Keys {
     local = node.localKey
     base = node.base.key
     view = try node.status().viewKey
+    system = node.base.systemKey
     server = node.serverKeyPair?.publicKey
   }
 
@@ -26,6 +28,7 @@ struct Keys {
     object["localKey"] = local.map { .string(options.text($0)) } ?? .null
     object["baseKey"] = .string(options.text(base))
     object["viewKey"] = .string(options.text(view))
+    object["systemKey"] = .string(options.text(system))
     object["rpcKey"] = server.map { .string(options.text($0)) } ?? .null
     return object
   }

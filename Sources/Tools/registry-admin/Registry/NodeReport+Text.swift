@@ -15,6 +15,7 @@ extension NodeReport {
     table.add("local key", keys.local.map { options.text($0) } ?? "none")
     table.add("autobase key", options.text(keys.base))
     table.add("database view key", options.text(keys.view))
+    table.add("system key", options.text(keys.system))
     table.add("RPC server public key", keys.serverText(options))
     if let own = schema.own {
       table.add("schema", own.title)

@@ -30,7 +30,7 @@ extension RecoverQuorumCommand {
     if let result {
       try output.line("The \(plan.noun) continues without \(lost).")
       if !result.verdict.isFinal { try output.line(plan.evidence.nodes.beside("It \(result.verdict.wait).")) }
-      try output.line("The database view key is now \(options.text(result.viewKey)): give it to readers.")
+      try output.line("The database view key is now \(options.text(result.viewKey)). Readers follow by themselves.")
     } else if !lost.isEmpty {
       try output.line("would continue without \(lost):")
       try tell(plan, to: output)
@@ -59,7 +59,7 @@ extension RecoverQuorumCommand {
       table.add(
         "given up", "what \(text(key, plan)) wrote after block \(length) of its log and sent to no remaining node")
     }
-    table.add("changes", "the database view key: readers of \(options.text(plan.viewKey)) get nothing new")
+    table.add("changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get nothing new")
     table.add(
       "first", "make sure that no lost node runs: it would decide separately until it is connected again")
     try table.write(to: output)

@@ -24,6 +24,10 @@ struct Setup {
         .usage, "--schema creates a database, and --bootstrap joins one",
         hint: "to join, leave out --schema: the node gets the schema from its peers")
     }
+    let checkpoint = founding.system?.key
+    if checkpoint != nil, bootstrap == nil, (try? RegistryNode.baseKey(in: location.open(isReadOnly: true))) == nil {
+      throw ToolError(.usage, "--system needs --bootstrap, or the store of a node")
+    }
     let description = try founding.schema.map(DescriptionFile.read)
     let definition = try description.map(Definition.first)
     let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
@@ -31,6 +35,14 @@ struct Setup {
     let schema = standing.schema
     if let description, let definition { try compare(definition, of: description, with: schema.definition) }
     let keys = try Keys(node)
+    if let checkpoint {
+      guard ![keys.base, keys.view, keys.local, keys.server].contains(checkpoint) else {
+        throw ToolError(
+          .usage, "--system needs the key of a system core",
+          hint: "`registry-admin status` on a member calls it system key")
+      }
+      try node.base.setCheckpoint(checkpoint)
+    }
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
     let output = Output.standard()
@@ -106,7 +118,8 @@ struct Setup {
   /// The JSON members for a created store. Without a registry, only the path is known.
   static func members(_ keys: Keys?, _ standing: Standing?, storage: String, _ options: OutputOptions) -> JSONObject {
     var object =
-      keys?.object(options) ?? JSONObject(["localKey", "baseKey", "viewKey", "rpcKey"].map { ($0, JSON.null) })
+      keys?.object(options)
+      ?? JSONObject(["localKey", "baseKey", "viewKey", "systemKey", "rpcKey"].map { ($0, JSON.null) })
     object["storage"] = .string(storage)
     object["isIndexer"] = standing.map { .bool($0.isIndexer) } ?? .null
     object["isRecovering"] = standing.map { .bool($0.isRecovering) } ?? .null

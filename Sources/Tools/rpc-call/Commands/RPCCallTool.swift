@@ -26,10 +26,11 @@ struct RPCCallTool: ToolCommand {
     name: .customLong("server"),
     help: ArgumentHelp(
       "A server: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable (default: $HYPERTOOLS_SERVER).",
-      valueName: "server"), transform: ServerArgument.parse)
+      valueName: "server"), transform: ServerArgument.parseAddress)
   var servers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var registry: BaseOptions
 
   @Option(
     name: .customLong("identity"),
@@ -101,6 +102,7 @@ struct RPCCallTool: ToolCommand {
   private var isBatch: Bool { batch || json == "-" }
 
   func validate() throws {
+    if registry.base == nil { try ServerArgument.requireKeys(servers, option: "--server") }
     if retries < 0 { throw ValidationError("--retries must be at least 0") }
     if timeout?.milliseconds == 0 { throw ValidationError("--timeout must be above 0") }
     if newIdentity != nil {
@@ -167,9 +169,10 @@ struct RPCCallTool: ToolCommand {
     let settings = try Settings()
     var servers = servers
     if servers.isEmpty { servers = try ServerArgument.list(in: settings) }
-    guard !servers.isEmpty || !needsServer else {
+    guard try !servers.isEmpty || !needsServer || registry.base != nil && !dht.nodes().isEmpty else {
+      let hint = "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable)"
       throw ToolError(
-        .usage, "no server is named", hint: "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable)")
+        .usage, "no server is named", hint: registry.base == nil ? hint : "use --server HOST:PORT, or --dht NODES")
     }
     var timeout = timeout
     if timeout == nil, let text = settings.value(.timeout) {
@@ -177,6 +180,9 @@ struct RPCCallTool: ToolCommand {
       guard let timeout, timeout.milliseconds > 0 else { throw settings.noTime(text) }
     }
     let keyPair = try identity.map(KeyFile.read) ?? .random()
+    if registry.base != nil {
+      servers = try NodeSearch.run(registry, servers, dht, timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
+    }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
     return CallSettings(
       servers: servers, identity: keyPair, method: method ?? "",

@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import Corestore
 import HyperDB
 import Hypercore
 import IndexEncoder
@@ -41,6 +42,31 @@ struct Agreement {
       let hash = view.length == 0 ? "" : try process.treeHash(of: view.key, at: view.length)?.description ?? "unknown"
       return "\(view.name) \(view.key) \(view.length) \(view.signedLength) \(hash)"
     }
+  }
+
+  /// Throws unless each node's offer proves where it is, to somebody who knows only the key.
+  func checkChains() throws {
+    for (node, process) in bases() {
+      let (base, offer) = (process.node.base, try process.node.base.offer())
+      var trail = Trail(founder: base.key, offer.checkedLinks)
+      trail.follow(offer.checkedLinks)
+      guard trail[base.systemKey] != nil, try Excerpt(decoding: offer.state).key == base.systemKey else {
+        throw Violation("the chain of \(node.name) does not lead to its core\n" + (try standing()))
+      }
+    }
+  }
+
+  /// A block of the views that every trusted node has gone past, and that none of them has. No rule can help then.
+  func lostBlock() throws -> String? {
+    let all = try bases().map { _, process in
+      try process.node.base.status().views.map { (view: $0, log: try process.store.get(key: $0.key)) }
+    }
+    for (position, (view, _)) in (all.first ?? []).enumerated() {
+      let copies = all.map { $0[position] }
+      for index in 0..<(copies.map(\.view.signedLength).min() ?? 0)
+      where try !copies.contains(where: { try $0.log.has(index) }) { return "block \(index) of \(view.name)" }
+    }
+    return nil
   }
 
   /// Throws unless every node knows which other nodes are online and which are lost.

@@ -22,6 +22,8 @@ final class FaultPlan {
   /// How often each fault happened, by name.
   var counts: [String] { tally.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value)" } }
 
+  var hasWiped: Bool { tally["wipe"] != nil }
+
   func count(_ name: String) { tally[name, default: 0] += 1 }
 
   private var kinds: Faults { world.settings.faults }

@@ -28,13 +28,16 @@ public struct Report: Sendable, Hashable, CustomStringConvertible {
   public var faultCounts: [String]
   /// The final length of the system view.
   public var indexedLength: UInt64
+  /// The block of which the faults have left no copy, so that the nodes could not agree; nil if they did.
+  package var lostCause: String?
 
   public var description: String {
     """
     \(entryCount) entries (\(refusedCount) refused), \(versionCount) versions (\(excusedCount) excused), \
     system \(indexedLength), \(seconds) s, agreed after \
     \(recoverySeconds) s, \(frameCount) frames, \(byteCount) bytes, \(commitCount) commits, \(eventCount) events, \
-    idle \(idleStepCount), trace \(String(traceHash, radix: 16)) [\(faultCounts.joined(separator: " "))]
+    idle \(idleStepCount), trace \(String(traceHash, radix: 16)) [\(faultCounts.joined(separator: " "))]\
+    \(lostCause.map { " LOST CAUSE: no copy is left of \($0)" } ?? "")
     """
   }
 }

@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import Hypercore
 import HypercoreCrypto
 import Registry
 import RegistryNode
@@ -9,8 +10,8 @@ import TestSupport
 ///
 /// A run has four phases. First, the nodes become indexers one after the other (*founding*). Then there are load and
 /// faults (*life*). After the faults have ended, all nodes that are not lost run, and must agree within a limited time
-/// (*recovery*). Finally, there is nothing to do, and the nodes must be nearly idle (*rest*). ``Checker`` lists the
-/// invariants of all phases.
+/// (*recovery*). Finally, there is nothing to do, and the nodes must be nearly idle (*rest*), until a new one joins.
+/// ``Checker`` lists the invariants of all phases.
 public final class World {
   /// The settings of the run.
   public let settings: WorldSettings
@@ -91,15 +92,24 @@ public final class World {
       for caller in callers { caller.begin(until: life) }
     }
     try scheduler.run(until: life)
-    let recovered = try recover()
-    let steps = try rest()
+    var (recovered, steps, lostCause) = (UInt64(0), 0, String?.none)
+    do {
+      recovered = try recover()
+      steps = try rest()
+      try welcome()
+    } catch let violation as Violation {
+      // Only a node that has lost its database can be an indexer without a whole copy.
+      guard let lost = try Agreement(self).lostBlock() else { throw violation }
+      guard faults.hasWiped else { throw Violation("no copy is left of \(lost), so \(violation)") }
+      lostCause = lost
+    }
     return Report(
       traceHash: trace.hash, eventCount: trace.count, seconds: scheduler.now / 1_000_000,
       recoverySeconds: recovered, entryCount: load.acknowledged.count, refusedCount: load.refusedCount,
       versionCount: versions.acknowledged.count, excusedCount: versions.excusedCount,
       frameCount: datagrams?.datagramCount ?? network.frameCount, byteCount: datagrams?.byteCount ?? network.byteCount,
       commitCount: nodes.reduce(0) { $0 + $1.disk.commitCount }, idleStepCount: steps, faultCounts: faults.counts,
-      indexedLength: living.compactMap { $0.process?.node.base.indexedLength }.max() ?? 0)
+      indexedLength: living.compactMap { $0.process?.node.base.indexedLength }.max() ?? 0, lostCause: lostCause)
   }
 
   private func found() throws {
@@ -154,10 +164,23 @@ public final class World {
     return counts.max() ?? 0
   }
 
+  /// A new node must find the present with the help of any one member.
+  private func welcome() throws {
+    try Agreement(self).checkChains()
+    guard let last = trusted.randomElement(using: &generator), let base = last.process?.node.base else { return }
+    note("only \(last.name) is left for a new node")
+    for node in living where node !== last { node.stop(isPowerCut: false) }
+    let (view, new) = (try base.view(RegistryView.name), try addNode())
+    try wait(seconds: 180, "\(new.name) has all that \(last.name) has signed") {
+      guard let other = new.process?.node.base, case let copy = try other.view(RegistryView.name) else { return false }
+      return other.isWhole && copy.key == view.key && copy.signedLength == view.signedLength
+    }
+  }
+
   /// The largest number of steps per second of an idle node, which only checks whether to acknowledge and keeps its
   /// connections alive. In a DHT, each datagram of its searches for lost peers is a step, too.
   private var idleStepsPerSecond: Int { datagrams == nil ? 30 : 90 }
-  /// The time limit to agree after the last fault. A node repeats a failed fast-forward after 300 s.
+  /// The time limit to agree after the last fault.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
   static let timersPerSecond = 100

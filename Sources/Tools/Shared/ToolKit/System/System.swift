@@ -70,14 +70,24 @@ package enum System {
   }
 
   /// The value of an environment variable; an empty one counts as not set.
-  static func environment(_ name: String) -> String? {
+  package static func environment(_ name: String) -> String? {
     guard let value = getenv(name), value.pointee != 0 else { return nil }
     return String(cString: value)
   }
 
   /// The folder that an XDG base directory variable names. A relative path counts as not set, as the XDG specification
   /// demands: it would name another folder in each working directory.
-  static func baseFolder(_ name: String) -> String? { environment(name).flatMap { $0.hasPrefix("/") ? $0 : nil } }
+  package static func baseFolder(_ name: String) -> String? {
+    environment(name).flatMap { $0.hasPrefix("/") ? $0 : nil }
+  }
+
+  /// The path of a program in the same folder as this one; nil when there is none.
+  package static func sibling(_ name: String) -> String? {
+    guard let own = realpath("/proc/self/exe", nil) else { return nil }
+    defer { free(own) }
+    let candidate = FilePlace.folder(of: String(cString: own)) + "/" + name
+    return access(candidate, X_OK) == 0 ? candidate : nil
+  }
 
   static var monotonicMilliseconds: Int64 {
     var time = timespec()

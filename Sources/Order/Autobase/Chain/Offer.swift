@@ -1,0 +1,61 @@
+package import ByteCoding
+
+/// Where a node is, with the proof of it (docs/formats/chain.md).
+package struct Offer: Hashable, Sendable {
+  /// The most bytes that the links of one offer may have, which is about 3,000 changes of the indexers.
+  package static let maximumByteCount = 4 << 20
+
+  /// Its chain, each ``Link`` as bytes.
+  package var links: [[UInt8]] = []
+  /// An ``Excerpt`` of its system core, with the last block; empty while nothing is signed.
+  package var state: [UInt8] = []
+  /// Whether it has all blocks of that state.
+  package var isWhole = false
+
+  package init() {}
+
+  /// The links that prove what they say, in a base that is not encrypted.
+  package var checkedLinks: [Link] {
+    links.compactMap { Link($0, BlockKeys(baseKey: Fixed32(), encryptionKey: nil)) }
+  }
+}
+
+extension Offer: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.uint(UInt64(links.count))
+    for link in links { writer.buffer(link) }
+    writer.buffer(state)
+    writer.bool(isWhole)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    for _ in 0..<(try reader.count()) { links.append(try reader.buffer()) }
+    guard links.reduce(0, { $0 + $1.count }) <= Self.maximumByteCount else { throw .invalid("A chain is too long") }
+    (state, isWhole) = (try reader.buffer(), try reader.bool())
+  }
+}
+
+/// What a node knows of the others at the moment.
+package struct Company: Hashable, Sendable {
+  package var offers: [Offer] = []
+  /// Whether a connected node makes no offers, as those of other programs and of earlier releases.
+  package var hasPlainPeer = true
+  /// The logs of the nodes that are known, and not up.
+  package var absent: [Fixed32] = []
+
+  package init() {}
+}
+
+extension Company: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.array(offers)
+    writer.bool(hasPlainPeer)
+    writer.array(absent)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (offers, hasPlainPeer, absent) = (
+      try reader.array(minimumSize: 3), try reader.bool(), try reader.array(minimumSize: 32)
+    )
+  }
+}

@@ -1,0 +1,20 @@
+package import ArgumentParser
+package import ToolKit
+
+/// Names a registry by the key that never changes.
+package struct BaseOptions: ParsableArguments {
+  @Option(
+    name: .customLong("base"), help: ArgumentHelp("The key of the registry, which never changes.", valueName: "key"))
+  package var base: KeyArgument?
+
+  @Option(
+    name: .customLong("system"),
+    help: ArgumentHelp("With --base: trust this system core in place of the founder.", valueName: "key"))
+  package var system: KeyArgument?
+
+  package init() {}
+
+  package func validate() throws {
+    if system != nil, base == nil { throw ValidationError("--system needs --base") }
+  }
+}

@@ -1,0 +1,148 @@
+import ArgumentParser
+import Autobase
+import ByteCoding
+import Corestore
+import Glibc
+import Hypercore
+import HypercoreCrypto
+import RegistryNode
+import StoreToolKit
+import ToolKit
+import Transport
+import TransportToolKit
+import ViewToolKit
+
+/// A view that is read from other nodes, whatever becomes of its key.
+final class RemoteView {
+  private enum Way {
+    /// The key that the user has named is the present one, as far as the peers say.
+    case named(SparseView)
+    case proven(RemoteRegistry)
+  }
+
+  private var way: Way
+  private let options: RemoteRegistry.Options
+  /// The view of the last state; nil while it is empty.
+  private var view: SparseView?
+  private var length: UInt64 = 0
+
+  /// Nil when the view is read from the store.
+  init?(_ location: StoreLocation, _ named: ViewOptions, _ fetching: Fetching, isPast: Bool) throws {
+    let (peers, dht) = (fetching.nodes.peers, fetching.nodes.dht)
+    if named.registry == nil { try ServerArgument.requireKeys(peers, option: "--peer") }
+    guard let key = named.view?.key ?? named.registry?.base?.key else {
+      if peers.isEmpty { return nil }
+      throw ToolError(
+        .usage, "--peer needs the key of the registry", hint: "--base KEY; `registry-admin status` on a node prints it")
+    }
+    // Ask the store first: finding the DHT may take a look-up of a name.
+    let stored = peers.isEmpty ? (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing : .nothing
+    options = try fetching.options(location, isPast: isPast)
+    if let name = named.registry?.name {
+      if stored == .base, try named.registry?.system == nil || dht.nodes().isEmpty { return nil }
+      guard try !peers.isEmpty || !dht.nodes().isEmpty else {
+        throw ToolError(
+          .usage, "no node of the registry is named, and the store does not hold it",
+          hint: "--peer HOST:PORT names one, and --dht NODES finds them")
+      }
+      way = .proven(try RemoteRegistry(name, options))
+      return
+    }
+    guard try !peers.isEmpty || (stored == .nothing || stored == .copy) && !dht.nodes().isEmpty else { return nil }
+    do { way = try Self.way(to: key, options) } catch let error as ToolError
+      where stored == .copy && error.status == .temporary
+    {
+      Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
+      for hint in error.hints { Messages.hint(hint) }
+      return nil
+    }
+  }
+
+  private static func way(to key: Fixed32, _ options: RemoteRegistry.Options) throws -> Way {
+    do {
+      let view = try SparseView(
+        key: key, peers: options.servers, dht: options.dht, directory: options.directory,
+        timeoutMilliseconds: Int64(clamping: options.timeoutMilliseconds), isVerbose: options.isVerbose,
+        mayHaveEnded: options.isPast)
+      guard let (manifest, hints) = view.doubt else { return .named(view) }
+      // Nodes of other programs do not say, but their logs do. A mirror has none.
+      if let registry = try? RemoteRegistry(.formerView(manifest), options), (try? registry.find()) != nil {
+        return .proven(registry)
+      }
+      Messages.warning(
+        "no peer confirms that this is the present key of the view: if its indexers have changed, these records are old"
+      )
+      for hint in hints { Messages.hint(hint) }
+      return .named(view)
+    } catch let replaced as ReplacedView {
+      guard let manifest = replaced.manifest else { throw replaced }
+      return .proven(try RemoteRegistry(.formerView(manifest), options))
+    }
+  }
+
+  private enum StoredAs {
+    case nothing
+    /// A view that was fetched from peers, which may have more of it now.
+    case copy
+    /// A view of a base that the store keeps, or a log that is no view of a base.
+    case original
+    /// The key of the store's own registry.
+    case base
+
+    init(_ key: Fixed32, in store: Corestore) throws {
+      guard try store.has(key: key) else {
+        self = .nothing
+        return
+      }
+      let log = try store.get(key: key, isReadOnly: true)
+      if try RegistryNode.baseKey(in: store) == key {
+        self = .base
+      } else if let manifest = log.manifest {
+        self = try ViewIdentity.isOfView(manifest) && log.userData(UserDataKey.referrer) == nil ? .copy : .original
+      } else {
+        self = log.length == 0 ? .nothing : .original
+      }
+    }
+  }
+
+  var registry: RemoteRegistry? { if case .proven(let registry) = way { registry } else { nil } }
+
+  func current(_ encryption: EncryptionOptions) throws -> ViewState {
+    let key: Fixed32
+    switch way {
+    case .named(let named): (view, key, length) = (named, named.key, try named.log().length)
+    case .proven(let registry):
+      let found = try registry.find()
+      (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
+    }
+    let (view, cipher) = (view, try view.flatMap { try encryption.cipher($0.manifest()) })
+    let log: any ReadableLog = try view?.log(at: length) ?? MemoryLog()
+    return try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
+      try view?.treeHash(at: $0) ?? MerkleTree().hash
+    }
+  }
+
+  /// Returns when the view has grown, or after a second: a view that has ended tells nobody.
+  func wait(milliseconds: Int) throws {
+    let span = Int64(min(milliseconds, 1_000))
+    guard let view else { return _ = usleep(UInt32(span) * 1_000) }
+    guard try !view.hasGrown(to: length + 1, within: span), case .named(let old) = way else { return }
+    guard old.doubt == nil, let manifest = try old.manifest(), ViewIdentity.isOfView(manifest) else { return }
+    way = .proven(try RemoteRegistry(.formerView(manifest), options))
+  }
+
+  /// Runs `body`, and again with new connections while nodes come and go.
+  func persisting<R>(_ body: () throws -> R) throws -> R {
+    let end = TransportLoop.now + options.timeoutMilliseconds
+    while true {
+      do { return try body() } catch let error as ToolError where error.status == .temporary {
+        guard let registry, TransportLoop.now < end else { throw error }
+        registry.disconnect()
+        usleep(200_000)
+      }
+    }
+  }
+
+  /// Prints what was fetched, if --verbose was given.
+  func tell() { view?.tell() }
+}
