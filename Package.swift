@@ -258,7 +258,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
-        "StoreToolKit", "RegistryToolKit", "JavaScriptFiles",
+        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles",
       ]),
     tool(
       "ab-linearize",
@@ -423,7 +423,7 @@ let package = Package(
         "TestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "AutobaseClassic", "HypercoreArchive",
         "Protomux", "ProtomuxRPC", "Replication", "Registry", "ToolKit", "RecordStream", "ApplyProgram",
-        "DHTRPC", "UDX", "HyperDHT", "HubProtocol", "ModelCard",
+        "DHTRPC", "UDX", "HyperDHT", "HubProtocol", "ModelCard", "RegistryNode",
       ], path: "Tests/Fuzz/FuzzTargets", swiftSettings: settings),
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",

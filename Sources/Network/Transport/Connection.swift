@@ -272,6 +272,9 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
     endOutput()
   }
 
+  /// The same, after the work that the event loop has at hand.
+  package func closeSoon() { eventLoop.scheduleTask(in: .milliseconds(20)) { [self] in closeGracefully() } }
+
   /// Closes the output once the socket has taken all of it.
   private func endOutput() {
     guard isEnding, outputByteCount == 0, closeReason == nil else { return }

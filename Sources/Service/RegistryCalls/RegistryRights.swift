@@ -27,6 +27,9 @@ public struct RegistryRights: Sendable {
   /// The callers that may add and remove writers. When empty, no caller may.
   public var administrators: Set<Fixed32>
 
+  /// What files of rights give.
+  package private(set) var grants: [Fixed32: Grant] = [:]
+
   public init(unnamedWriters: Unnamed, writers: Set<Fixed32> = [], administrators: Set<Fixed32> = []) {
     self.unnamedWriters = unnamedWriters
     self.writers = writers
@@ -37,11 +40,23 @@ public struct RegistryRights: Sendable {
   ///
   /// - Parameter isLocal: whether the caller connects from this machine.
   public func allow(_ caller: Fixed32, isLocal: Bool, _ need: Need) -> Bool {
-    switch need {
-    case .read: true
-    case .write: isOpen(toLocal: isLocal) || writers.contains(caller) || administrators.contains(caller)
-    case .admin: administrators.contains(caller)
-    }
+    grant(of: caller, isLocal: isLocal).right.includes(need)
+  }
+
+  /// A key that a file names has no more than is given to it by name, wherever it connects from.
+  package func grant(of caller: Fixed32, isLocal: Bool) -> Grant {
+    if administrators.contains(caller) { return Grant(.admin) }
+    if writers.contains(caller), grants[caller]?.right != .admin { return Grant(.write) }
+    return grants[caller] ?? Grant(isOpen(toLocal: isLocal) ? .write : .read)
+  }
+
+  package mutating func add(_ grant: Grant, for key: Fixed32) {
+    if grants[key]?.add(grant) == nil { grants[key] = grant }
+  }
+
+  /// Whether the operator has given the key any right.
+  package func names(_ key: Fixed32) -> Bool {
+    grants[key] != nil || writers.contains(key) || administrators.contains(key)
   }
 
   private func isOpen(toLocal isLocal: Bool) -> Bool {

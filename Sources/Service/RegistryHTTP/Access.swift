@@ -1,5 +1,6 @@
 import CSodium
 package import HTTP
+import RegistryCalls
 package import RegistryNode
 
 /// Decides what a request may do. Writing always needs a token, and reading does unless the server is open.
@@ -14,12 +15,7 @@ package import RegistryNode
 /// * by letting its own name lead to this machine (DNS rebinding): without a token, `Host` must therefore be a name that
 ///   always means this machine. A server with a public address also takes the name in that, and IP addresses.
 public struct Access: Sendable {
-  /// The bearer of a known token.
-  package struct Caller: Sendable {
-    package let name: String
-    package let right: RegistryRights.Need
-    package let token: String
-  }
+  package typealias Caller = Permits.Bearer
 
   package struct Denial: Error {
     /// With other words, clients of a hub would report that the model is missing.
@@ -29,26 +25,26 @@ public struct Access: Sendable {
     package let text: String
   }
 
-  /// Gives the present tokens.
-  package var tokens: @Sendable () -> [AccessToken]
-  private let isOpen: Bool
+  /// Give the present tokens, and whether reading needs one, whatever the server's options say.
+  package var permits: @Sendable () -> Permits = { Permits() }
+  package var isPrivate: @Sendable () -> Bool = { false }
+  private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
 
   /// - Parameters:
-  ///   - isOpen: whether reading needs no token.
+  ///   - isOpen: whether reading a public registry needs no token.
   ///   - checksHost: whether that depends on the name under which the server is asked.
-  public init(tokens: [AccessToken], isOpen: Bool, checksHost: Bool = true, address: PublicAddress? = nil) {
-    self.tokens = { tokens }
-    self.isOpen = isOpen
-    self.checksHost = checksHost
-    self.address = address
+  public init(isOpen: Bool, checksHost: Bool = true, address: PublicAddress? = nil) {
+    (isOpenIfPublic, self.checksHost, self.address) = (isOpen, checksHost, address)
   }
+
+  package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
 
   /// The right of a request, which includes the one that it needs.
   func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
     try checkOrigin(request)
-    return try admit(caller(of: request), of: request, needing: need)?.right ?? .read
+    return try admit(caller(of: request), of: request, needing: need)?.grant.right ?? .read
   }
 
   /// For the clients of a hub. They send their user's token for another server unasked, so that one counts as none.
@@ -82,7 +78,7 @@ public struct Access: Sendable {
   ) throws(Refusal) -> Caller? {
     let name = need == .admin ? "admin" : "write"
     if let caller {
-      guard caller.right.includes(need) else {
+      guard caller.grant.right.includes(need) else {
         throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token has not the right \(name)")
       }
       return caller
@@ -113,11 +109,7 @@ public struct Access: Sendable {
     return found
   }
 
-  private func bearer(of text: String) -> Caller? {
-    // Looks at all tokens, so that the time does not tell which one matched.
-    let strongest = tokens().filter { $0.matches(text) }.max { !$0.right.includes($1.right) }
-    return strongest.map { Caller(name: $0.name, right: $0.right, token: text) }
-  }
+  private func bearer(of text: String) -> Caller? { permits().bearer(of: text) }
 
   /// The password in the credentials of `Basic`: `USER:PASSWORD` in base 64.
   private static func password(_ credentials: String) -> String? {

@@ -53,6 +53,7 @@ public final class NodeDriver {
   public let cards: CardExchange
   /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
   package var listening: [String] = []
+  package var dht = ""
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
@@ -187,8 +188,8 @@ public final class NodeDriver {
 
   /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
   public var nextDeadline: UInt64? {
-    let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
     // After a failure, the base does nothing before the retry.
+    let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
     // While the store fails, the keeper of copies takes its turns with the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
     return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping].compactMap { $0 }.min()

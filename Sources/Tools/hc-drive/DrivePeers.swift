@@ -41,7 +41,7 @@ final class DrivePeers {
     _ member: StoreMember?
   ) throws {
     self.version = version
-    let own = member.map { member in { try member.link(options.forLinks(), writes: false) } }
+    let own = member.map { member in { try member.link(options.forLinks()) } }
     lender = Lender(
       drive,
       nodes: [own].compactMap(\.self)
@@ -50,7 +50,7 @@ final class DrivePeers {
     hasNode = member != nil
     (named, dht) = (options.peers, options.dht)
     dials = Dials(named: named.map(\.peer))
-    keyPair = try store.keyPair(named: "replicate")
+    keyPair = try Identity.keyPair() ?? store.keyPair(named: "replicate")
     self.store = store
     self.storeDirectory = storeDirectory
     timeoutMilliseconds = try Settings.timeoutMilliseconds(options.timeout)

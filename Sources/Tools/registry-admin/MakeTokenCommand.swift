@@ -2,6 +2,7 @@ import ArgumentParser
 import ByteCoding
 import Glibc
 import HypercoreCrypto
+import RegistryNode
 import SystemPackage
 import ToolKit
 
@@ -9,18 +10,21 @@ struct MakeTokenCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "make-token", abstract: "Add a new token for HTTP clients to a file, and print it.")
 
-  enum Right: String, ExpressibleByArgument, CaseIterable { case read, write, admin }
+  @Option(
+    name: .customLong("right"),
+    help: ArgumentHelp("What its bearer may do: read, write, write:PREFIX or admin.", valueName: "right"))
+  var right = "write"
 
-  @Option(name: .customLong("right"), help: ArgumentHelp("What its bearer may do.", valueName: "right"))
-  var right = Right.write
-
-  @Argument(help: "The file that `rpc-serve --http-tokens` reads; it is made if there is none.", completion: .file())
+  @Argument(
+    help: "The file that `rpc-serve --rights` or `--http-tokens` reads; it is made if there is none.",
+    completion: .file())
   var file: String
 
   @Argument(help: "Who gets the token: the author of what it uploads.")
   var name: String
 
   func validate() throws {
+    if RightsLine.grant(right) == nil { throw ValidationError("--right takes read, write, write:PREFIX or admin") }
     guard !name.allSatisfy(\.isWhitespace), name.utf8.count <= 200,
       !name.unicodeScalars.contains(where: { $0.value < 32 }),
       !name.contains(where: \.isNewline)
@@ -28,13 +32,12 @@ struct MakeTokenCommand: ParsableCommand {
   }
 
   func run() throws {
-    // llama.cpp sends only tokens that look like this.
-    let token = "hf_" + Hex.encode(Array(Fixed32.random().bytes.prefix(20)))
+    let token = RightsLine.tokenPrefix + Hex.encode(Array(Fixed32.random().bytes.prefix(20)))
     do {
       let output = try FileDescriptor.open(file, .readWrite, options: [.create, .append], permissions: .ownerReadWrite)
       try output.closeAfter {
         let before = try contents(output)
-        try output.writeAll("\(before.last ?? 10 == 10 ? "" : "\n")\(right.rawValue) \(token) \(name)\n".utf8)
+        try output.writeAll("\(before.last ?? 10 == 10 ? "" : "\n")\(right) \(token) \(name)\n".utf8)
         guard fsync(output.rawValue) == 0 else { throw Errno(rawValue: errno) }
       }
     } catch let error as Errno { throw ToolError.system("cannot write \(file)", error.rawValue) }

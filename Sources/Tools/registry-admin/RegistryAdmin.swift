@@ -9,8 +9,10 @@ struct RegistryAdmin: ToolCommand {
     abstract: "Set up, run and examine a node of the registry, or of your own database.",
     version: Version.current,
     subcommands: [
-      InitCommand.self, RunCommand.self, StatusCommand.self, AddWriterCommand.self, RemoveWriterCommand.self,
-      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, MakeTokenCommand.self, BackupCommand.self,
+      InitCommand.self, RunCommand.self, StatusCommand.self, InviteCommand.self, AddWriterCommand.self,
+      RemoveWriterCommand.self,
+      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, PrivacyCommand.self, MakeTokenCommand.self,
+      BackupCommand.self,
       RestoreCommand.self,
       AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self,
     ])

@@ -42,6 +42,14 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("open-write"), help: "Let every caller write.")
   var openWrite = false
 
+  @OptionGroup var member: MemberOptions
+
+  @Option(
+    name: .customLong("write-log"),
+    help: ArgumentHelp("Add a line of JSON to this file for each call that writes.", valueName: "file"),
+    completion: .file())
+  var writeLog: String?
+
   @Option(
     name: .customLong("share"),
     help: ArgumentHelp(
@@ -156,6 +164,7 @@ struct RPCServe: ToolCommand {
       if sharesDrives { throw ValidationError("only one of --drives and --key-file can be given") }
       if !shared.isEmpty { throw ValidationError("only one of --share and --key-file can be given") }
       if name != nil { throw ValidationError("only one of --name and --key-file can be given") }
+      if !member.advertised.isEmpty { throw ValidationError("only one of --advertise and --key-file can be given") }
       if location.isNamed { throw ValidationError("only one of --store and --key-file can be given") }
       if methods.isEmpty { throw ValidationError("--key-file needs --exec or --exec-lines") }
     } else if let method = methods.sorted().map(\.text).first(where: { RegistryMethod.named($0) != nil }) {
@@ -168,7 +177,8 @@ struct RPCServe: ToolCommand {
     let foreign: [(isGiven: Bool, option: String, stage: NodeStage)] = [
       (!peers.isEmpty, "--peer", .peers), (dht.isOnCommandLine, "--dht", .peers), (name != nil, "--name", .peers),
       (!shared.isEmpty, "--share", .peers), (listen.contains { $0.address == .dht }, "--listen dht", .peers),
-      (keptSize != nil, "--keep", .peers), (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
+      (!member.advertised.isEmpty, "--advertise", .peers), (keptSize != nil, "--keep", .peers),
+      (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
       (acknowledgeThreshold != 4, "--ack-threshold", .order),
     ]
     guard let (_, option, stage) = foreign.first(where: \.isGiven) else { return }
@@ -177,12 +187,13 @@ struct RPCServe: ToolCommand {
 
   func run() throws {
     let nodes = try callsOnly ? [] : dht.nodes()
-    let rights = try rights(nodes)
+    let fixedRights = try rights(nodes)
     try Daemon.check(listen, peers: peers, nodes: nodes)
-    try http.check()
+    try http.check(hasRights: member.rightsFile != nil)
     if checksOnly { return }
     for address in addresses { try address.checkPlace() }
-    let web = try http.setup()
+    let rights = try Rights(fixedRights, file: member.rightsFile, tokenFile: http.tokenFile)
+    let web = try http.setup(rights, hasRights: member.rightsFile != nil)
     if web != nil { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket, and a file.
     let connectionCount = maximumConnections + (web == nil ? 0 : 3 * HTTPServerSettings().connectionCount)
@@ -200,9 +211,11 @@ struct RPCServe: ToolCommand {
     let time = timeout.milliseconds
     let keyPair = try registry?.keyPair ?? KeyFile.load(keyFile ?? "")
     let service = NodeService(
-      registry: registry, handlers: try handlers(reporter), rights: rights, commandTimeout: .milliseconds(time))
+      registry: registry, handlers: try handlers(reporter), rights: rights,
+      log: try writeLog.map { try WriteLog($0, rights, reporter) }, commandTimeout: .milliseconds(time))
     daemon.addresses = usesStandardAddress ? nil : addresses
-    (daemon.peers, daemon.nodes) = (peers.map(\.peer), nodes)
+    (daemon.peers, daemon.advertised) = (peers.map(\.peer), member.advertised)
+    daemon.nodes = try nodes.isEmpty && !callsOnly ? dht.or(registry?.joined?.dht).nodes() : nodes
     (daemon.maximumConnectionCount, daemon.drainMilliseconds) = (maximumConnections, time)
     if let web, let path {
       let link = NodeLink.Options(dht: dht, timeoutMilliseconds: TimeScale.scaled(UInt64(60_000)))
@@ -210,6 +223,8 @@ struct RPCServe: ToolCommand {
       daemon.sideServer = { loop, logger in
         let server = try service.listen(web, hub: hub, on: loop, logger: logger)
         return Daemon.SideServer(address: HTTPAddress.text(server.address)) {
+          server.end { !hub.stillAdmits($0) }
+        } drain: {
           await server.drain(timeoutMilliseconds: $0)
         }
       }
@@ -237,14 +252,17 @@ struct RPCServe: ToolCommand {
   /// The rights of callers. By default, callers on this machine may write. If other machines can reach the server,
   /// the operator must choose explicitly, so that write access is never open by oversight.
   private func rights(_ nodes: [DatagramSocket.Address]) throws -> RegistryRights {
-    let isDecided = openWrite || !writers.isEmpty || !administrators.isEmpty
+    let isDecided = openWrite || !writers.isEmpty || !administrators.isEmpty || member.rightsFile != nil
     let place =
       addresses.first { !$0.isLocal }.map { "\($0)" }
       ?? (nodes.contains { !$0.host.isLoopback } ? "this server through the DHT" : nil)
     if !isDecided, let place {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",
-        hints: ["--allow-write KEY and --admin KEY let one caller write", "--open-write lets every caller write"])
+        hints: [
+          "--allow-write KEY and --admin KEY let one caller write; `rpc-call --make-identity FILE` makes such a key",
+          "--rights FILE names many, and can change while the node runs", "--open-write lets every caller write",
+        ])
     }
     return RegistryRights(
       unnamedWriters: openWrite ? .all : isDecided ? .none : .onThisMachine, writers: Set(writers.map(\.key)),

@@ -89,22 +89,4 @@ import Testing
       #expect(size("POST", target, Site.writer) == nil)
     }
   }
-
-  @Test func fileOfTokensIsRead() throws {
-    let long = "x".repeated(16)
-    #expect(
-      try AccessToken.list(["# team", "", "read\t\(long)  who", " admin \(long)"]).map(\.right) == [.read, .admin])
-  }
-
-  @Test(arguments: [
-    ([], nil, "no token"), (["# only a comment"], nil, "no token"), (["read short"], 1, "at least 16"),
-    (["", "secretsecretsecret write"], 2, "begins with read, write or admin"), (["write"], 1, "missing"),
-    (["read “\("x".repeated(16))”"], 1, "letters, digits"),
-  ])
-  func badLinesAreNamedWithoutTheirSecret(lines: [String], line: Int?, reason: String) {
-    let failure = #expect(throws: AccessToken.Failure.self) { try AccessToken.list(lines) }
-    #expect(failure?.line == line)
-    #expect(failure?.description.contains(reason) == true)
-    #expect(failure?.description.contains("secret") == false)
-  }
 }

@@ -37,10 +37,11 @@ final class Site {
     service = RegistryService(node, rights: RegistryRights(unnamedWriters: .none))
     service.describe = { Array("{\"viewLength\":1}".utf8) }
     observer = Observer(node)
-    let tokens = try AccessToken.list([
-      "write \(Self.writer)", "admin \(Self.administrator)", "read \("r".repeated(16))",
-    ])
-    let access = Access(tokens: tokens, isOpen: isOpen, address: try address.map { try PublicAddress($0) })
+    let lines = try ["write \(Self.writer)", "admin \(Self.administrator)", "read \("r".repeated(16))"].compactMap {
+      try RightsLine($0, hasKeys: false)
+    }
+    var access = Access(isOpen: isOpen, address: try address.map { try PublicAddress($0) })
+    access.permits = { Permits(RegistryRights(unnamedWriters: .none), lines) }
     router = Router(access: access, observer: observer, commands: ["echo"])
   }
 

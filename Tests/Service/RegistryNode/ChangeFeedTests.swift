@@ -23,7 +23,7 @@ import Testing
     }
 
     private static func feed(_ node: RegistryNode, _ request: HTTPRequest) throws -> ChangeFeed {
-      let router = Router(access: Access(tokens: [], isOpen: true), observer: Observer(node))
+      let router = Router(access: Access(isOpen: true), observer: Observer(node))
       guard case .follow(let feed) = router.step(for: request) else { throw RegistryNodeError.notInitialized }
       return feed
     }

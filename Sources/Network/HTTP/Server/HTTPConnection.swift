@@ -26,6 +26,8 @@ final class HTTPConnection: ChannelInboundHandler {
   private var phase = Phase.idle { didSet { phaseTime = .now() } }
   private var phaseTime = NIODeadline.now()
   private var body: RequestBody?
+  /// The last request, without its body.
+  private var head: HTTPRequest?
   /// The parts of the budget for bodies that the request, and answers that are not sent yet, use.
   private var requestByteCount = 0
   private var answerByteCount = 0
@@ -43,6 +45,14 @@ final class HTTPConnection: ChannelInboundHandler {
   var isOpen: Bool { context?.channel.isActive ?? false }
   var channel: (any Channel)? { context?.channel }
   var isWritable: Bool { context?.channel.isWritable ?? false }
+
+  /// The request of an answer that may take any time.
+  var lastingRequest: HTTPRequest? {
+    switch phase {
+    case .streaming, .transferring: head
+    case .idle, .receiving, .answering, .ending: nil
+    }
+  }
 
   // MARK: Input
 
@@ -69,6 +79,7 @@ final class HTTPConnection: ChannelInboundHandler {
     setAlarm()
     let checked: RequestHead
     do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
+    self.head = checked.request
     if checked.isLast { closesAfterAnswer = true }
     if let work = (server.service as? any HTTPTransferService)?.work(for: checked.request) {
       let transfer = HTTPTransfer(checked, self, server)

@@ -32,6 +32,13 @@ public final class HTTPServer: Sendable {
     }
   }
 
+  /// Ends the streams and transfers of some requests. On the event loop.
+  package func end(where isMeant: (HTTPRequest) -> Bool) {
+    for connection in state.connections.values where connection.lastingRequest.map(isMeant) == true {
+      connection.close()
+    }
+  }
+
   /// Accepts no more connections, answers the requests that have begun to arrive, and closes the connections that are
   /// still open after the timeout.
   public func drain(timeoutMilliseconds: Int64) async {
@@ -49,7 +56,7 @@ extension HTTPServer {
     let settings: HTTPServerSettings
     private let logger: Logger
     private var socket: ListeningSocket?
-    private var connections: [ObjectIdentifier: HTTPConnection] = [:]
+    private(set) var connections: [ObjectIdentifier: HTTPConnection] = [:]
     private var bodiesByteCount = 0
     private(set) var isDraining = false
     private var drained: EventLoopPromise<Void>?

@@ -127,7 +127,9 @@ package final class HTTPTransfer: @unchecked Sendable {
   }
 
   package func write(_ bytes: ArraySlice<UInt8>) throws(Gone) {
-    guard case .sending(let socket, let rest) = output, bytes.count <= rest else { throw Gone() }
+    guard case .sending(let socket, let rest) = output, bytes.count <= rest, !input.change({ $0.isGone }) else {
+      throw Gone()
+    }
     var (unsent, waited) = (bytes, Int64(0))
     while !unsent.isEmpty {
       let count = unsent.withUnsafeBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }

@@ -13,7 +13,7 @@ package enum LocalHosts {
   }
 
   /// The IPv4 addresses of all interfaces that are up, without those that only this machine can use.
-  static var current: [IPv4Address] {
+  package static var current: [IPv4Address] {
     var list: UnsafeMutablePointer<ifaddrs>?
     guard getifaddrs(&list) == 0 else { return [] }
     defer { freeifaddrs(list) }

@@ -25,7 +25,9 @@ public final class PeerKeeper: @unchecked Sendable {
   /// The addresses of the peers that the program has named.
   private let addresses: [Fixed32: TransportAddress]
   /// The addresses of peers that were found elsewhere than in the DHT.
-  private var foundAddresses: [Fixed32: TransportAddress] = [:]
+  private var foundAddresses: [Fixed32: [TransportAddress]] = [:]
+  /// Where each peer has last answered.
+  private var lastAddresses: [Fixed32: TransportAddress] = [:]
   private var makeSession: MakeSession?
   private var alarm: Alarm?
   private var outgoing: [ObjectIdentifier: Connection] = [:]
@@ -64,10 +66,10 @@ public final class PeerKeeper: @unchecked Sendable {
   /// Also connects to a peer of which only the key is known, through ``TransportLoop/dht``. On the event loop.
   public func found(_ key: Fixed32) { change { swarm.found(key, now: $0) } }
 
-  /// The same for a peer that was found at an address. On the event loop.
-  package func found(_ peer: PeerAddress) {
-    foundAddresses[peer.publicKey] = peer.address
-    found(peer.publicKey)
+  /// The same for a peer that may be at one of some addresses. On the event loop.
+  package func found(_ key: Fixed32, at addresses: [TransportAddress]) {
+    foundAddresses[key] = addresses
+    found(key)
   }
 
   /// Calls the swarm with the time, and sets the alarm to its next deadline.
@@ -92,7 +94,13 @@ public final class PeerKeeper: @unchecked Sendable {
   /// Whether the program has named a peer. Any stranger can get itself found. From any thread.
   public func isNamed(_ key: Fixed32) -> Bool { addresses[key] != nil }
 
-  private func address(of key: Fixed32) -> TransportAddress { addresses[key] ?? foundAddresses[key] ?? .dht }
+  /// The addresses to try, in order; at least one.
+  private func routes(to key: Fixed32) -> [TransportAddress] {
+    let all = [addresses[key]].compactMap(\.self) + (foundAddresses[key] ?? [])
+    let last = all.filter { $0 == lastAddresses[key] }
+    var seen: Set<TransportAddress> = []
+    return all.isEmpty ? [.dht] : (last + all).filter { seen.insert($0).inserted }
+  }
 
   private func status(of peer: SwarmPeer<KeptConnection>, at now: UInt64) -> PeerStatus {
     let state: PeerStatus.State =
@@ -104,7 +112,7 @@ public final class PeerKeeper: @unchecked Sendable {
         .connected(milliseconds: now - min(now, since), address: kept.connection.address, isOutgoing: kept.isOutgoing)
       }
     return PeerStatus(
-      peer: PeerAddress(publicKey: peer.key, address: address(of: peer.key)), state: state,
+      peer: PeerAddress(publicKey: peer.key, address: routes(to: peer.key)[0]), state: state,
       connectionCount: peer.connectionCount)
   }
 
@@ -121,16 +129,24 @@ public final class PeerKeeper: @unchecked Sendable {
     return change { swarm.admits(kept, with: key, now: $0) }
   }
 
-  private func dial(_ key: Fixed32) {
+  private func dial(_ key: Fixed32) { dial(key, at: routes(to: key)[...], failure: nil) }
+
+  /// - Parameter failure: that of the first address, which says most.
+  private func dial(_ key: Fixed32, at routes: ArraySlice<TransportAddress>, failure: TransportError?) {
+    let address = routes[routes.startIndex]
     Connector.open(
-      on: loop, to: address(of: key), serverKey: key, keyPair: keyPair, settings: settings, budget: budget
+      on: loop, to: address, serverKey: key, keyPair: keyPair, settings: settings, budget: budget
     ) { [self] remote, connection in
+      if foundAddresses[key] != nil { lastAddresses[key] = address }
       guard let makeSession, admits(connection, with: remote) else { return nil }
       outgoing[ObjectIdentifier(connection)] = connection
       return makeSession(remote, connection)
     } onEnd: { [self] connection, reason in
       if let connection { outgoing[ObjectIdentifier(connection)] = nil }
-      change { swarm.failed(key, because: reason, now: $0) }
+      if connection?.peer == nil, routes.count > 1, case .connecting? = swarm.peer(key)?.state {
+        return dial(key, at: routes.dropFirst(), failure: failure ?? reason)
+      }
+      change { swarm.failed(key, because: connection?.peer == nil ? failure ?? reason : reason, now: $0) }
       if outgoing.isEmpty { drained?.succeed() }
     }
   }

@@ -26,7 +26,7 @@ final class RPCServerPart: ConnectionPart, @unchecked Sendable {
   private let givenUp = Mutex<Set<CallID>>([])
 
   /// Whether the peer is a relay, which names the caller in each call.
-  private let isRelayed: Bool
+  let isRelayed: Bool
   /// Where the calls go if the service is a relay.
   var relay: RelayLine?
 

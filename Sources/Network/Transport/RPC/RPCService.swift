@@ -1,3 +1,4 @@
+package import ByteCoding
 internal import Protomux
 public import ProtomuxRPC
 
@@ -37,6 +38,11 @@ public struct RPCCall: Sendable {
 
   /// What the service has done so far. It stays with a call that is postponed.
   package var progress: (any AnyObject & Sendable)?
+
+  /// Whether an ``RPCRelay`` has passed it on.
+  package var isRelayed: Bool { part.isRelayed }
+  /// The same for all calls of one connection. Read it on the event loop.
+  package var connectionID: Fixed32 { Fixed32(Array(part.connection.handshakeHash.prefix(32))) ?? peer.publicKey }
 
   let isLocal: Bool
   let part: RPCServerPart

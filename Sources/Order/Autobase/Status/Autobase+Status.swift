@@ -3,6 +3,9 @@ public import ByteCoding
 import Hypercore
 
 extension Autobase {
+  /// The indexers whose votes count now, without the work of ``status()``.
+  package var activeIndexers: [Fixed32] { linearizer.consensus.indexers.map { $0.key } }
+
   /// The state of the base, and what it waits for.
   public func status() throws -> AutobaseStatus {
     // Read everything in one transaction: another process may commit at any time, and drop blocks that are read next.
@@ -26,7 +29,7 @@ extension Autobase {
     let votes = openVotes()
     return AutobaseStatus(
       key: key, localKey: local?.key, isEncrypted: encryptionKey != nil, isWritable: isWritable, isIndexer: isIndexer,
-      info: info, indexers: linearizer.consensus.indexers.map { $0.key }, majority: linearizer.consensus.majority,
+      info: info, indexers: activeIndexers, majority: linearizer.consensus.majority,
       heads: linearizer.currentHeads, views: allViews.map { status(of: $0) },
       writers: try readers.all.map { try status(of: $0) }, votes: votes, polls: openPolls(),
       tipLength: linearizer.tipNodes.count,

@@ -75,6 +75,15 @@ package enum ModelOperation: Sendable, Hashable {
     }
   }
 
+  /// The models that it changes.
+  package var names: [String] {
+    switch self {
+    case .putVersion(let name, _), .moveRefs(let name, _), .deleteVersion(let name, _): [name]
+    case .renameModel(let name, let newName): [name, newName]
+    case .noteCopies(let copies): copies.map(\.name)
+    }
+  }
+
   /// The request, for people.
   var json: JSON {
     func text(_ id: VersionID?) -> JSON { id.map { .string("\($0)") } ?? .null }

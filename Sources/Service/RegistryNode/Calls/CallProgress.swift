@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import HyperDB
+package import JSON
 import Registry
 
 /// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
@@ -9,6 +10,11 @@ package final class CallProgress: @unchecked Sendable {
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
   private var writer: Fixed32?
+  /// For a call that writes: what it is about, and the operation if its method takes several.
+  package internal(set) var names: [JSON] = []
+  package internal(set) var operation: String?
+  /// Whether the caller has only asked whether it may write.
+  package internal(set) var isTrial = false
 
   package init() {}
 

@@ -24,6 +24,7 @@ enum MethodHandler: Sendable {
     "status": .read { service, _ in try service.status().encoded() },
     StateReply.method: .read { service, _ in try StateReply(service.node).encoded() },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
+    Invitations.method: .write({ batch, bytes in try batch.useInvitation(bytes) }, looksAtRecords: true),
     "add-writer": writing { (batch, writer: WriterKey) in try batch.addWriter(writer) },
     "add-plain-writer": writing { (batch, writer: WriterKey) in try batch.addPlainWriter(writer) },
     "remove-writer": writing { (batch, writer: WriterKey) in try batch.removeWriter(writer) },

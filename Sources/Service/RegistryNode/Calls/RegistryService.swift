@@ -28,7 +28,7 @@ public final class RegistryService {
 
     /// Whether the call may change the database.
     package var writes: Bool {
-      switch handler {
+      switch handler ?? MethodHandler.common[method] {
       case .read: false
       case .write: true
       case nil: RegistryMethod.writes(method)
@@ -68,6 +68,10 @@ public final class RegistryService {
 
   public let node: RegistryNode
   public let rights: RegistryRights
+  /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
+  package var presentRights: (() -> RegistryRights)?
+  /// Whether calls that write note in their ``CallProgress`` what they are about.
+  package var notesNames = false
   /// Number of connected peers, reported by `status`.
   public var peerCount: UInt64 = 0
   /// Whether the node of a writer is known to be down. By default no node is, since nothing here listens for them.
@@ -106,15 +110,17 @@ public final class RegistryService {
   ) -> [Result<[UInt8], RegistryFailure>] {
     var results = [Result<[UInt8], RegistryFailure>](repeating: .success([]), count: calls.count)
     var reads: [(index: Int, answer: MethodHandler.Answer)] = []
-    var writes: [(index: Int, operations: MethodHandler.Operations)] = []
+    var writes: [(index: Int, operations: MethodHandler.Operations, grant: Grant)] = []
     var looksAtRecords = false
     shares = [:]
+    let rights = calls.contains(where: \.writes) ? presentRights?() ?? rights : rights
     for (index, call) in calls.enumerated() {
       do throws(RegistryFailure) {
-        switch try admit(call) {
+        let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
+        switch try admit(call, grant.right) {
         case .read(let answer): reads.append((index, answer))
         case .write(let operations, let looks):
-          writes.append((index, operations))
+          writes.append((index, operations, grant))
           looksAtRecords = looksAtRecords || looks || node.base.isPassive
         }
         looksAtRecords = looksAtRecords || call.condition != nil
@@ -125,7 +131,8 @@ public final class RegistryService {
 
     func append() throws {
       var batch = WriteBatch(self, isReadingOnly: isReadingOnly)
-      for (index, operations) in writes {
+      for (index, operations, grant) in writes {
+        batch.begin(grant, notes: notesNames ? calls[index].progress : nil)
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
@@ -148,7 +155,7 @@ public final class RegistryService {
         }
       }
     } catch {
-      for (index, _) in writes { results[index] = results[index].flatMap { _ in .failure(error) } }
+      for (index, _, _) in writes { results[index] = results[index].flatMap { _ in .failure(error) } }
       // The reads below must see the stored state, not the state that failed to commit.
       try? node.base.refresh()
     }
@@ -217,12 +224,12 @@ public final class RegistryService {
     return MethodHandler(method, of: definition)
   }
 
-  private func admit(_ call: Call) throws(RegistryFailure) -> MethodHandler {
+  private func admit(_ call: Call, _ right: RegistryRights.Need) throws(RegistryFailure) -> MethodHandler {
     let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
-    let isAllowed = call.provenRight.map { $0.includes(need) } ?? rights.allow(call.caller, isLocal: call.isLocal, need)
-    guard isAllowed else {
-      throw .refused("Not authorized", code: "NOT_AUTHORIZED")
+    // An invitation is a right of its own.
+    guard right.includes(need) || call.method == Invitations.method else {
+      throw .refused("Not authorized", code: FailureCode.notAuthorized)
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw .refused(

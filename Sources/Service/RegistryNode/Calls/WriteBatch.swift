@@ -1,7 +1,10 @@
 import Autobase
 package import CompactEncoding
+import Corestore
 package import Definitions
 import Hypercore
+import HypercoreCrypto
+import JSON
 import Registry
 
 /// The operations that the calls of one transaction append, collected call by call.
@@ -23,6 +26,9 @@ package struct WriteBatch {
   private var doubts: [UInt64: MembersInDoubt?] = [:]
   /// Set by a write that another order of the log entries can still refuse.
   var ticket: Ticket?
+  /// Of the call that has its turn.
+  private var grant = Grant(.read)
+  private var notes: CallProgress?
 
   private var node: RegistryNode { service.node }
   private var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
@@ -30,6 +36,24 @@ package struct WriteBatch {
   init(_ service: RegistryService, isReadingOnly: Bool) {
     self.service = service
     self.isReadingOnly = isReadingOnly
+  }
+
+  mutating func begin(_ grant: Grant, notes: CallProgress?) {
+    (self.grant, self.notes) = (grant, notes)
+    notes?.names = []
+  }
+
+  /// Every write names here what it changes.
+  private func claim(_ name: JSON) throws(RegistryFailure) {
+    if name != .null { notes?.names.append(name) }
+    if let text = grant.refusal(toWrite: name.string) { throw .refused(text, code: FailureCode.notAuthorized) }
+  }
+
+  /// The name of a record is the first field of its key.
+  private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
+    guard notes != nil || grant.prefixes != nil else { return }
+    let first = collection.key.first?.path.split(separator: ".") ?? []
+    try claim(first.reduce(try? collection.keyJSON(record)) { $0?[String($1)] } ?? .null)
   }
 
   /// Appends and applies the operations that wait, as one atomic batch.
@@ -51,6 +75,7 @@ package struct WriteBatch {
 
   /// A record after the operations so far.
   package mutating func record(of collection: RecordCollection, key: Value) throws -> Value? {
+    try claim(key, of: collection)
     try applyOperations(on: [Change(.delete, collection, key)])
     return try node.records.get(collection, key)
   }
@@ -100,6 +125,8 @@ package struct WriteBatch {
 
   /// Adds the operation of a program, which must accept it as the records are now.
   mutating func run(_ program: Definition.Program, _ request: [UInt8]) throws {
+    // In another order, the program may change other records.
+    try claim(.null)
     try flush()
     let changes = try rule.changes(of: program, request, in: node.records)
     try checkKeys(changes)
@@ -110,9 +137,14 @@ package struct WriteBatch {
 
   /// Adds an operation about versions, which must hold as the view is now.
   mutating func append(_ operation: ModelOperation) throws {
+    notes?.operation = operation.kind.name
+    for name in operation.names { try claim(.string(name)) }
     try doubt(about: operation.kind).map { throw RegistryFailure($0) }
     // A publisher asks like this whether it may write, before it reads its files.
-    if case .moveRefs(_, []) = operation { return }
+    if case .moveRefs(_, []) = operation {
+      notes?.isTrial = true
+      return
+    }
     try flush()
     try ModelRule(node.records).check(operation)
     waiting.append(.model(operation))
@@ -135,8 +167,9 @@ package struct WriteBatch {
   }
 
   private func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
-    for change in changes where change.kind == .put {
-      guard let flaw = change.collection.flaw(of: change.value) else { continue }
+    for change in changes {
+      try claim(change.value, of: change.collection)
+      guard change.kind == .put, let flaw = change.collection.flaw(of: change.value) else { continue }
       throw .refused("The \(flaw.text)", code: flaw.isTooLarge ? "TOO_LARGE" : "BAD_ENTRY")
     }
   }
@@ -164,6 +197,22 @@ package struct WriteBatch {
   }
 
   // MARK: Members
+
+  /// Adds the writer that comes with an invitation. A member stays what it is: the bearer has not proved that it has that log.
+  mutating func useInvitation(_ request: [UInt8]) throws {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
+    notes?.names = [.string(KeyIdentifier.encode(key))]
+    var invitations = try Invitations(of: node)
+    guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {
+      return
+    }
+    guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", code: "NOT_WRITABLE") }
+    if try node.base.member(key)?.isRemoved != false {
+      if item.isPlain { try addPlainWriter(WriterKey(key)) } else { try addWriter(WriterKey(key)) }
+    }
+    try invitations.save()
+  }
 
   mutating func addWriter(_ writer: WriterKey) throws {
     _ = try key(writer)
@@ -199,6 +248,7 @@ package struct WriteBatch {
     guard let key = writer.key else {
       throw .refused("The writer's key has \(writer.bytes.count) bytes, not 32", code: "BAD_KEY")
     }
+    notes?.names = [.string(KeyIdentifier.encode(key))]
     return key
   }
 

@@ -29,9 +29,9 @@ struct CardAuthor {
   }
 
   /// A card with a higher sequence than every card seen so far.
-  mutating func write() -> NodeCard? {
+  mutating func write(_ contact: Contact = Contact()) -> NodeCard? {
     sequence += 1
-    let statement = statement + confirmations.forCard.encoded()
+    let statement = statement + confirmations.forCard.encoded() + contact.encoded()
     let signature = keyPair.sign(
       SealedCard.signable(registry: registry, sequence: sequence, statement: statement))
     return NodeCard(

@@ -13,7 +13,8 @@ public import Protomux
 /// carries the capability of the registry's key (`SharedCapability`), so that only peers that know the key get cards.
 /// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
-/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore.
+/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
+/// do type 3: a private node says with it that the other one is not let in, and sends nothing else.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -55,6 +56,10 @@ public final class CardExchange {
   /// The offers of the peers, each link in only one of them, and who is not up.
   private(set) var company = Company()
   var onCompany: () -> Void = {}
+  /// What the next card of this node says about its addresses and its privacy.
+  package var contact = Contact()
+  /// Since when nodes are up without a connection to this one, by their logs.
+  private var detourTimes: [Fixed32: UInt64] = [:]
 
   /// - Parameter author: writes the cards of this node; nil for a node that only listens.
   init(registry: Fixed32, author: CardAuthor?, settings: Settings) {
@@ -84,6 +89,8 @@ public final class CardExchange {
 
   // MARK: Connections
 
+  package var channelKey: PairKey { PairKey(Self.protocolName, discoveryKey(of: registry).bytes) }
+
   /// Opens the channel on a connection whose handshake is complete.
   ///
   /// - Parameters:
@@ -94,9 +101,8 @@ public final class CardExchange {
   public func attach(
     _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32? = nil
   ) -> CardPeer? {
-    let key = PairKey(Self.protocolName, discoveryKey(of: registry).bytes)
     let capability = SharedCapability.make(role, secret: registry, handshakeHash: handshakeHash)
-    guard let channel = try? carrier.mux.open(key, handshake: capability.bytes) else { return nil }
+    guard let channel = try? carrier.mux.open(channelKey, handshake: capability.bytes) else { return nil }
     carrier.setNeedsFlush()
     let peer = CardPeer(
       self, carrier: carrier, channel: channel, remotePublicKey: remotePublicKey,
@@ -164,7 +170,7 @@ public final class CardExchange {
 
   private func renew(_ now: UInt64) {
     lastRenewalTime = now
-    if let card = author?.write() { table.put(card, isNews: true, now: now) }
+    if let card = author?.write(contact) { table.put(card, isNews: true, now: now) }
   }
 
   /// Returns the cards with a statement that has not been reported yet.
@@ -199,6 +205,8 @@ public final class CardExchange {
       peer.send(table, now: now)
     }
     noteCompany(now)
+    detourTimes = Dictionary(
+      uniqueKeysWithValues: table.writers.filter { isIndirect($0, now) }.map { ($0, detourTimes[$0] ?? now) })
   }
 
   func noteCompany(_ now: UInt64) {
@@ -213,6 +221,20 @@ public final class CardExchange {
 
   /// Whether the peer with this server key has proved that it knows the registry's key.
   func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
+
+  /// The servers that are private, and do not let this node in.
+  var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
+
+  private func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
+    guard writer != author?.writer, presence(of: writer, now: now) == .up else { return false }
+    return !peers.contains { $0.isOpen && $0.standing == .equal && $0.remotePublicKey == table[writer]?.card.server }
+  }
+
+  /// How this node hears of another one; nil unless that is up.
+  func route(to writer: Fixed32, now: UInt64) -> LiveStatus.Node.Route? {
+    guard isIndirect(writer, now) else { return presence(of: writer, now: now) == .up ? .direct : nil }
+    return now >= (detourTimes[writer] ?? now) + settings.voteMilliseconds ? .cutOff : .indirect
+  }
 
   func makesOffers(_ server: Fixed32?) -> Bool { peers.contains { $0.offer != nil && $0.remotePublicKey == server } }
 

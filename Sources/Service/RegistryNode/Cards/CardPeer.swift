@@ -4,6 +4,16 @@ import HypercoreCrypto
 public import Protomux
 
 public final class CardPeer {
+  package enum Standing {
+    case equal
+    /// This side is private, and only takes the cards of the other one.
+    case stranger
+    /// The other side does that.
+    case barred
+  }
+
+  /// Set it before the first event.
+  package var standing = Standing.equal
   /// The channel. Its events go to this object.
   public let channel: MuxChannel
   /// Whether the other side has opened the channel and proved that it knows the registry's key.
@@ -68,13 +78,18 @@ public final class CardPeer {
       return closed(now: now)
     }
     isOpen = true
+    if standing == .stranger {
+      try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { _ in }
+      carrier.setNeedsFlush()
+    }
     exchange.opened(self, now: now)
   }
 
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
+    guard type != .barred else { return standing = standing == .equal ? .barred : standing }
     guard type != .offer else {
-      guard var new = try? Offer(decoding: Array(payload)) else { return }
+      guard standing == .equal, var new = try? Offer(decoding: Array(payload)) else { return }
       if new.links.isEmpty { new.links = offer?.links ?? [] }
       offer = new
       return exchange.noteCompany(now)
@@ -95,7 +110,9 @@ public final class CardPeer {
   }
 
   func send(_ offer: Offer) {
-    guard isOpen, !isClosed, case let before = Swift.exchange(&sentOffer, with: offer), before != offer else { return }
+    guard isOpen, !isClosed, standing == .equal, case let before = Swift.exchange(&sentOffer, with: offer),
+      before != offer
+    else { return }
     var message = offer
     if offer.links == before?.links { message.links = [] }
     // Peers would not take a chain that does not fit into a frame either.
@@ -105,7 +122,7 @@ public final class CardPeer {
 
   func send(_ table: CardTable, now: UInt64) {
     checkedCount = 0
-    guard isOpen, !isClosed else { return }
+    guard isOpen, !isClosed, standing != .stranger else { return }
     // Forget what peers know about writers that this node has forgotten.
     known = known.filter { table[$0.key] != nil }
     var batches: [CardMessage: [SealedCard]] = [:]
@@ -132,4 +149,6 @@ enum CardMessage: UInt64 {
   case news = 1
   /// An `Offer`. One without links keeps those of the one before.
   case offer = 2
+  /// Has no content.
+  case barred = 3
 }

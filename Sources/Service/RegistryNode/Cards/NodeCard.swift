@@ -6,7 +6,7 @@ public import Registry
 /// What a node says about itself to the other nodes of its registry, signed with the key of the log that it writes.
 ///
 /// The statement is `manifest of that log ‖ server(32) ‖ string name ‖ string software ‖ uint count ‖ uint operation…
-/// ‖ confirmations` (``Confirmations``). Later versions may append fields. The manifest hashes to the log's key, so
+/// ‖ confirmations ‖ contact` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
 /// any node can check the signature, even before the log has arrived.
 public struct NodeCard: Sendable, Hashable {
   /// The core key of the log that the node writes, its local key.
@@ -20,6 +20,8 @@ public struct NodeCard: Sendable, Hashable {
   public let operations: [UInt64]
   /// What the node confirms about members that write no cards.
   public let confirmations: Confirmations
+  /// Nil from a node of an earlier release.
+  package let contact: Contact?
 
   let sealed: SealedCard
 
@@ -42,6 +44,7 @@ public struct NodeCard: Sendable, Hashable {
       for _ in 0..<min(try reader.count(), Self.maximumOperationCount) { operations.append(try reader.uint()) }
       self.operations = operations
       confirmations = (try? reader.value()) ?? Confirmations()
+      contact = try? reader.value()
       let signable = SealedCard.signable(
         registry: registry, sequence: sealed.sequence, statement: sealed.statement)
       guard manifest.quorum == 1, manifest.signers.count == 1, manifest.key == sealed.writer,

@@ -235,7 +235,9 @@ package final class CopyKeeper {
 
   /// Answers `hold-version` and `lend-blocks`.
   ///
-  /// - Parameter isOfStore: whether the caller works on the store of this node.
+  /// - Parameters:
+  ///   - caller: tells one connection from others. Many readers may have one key.
+  ///   - isOfStore: whether the caller works on the store of this node.
   package func answer(
     _ method: String, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64
   ) -> Result<[UInt8], RegistryFailure> {

@@ -11,7 +11,7 @@ struct Guests {
   private static let loanCount = 8
 
   private(set) var holds: [VersionID: (drive: Fixed32, endTime: UInt64)] = [:]
-  /// By the key of the reader.
+  /// By the connection of the reader.
   private var loans: [Fixed32: Loan] = [:]
 
   var hasLoans: Bool { !loans.isEmpty }

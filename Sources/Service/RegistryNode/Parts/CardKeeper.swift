@@ -66,6 +66,7 @@ final class CardKeeper {
     let entry = exchange.table[writer]
     var standing = LiveStatus.Node(key: writer, card: entry?.card)
     standing.presence = exchange.presence(of: writer, now: now)
+    standing.route = exchange.route(to: writer, now: now)
     standing.silence = entry?.heardTime.map { now - min($0, now) }
     if writer == node.localKey, entry == nil {
       // A node writes its first card when a peer connects, so fill in what the card would say.
@@ -73,6 +74,7 @@ final class CardKeeper {
       standing.server = node.serverKeyPair?.publicKey
       standing.software = settings.software
       standing.operations = RegistryOperation.ids
+      standing.isPrivate = exchange.contact.privacy.isPrivate
     }
     guard standing.presence != .up, let local = node.localKey else { return standing }
     // A node that sends no cards, or has stopped sending them, may still vote. Its vote shows that it was up after

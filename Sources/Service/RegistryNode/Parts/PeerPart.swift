@@ -234,6 +234,7 @@ final class PeerPart {
         waits: status.waits.map { "\($0)" })
     }
     live.nodes = cards.nodes(at: now)
+    (live.addresses, live.closedDoors) = (cards.exchange.contact.addresses, cards.exchange.closedDoors)
     live.copies = copies.status(at: now)
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }

@@ -16,7 +16,26 @@ struct Attendance {
 
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
-    return members + [lostQuorum ?? standstill].compactMap(\.self)
+    return members + [lostQuorum ?? standstill].compactMap(\.self) + detours(name) + leaks(name)
+  }
+
+  /// Between indexers, the node in the middle is a single point of failure.
+  private func detours(_ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let local = status.base.localKey, status.base.indexers.contains(local) else { return [] }
+    return status.indirectMembers.filter { $0.route == .cutOff && status.base.indexers.contains($0.key) }.map {
+      NodeWait(
+        .indirect,
+        "\(name($0.key)) is reached only through another node: one of the two needs a --listen or --advertise that the "
+          + "other can reach", from: [$0.key])
+    }
+  }
+
+  private func leaks(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let present = Set(status.members.filter { !$0.member.isRemoved }.map(\.key))
+    let open = (status.live?.nodes ?? []).filter { present.contains($0.key) && $0.server != nil && $0.isPrivate == nil }
+    return (status.isPrivate ? open : []).map {
+      NodeWait(.openMember, "\(name($0.key)) does not keep the registry private: upgrade it", from: [$0.key])
+    }
   }
 
   private var lostQuorum: NodeWait? {

@@ -4,6 +4,14 @@ public import ByteCoding
 /// JSON.
 public struct LiveStatus: Sendable {
   public struct Node: Sendable {
+    package enum Route: String, Sendable {
+      case direct
+      /// The running node hears of it only through others.
+      case indirect
+      /// That has lasted longer than it takes to connect.
+      case cutOff = "cut-off"
+    }
+
     /// The key of the log that the node writes.
     public var key: Fixed32
     /// The name that people give the node; nil when it sent none.
@@ -17,6 +25,10 @@ public struct LiveStatus: Sendable {
     public var presence = NodePresence.unknown
     /// Milliseconds since the node was last heard of; nil when it was not heard of since the running node started.
     public var silence: UInt64?
+    /// Nil unless the node is up, and sends cards.
+    package var route: Route?
+    /// Nil when it is of another program or an earlier release, which cannot be private.
+    package var isPrivate: Bool?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -25,6 +37,7 @@ public struct LiveStatus: Sendable {
       server = card?.server
       software = card?.software
       operations = card?.operations
+      isPrivate = card?.contact?.privacy.isPrivate
     }
   }
 
@@ -90,6 +103,11 @@ public struct LiveStatus: Sendable {
   package var copies: CopyStatus?
   /// The addresses `HOST:PORT` at which the node takes peers and callers. The paths of sockets are nobody's business.
   package var listening: [String] = []
+  /// The addresses that the node tells other members, and its `--dht`, which is empty without one.
+  package var addresses: [String] = []
+  package var dht = ""
+  /// The servers that are private, and do not let the node in.
+  package var closedDoors: [Fixed32] = []
 
   /// What keeps the node from all its work.
   var obstacles: [NodeWait] {

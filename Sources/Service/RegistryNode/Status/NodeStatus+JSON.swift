@@ -27,9 +27,13 @@ extension NodeStatus {
       }
       if let problem = live.programProblem { object["programProblem"] = .string(problem) }
       object["listening"] = .array(live.listening.map { .string($0) })
+      object["addresses"] = .array(live.addresses.map { .string($0) })
+      object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
+      object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
       object["copies"] = live.copies?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
     }
+    object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
     object["problems"] = .array(problems.map { $0.json(name) })
@@ -52,6 +56,8 @@ extension LiveStatus {
     standstill = json["standstill"]?.unsigned
     programProblem = json["programProblem"]?.string
     listening = list("listening") { $0.string } ?? []
+    (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
+    closedDoors = list("closedDoors") { Fixed32($0) } ?? []
     copies = CopyStatus(json["copies"])
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)
@@ -78,6 +84,7 @@ extension LiveStatus.Node {
       "software": software.map { .string($0) } ?? .null,
       "operations": operations.map { .array($0.map { .integer(Int64(clamping: $0)) }) } ?? .null,
       "presence": .string(presence.rawValue), "silence": silence.map { .integer(Int64(clamping: $0)) } ?? .null,
+      "route": route.map { .string($0.rawValue) } ?? .null, "private": isPrivate.map { .bool($0) } ?? .null,
     ]
   }
 
@@ -90,6 +97,7 @@ extension LiveStatus.Node {
     operations = json["operations"]?.array?.compactMap(\.unsigned)
     presence = json["presence"]?.string.flatMap { NodePresence(rawValue: $0) } ?? .unknown
     silence = json["silence"]?.unsigned
+    (route, isPrivate) = (json["route"]?.string.flatMap { Route(rawValue: $0) }, json["private"]?.bool)
   }
 }
 

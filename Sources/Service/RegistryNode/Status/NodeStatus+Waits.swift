@@ -3,6 +3,18 @@ import ByteCoding
 
 /// Derives from the state why a node waits, and says so in words.
 extension NodeStatus {
+  /// Private nodes may not know yet that this one is a member, so they count only while no other lets it in.
+  func doorWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let live, live.replicatingCount == 0, !live.closedDoors.isEmpty else { return [] }
+    let command = admission.map { "run `\($0)` on a member, or " } ?? ""
+    return [
+      NodeWait(
+        .notAdmitted,
+        "to be let in by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is private: "
+          + "\(command)name this node's server key in their --rights", from: live.closedDoors)
+    ]
+  }
+
   /// Why the node cannot write to the registry yet.
   func membershipWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
     guard let local = base.localKey, local != base.key else { return [] }
@@ -49,7 +61,9 @@ extension NodeStatus {
           from: [log.key])
       }
     }
-    if let live, live.replicatingCount == 0, logs.contains(where: { $0.role == "writer" && !$0.isFrozen }) {
+    if let live, live.replicatingCount == 0, live.closedDoors.isEmpty,
+      logs.contains(where: { $0.role == "writer" && !$0.isFrozen })
+    {
       waits.append(NodeWait(.peer, "a peer" + live.missingPeer))
     }
     for peer in live?.peers ?? [] where peer.isForeign {

@@ -20,6 +20,7 @@ public struct NodeStatus: Sendable {
   package let members: [(key: Fixed32, member: Member)]
   /// Which members are silent, and whether the others can still decide. Only a running node knows.
   package private(set) var memberProblems: [NodeWait] = []
+  package let isPrivate: Bool
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -31,12 +32,13 @@ public struct NodeStatus: Sendable {
   ) throws {
     base = try node.base.status()
     logs = try Log.all(node, base, live)
-    self.live = live
+    (self.live, isPrivate) = (live, try node.privacy().isPrivate)
     do { members = try node.base.members() } catch is LogError {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
     waits = (live?.obstacles ?? []) + others
-    waits += membershipWaits(try node.admission(name), name) + baseWaits(name) + replicationWaits(name)
+    let admission = try node.admission(name)
+    waits += doorWaits(admission, name) + membershipWaits(admission, name) + baseWaits(name) + replicationWaits(name)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += live?.copies?.waits ?? []
@@ -45,6 +47,19 @@ public struct NodeStatus: Sendable {
 
   /// The verdict: everything for which an operator must act. Empty when the node is healthy.
   package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
+
+  /// The nodes that are up, and no members.
+  package var candidates: [LiveStatus.Node] {
+    let known = Set(
+      members.filter { !$0.member.isRemoved }.map(\.key) + base.indexers + [base.localKey].compactMap(\.self))
+    return base.info.members == 0 ? [] : (live?.nodes ?? []).filter { $0.presence == .up && !known.contains($0.key) }
+  }
+
+  /// The members of which the node hears only through others.
+  package var indirectMembers: [LiveStatus.Node] {
+    let present = Set(members.filter { !$0.member.isRemoved }.map(\.key))
+    return (live?.nodes ?? []).filter { present.contains($0.key) && ($0.route == .indirect || $0.route == .cutOff) }
+  }
 
   public var view: AutobaseStatus.View? { base.views.first { $0.name == RegistryView.name } }
 

@@ -13,6 +13,9 @@ extension NodeStatus {
     case copies, files
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
+    case indirect
+    case notAdmitted = "not-admitted"
+    case openMember = "open-member"
 
     /// What a reason means for the operator and for callers.
     package enum Gravity: Comparable, Sendable {
@@ -30,7 +33,8 @@ extension NodeStatus {
     package var gravity: Gravity {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull: .stopsService
-      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies: .needsOperator
+      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember:
+        .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files:
         .harmless

@@ -4,7 +4,9 @@ import HubProtocol
 import JSON
 import ModelToolKit
 import Registry
+import RegistryCalls
 import RegistryHTTP
+import RegistryNode
 
 /// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has
 /// its files.
@@ -54,7 +56,7 @@ struct Changes {
   func delete() throws {
     let name = try model().name
     try shelf.read { try $0.require(name) }
-    try shelf.access().link().deleteModel(name)
+    try shelf.access(for: request.caller).link().deleteModel(name)
     request.answer([:])
   }
 
@@ -93,7 +95,7 @@ struct Changes {
   }
 
   private func change(_ text: String, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
-    let access = try shelf.access()
+    let access = try shelf.access(for: request.caller)
     try access.retrying { registry -> Void? in
       let operation = try decide(registry)
       try request.transfer.checkWaiting()
@@ -156,9 +158,9 @@ struct Changes {
     plan: (Publication.Named?, SignedRegistry) throws -> ([ModelVersion.File], [Fixed32: DriveUpdate.Source])
   ) throws -> VersionID {
     var options = Publication.Options()
-    (options.branch, options.message, options.author) = (branch, message, request.caller?.name ?? "")
+    (options.branch, options.message, options.author) = (branch, message, request.caller?.grant.name ?? "")
     options.onWait = { [transfer = request.transfer] _ in try transfer.checkWaiting() }
-    let publication = try Publication(name, options, shelf.access())
+    let publication = try Publication(name, options, shelf.access(for: request.caller))
     let update = try DriveUpdate(of: name, branch: branch, shelf, uploads)
     return try publication.run { parent, registry in
       let (files, sources) = try plan(parent, registry)

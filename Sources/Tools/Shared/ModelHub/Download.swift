@@ -25,7 +25,9 @@ struct Download {
     let listing = try shelf.listing(name, revision)
     let route = HubRoute.model(name, .file(revision: "\(listing.id)", path: try listing.file(path).path))
     request.answer([
-      "url": .string(request.address(name, "resolve", "\(listing.id)", path) + passes.query(for: route, hours: 1))
+      "url": .string(
+        request.address(name, "resolve", "\(listing.id)", path) + passes.query(for: route, hours: 1, of: request.caller)
+      )
     ])
   }
 

@@ -110,7 +110,7 @@ struct Facts {
 
   /// What the page shows. No other hub has this path.
   func versions(_ name: String) throws {
-    let holders = try shelf.access().holders()
+    let holders = try shelf.access(for: request.caller).holders()
     let start = max(request["cursor"].flatMap { Int($0) } ?? 0, 0)
     let (page, count) = try shelf.read { registry in
       try registry.require(name)

@@ -5,6 +5,7 @@ import Hypercore
 import JSON
 package import ModelToolKit
 import Registry
+import RegistryCalls
 package import RegistryHTTP
 import RegistryNode
 import ToolKit
@@ -28,20 +29,26 @@ package final class Hub: Sendable {
   private let access: Access
   private let shelf: Shelf
   private let uploads: Uploads
-  private let passes = Passes()
+  private let passes: Passes
 
   package init(_ settings: Settings, access: Access) {
-    self.access = access
+    (self.access, passes) = (access, Passes(access))
     (shelf, uploads) = (Shelf(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount))
   }
 
-  /// The work for a request; nil when it is not the hub's.
-  package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+  /// What a request may mean; nil when it is not the hub's.
+  private func routes(of head: HTTPRequest) -> (RequestTarget, [HubRoute])? {
     guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
       let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
       case let routes = HubRoute.meanings(
         head.method, segments, isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
     else { return nil }
+    return (target, routes)
+  }
+
+  /// The work for a request; nil when it is not the hub's.
+  package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+    guard let (target, routes) = routes(of: head) else { return nil }
     return { [self] transfer in
       do { try answer(routes, HubRequest(transfer, target, base: access.base(of: head))) } catch {
         transfer.answer(Self.response(to: error))
@@ -49,11 +56,22 @@ package final class Hub: Sendable {
     }
   }
 
+  /// Whether a request that has begun would still be admitted, be it the hub's or one that only reads.
+  package func stillAdmits(_ head: HTTPRequest) -> Bool {
+    var need = RegistryRights.Need.read
+    if let (target, routes) = routes(of: head) {
+      if passes.admits(target, to: routes[0], hasBegun: true) { return true }
+      if routes.allSatisfy(\.writes) { need = .write }
+    }
+    do { _ = try access.caller(of: head, needing: need) } catch { return false }
+    return true
+  }
+
   private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
     var (route, request) = (routes[0], request)
     // The page asks for a token by itself.
     if case .model(let name, .page) = route { return try answer(.page, name, request) }
-    if !passes.admits(request, to: route) {
+    if !passes.admits(request.target, to: route, hasBegun: false) {
       request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
       if routes.count > 1, case .model(let name, _) = route, try !shelf.read({ try $0.has(name) }),
         case .model(let other, _) = routes[1], try shelf.read({ try $0.has(other) })
@@ -61,6 +79,10 @@ package final class Hub: Sendable {
         route = routes[1]
       }
       if route.writes { request.caller = try access.caller(of: request.head, needing: .write) }
+      // The node would refuse it too, but only after the files have travelled.
+      if route.writes, case .model(let name, _) = route, let text = request.caller?.grant.refusal(toWrite: name) {
+        throw HubError(403, text)
+      }
     }
     let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
     switch route {
@@ -134,6 +156,8 @@ package final class Hub: Sendable {
       var response = HubError(denial.status.rawValue, denial.text).response()
       if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
       return response
+    case let failure as NodeLink.Failure where failure.code == FailureCode.notAuthorized:
+      return HubError(403, failure.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
     default:
       let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")

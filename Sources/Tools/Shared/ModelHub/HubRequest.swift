@@ -5,6 +5,7 @@ import HubProtocol
 import HypercoreCrypto
 import JSON
 import Registry
+import RegistryCalls
 import RegistryHTTP
 import RegistryNode
 
@@ -26,9 +27,7 @@ struct HubRequest {
 
   var head: HTTPRequest { transfer.request }
 
-  subscript(parameter: String) -> String? {
-    target.parameters.last { $0.name == parameter && !$0.value.isEmpty }?.value
-  }
+  subscript(parameter: String) -> String? { target[parameter] }
 
   func isSet(_ parameter: String) -> Bool { ["true", "1"].contains(self[parameter]?.lowercased()) }
 
@@ -70,16 +69,19 @@ struct HubRequest {
 
   func answerWhoAmI() throws {
     guard let caller else { throw HubError(401, Access.Denial.unknownToken) }
-    let token: JSON = ["displayName": .string(caller.name), "role": caller.right == .read ? "read" : "write"]
+    let token: JSON = [
+      "displayName": .string(caller.grant.name), "role": caller.grant.right == .read ? "read" : "write",
+    ]
     answer([
-      "type": "user", "name": .string(owner), "fullname": .string(caller.name), "orgs": [],
+      "type": "user", "name": .string(owner), "fullname": .string(caller.grant.name), "orgs": [],
       "auth": ["type": "access_token", "accessToken": token],
     ])
   }
 
   /// The owner of a new model whose name has none.
   var owner: String {
-    let word = caller?.name.split(separator: " ").first.map(String.init)
+    let team = caller?.grant.prefixes?.first.flatMap { $0.hasSuffix("/") ? String($0.dropLast()) : nil }
+    let word = team ?? caller?.grant.name.split(separator: " ").first.map(String.init)
     return word.flatMap { HubName.isValid($0) && HubName.isPart($0) ? $0 : nil } ?? "models"
   }
 }
@@ -98,34 +100,5 @@ extension HubError {
     response.fields["X-Repo-Commit"] = version?.description
     if status == 503 { response.fields["Retry-After"] = "1" }
     return Router.complete(response)
-  }
-}
-
-/// Addresses that give the right to one request, for clients that send no token there. They end with the process.
-struct Passes {
-  private let key = Fixed32.random().bytes
-
-  /// The query that admits a request for some hours.
-  func query(for route: HubRoute, size: UInt64? = nil, hours: UInt64) -> String {
-    let (until, size) = ("\(SystemClock.milliseconds() / 1_000 + hours * 3_600)", size.map { "\($0)" })
-    return "?" + (size.map { "size=\($0)&" } ?? "") + "until=\(until)&pass=\(pass(route, size, until))"
-  }
-
-  func admits(_ request: HubRequest, to route: HubRoute) -> Bool {
-    guard let until = request["until"], UInt64(until) ?? 0 > SystemClock.milliseconds() / 1_000,
-      let given = try? Fixed32(sha256: request["pass"])
-    else { return false }
-    return constantTimeEqual(given, pass(route, request["size"], until))
-  }
-
-  private func pass(_ route: HubRoute, _ size: String?, _ until: String) -> Fixed32 {
-    let subject: [String] =
-      switch route {
-      case .largeFile(let hash): [hash]
-      case .model(let name, .file(let revision, let path)): [name, revision, path]
-      default: []
-      }
-    return Blake2b.hash(
-      Writer.bytes { writer in for text in [size ?? "", until] + subject { writer.string(text) } }, key: key)
   }
 }

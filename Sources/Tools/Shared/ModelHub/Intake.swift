@@ -7,6 +7,7 @@ import JSON
 import ModelToolKit
 import Registry
 import RegistryHTTP
+import RegistryNode
 import SystemPackage
 
 /// Takes the large files of a commit, by LFS or by Xet. Nothing here changes the registry.
@@ -57,7 +58,7 @@ struct Intake {
     let answers = objects.map { hash, size -> JSON in
       var answer = JSONObject([("oid", .string("\(hash)")), ("size", .count(size))])
       if uploads[.content(hash)] == nil, known[hash] == nil {
-        let query = passes.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24)
+        let query = passes.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24, of: request.caller)
         answer["actions"] = ["upload": ["href": .string(request.address("api/lfs", "\(hash)") + query)]]
       }
       return .object(answer)

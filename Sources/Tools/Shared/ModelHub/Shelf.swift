@@ -3,6 +3,7 @@ import Corestore
 import Glibc
 import HubProtocol
 import Hypercore
+import HypercoreCrypto
 import ModelToolKit
 import Pipelines
 import Registry
@@ -65,9 +66,11 @@ final class Shelf: @unchecked Sendable {
   }
 
   /// A reader of its own and the way to the node, for a request that changes something.
-  func access() throws -> RegistryAccess {
+  func access(for caller: Permits.Bearer?) throws -> RegistryAccess {
     let member = try StoreMember(directory: settings.directory)
-    return RegistryAccess(.store(member), options: settings.link, member: member)
+    let access = RegistryAccess(.store(member), options: settings.link, member: member)
+    access.caller = caller?.keyPair ?? .random()
+    return access
   }
 
   func openToWrite() throws -> Corestore {

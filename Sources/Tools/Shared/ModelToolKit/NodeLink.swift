@@ -19,6 +19,8 @@ package final class NodeLink {
   /// A node has answered a call with an error.
   package struct Failure: ToolErrorConvertible {
     package let code: String
+    /// In the node's words.
+    package let reason: String
     package let toolError: ToolError
   }
 
@@ -57,10 +59,11 @@ package final class NodeLink {
   private var client: RPCClient?
 
   package init(
-    _ servers: [ServerArgument], _ options: Options, as keyPair: KeyPair = .random(), socket: StoreSocket? = nil,
+    _ servers: [ServerArgument], _ options: Options, as keyPair: KeyPair? = nil, socket: StoreSocket? = nil,
     persists: Bool = true
   ) throws {
-    (self.servers, self.keyPair, self.socket, self.options) = (servers, keyPair, socket, options)
+    (self.servers, self.socket, self.options) = (servers, socket, options)
+    self.keyPair = try keyPair ?? Identity.keyPair() ?? .random()
     self.persists = persists && servers.count == 1
     loop = try .forTool()
     try loop.find(servers, in: options.dht)
@@ -144,10 +147,7 @@ package final class NodeLink {
     let code = error.cause?.code ?? error.code?.rawValue ?? ""
     var problem = ToolError(.integrity, "\(place) refuses \(method): \(error.cause?.message ?? error.message)")
     switch code {
-    case "NOT_AUTHORIZED":
-      problem = ToolError(
-        .refused, "\(place) does not let \(KeyIdentifier.encode(keyPair.publicKey)) write",
-        hint: "`rpc-call --make-identity` makes a key for --identity, and the node's --allow-write admits it")
+    case FailureCode.notAuthorized: problem = .notAuthorized(keyPair, at: place, error.cause?.message ?? "")
     case "UNKNOWN_METHOD":
       problem = ToolError(
         .incompatible, "\(place) does not know \(method)",
@@ -161,7 +161,7 @@ package final class NodeLink {
     case FailureCode.storeError, FailureCode.notSigned, "BUSY", "STORE_BUSY", "CATCHING_UP": problem.status = .temporary
     default: break
     }
-    return Failure(code: code, toolError: problem)
+    return Failure(code: code, reason: error.cause?.message ?? error.message, toolError: problem)
   }
 
   // MARK: Calls

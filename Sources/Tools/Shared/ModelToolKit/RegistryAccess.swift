@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+package import HypercoreCrypto
 import Registry
 package import RegistryNode
 import ToolKit
@@ -16,6 +17,8 @@ package final class RegistryAccess {
   private let options: NodeLink.Options
   private let member: StoreMember?
   private let proven: RemoteRegistry?
+  /// For whom the node of the store is called; nil for the user of the store.
+  package var caller: KeyPair?
   private var ownLink: NodeLink?
 
   /// - Parameter proven: where to read, if the user has named the registry by its key.
@@ -40,7 +43,7 @@ package final class RegistryAccess {
           .temporary, "the node of this store is not running",
           hint: "start it, or name another with --server KEY@ADDRESS")
       }
-      let link = try ownLink ?? member.link(options, writes: true)
+      let link = try ownLink ?? member.link(options, as: caller)
       ownLink = link
       return link
     }

@@ -4,7 +4,7 @@ import Corestore
 import Glibc
 import Hyperbee
 import Hypercore
-import HypercoreCrypto
+package import HypercoreCrypto
 package import Hyperdrive
 package import Registry
 package import RegistryNode
@@ -78,11 +78,11 @@ package struct StoreMember {
 
   /// The way to the running node.
   ///
-  /// - Parameter writes: whether to come with the key that may write. Each reader needs a key of its own.
-  package func link(_ options: NodeLink.Options, writes: Bool) throws -> NodeLink {
+  /// - Parameter keyPair: that of a caller whose rights count; by default those of the store.
+  package func link(_ options: NodeLink.Options, as keyPair: KeyPair? = nil) throws -> NodeLink {
     let socket = try StoreSocket(.tools, of: node.store, directory: directory)
     let server = PeerAddress(publicKey: try RegistryNode.serverKey(in: node.store), address: .unix(path: socket.path))
-    return try NodeLink([ServerArgument(server)], options, as: writes ? socket.keyPair : .random(), socket: socket)
+    return try NodeLink([ServerArgument(server)], options, as: keyPair ?? socket.keyPair, socket: socket)
   }
 }
 

@@ -17,7 +17,9 @@ extension ToolError {
       self.init(
         .integrity, "another peer answered: \(error)", hint: "a peer that listens prints its KEY@HOST:PORT")
     case .notAdmitted, .closedByPeer:
-      self.init(.temporary, "\(error)", hint: "it may admit only other keys")
+      self.init(
+        .temporary, "\(error)",
+        hint: "it may admit only other keys, as a private registry does; --identity FILE names yours")
     default: self.init(.temporary, "\(error)")
     }
   }

@@ -6,6 +6,7 @@ import Glibc
 import Hypercore
 import HypercoreCrypto
 import ProtomuxRPC
+import RegistryCalls
 import RegistryNode
 import Replication
 import Synchronization
@@ -37,11 +38,12 @@ final class Informants: @unchecked Sendable {
   private let store: Corestore
   private let replicator: StoreReplicator
   private let timeoutMilliseconds: UInt64
+  private let keyPair: KeyPair
   private var lines: [Task<Result<Line, TransportError>, Never>] = []
 
   init(_ servers: [ServerArgument], on loop: TransportLoop, timeoutMilliseconds: UInt64) throws {
     (self.loop, self.timeoutMilliseconds, store) = (loop, timeoutMilliseconds, try Corestore.inMemory())
-    replicator = StoreReplicator(store: store)
+    (replicator, keyPair) = (StoreReplicator(store: store), try Identity.keyPair() ?? .random())
     var settings = TransportSettings(patienceMilliseconds: timeoutMilliseconds)
     if servers.count == 1 { settings.persistenceMilliseconds = timeoutMilliseconds }
     lines = servers.map { server in Task.detached { [self, settings] in await connect(to: server, settings) } }
@@ -55,7 +57,7 @@ final class Informants: @unchecked Sendable {
     let made = Mutex<Line?>(nil)
     do throws(TransportError) {
       _ = try await Connector.connect(
-        on: loop, to: server.address, serverKey: server.key, keyPair: .random(), settings: settings
+        on: loop, to: server.address, serverKey: server.key, keyPair: keyPair, settings: settings
       ) { [self] peer, connection in
         let (client, calls) = RPCClient.share(connection, serverKey: server.key)
         let logs = ReplicationPart(replicator, on: connection, with: peer)
@@ -103,6 +105,9 @@ final class Informants: @unchecked Sendable {
       let bytes = try await line.client.call(StateReply.method, [], timeoutMilliseconds: timeoutMilliseconds)
       return .success(Answer(server: line.server, reply: try? StateReply(decoding: bytes)))
     } catch {
+      if error.cause?.code == FailureCode.notAuthorized {
+        return .failure(.notAuthorized(keyPair, at: line.server.place, error.cause?.message ?? ""))
+      }
       let isClosed = await withCheckedContinuation { result in
         loop.execute { result.resume(returning: line.stream.isClosed) }
       }

@@ -24,6 +24,8 @@ struct PeerAnswer: Sendable {
   let holding: Holding
   /// The status of its registry, for which it is asked unless it follows the view; nil if it gives none.
   var status: Status?
+  /// Set if it is private, and does not know this reader.
+  var refusal: ToolError?
 
   /// The key that the view has now according to this peer; nil if it names no other.
   func successor(of manifest: Manifest) -> Fixed32? {

@@ -5,6 +5,7 @@ import Dispatch
 import Glibc
 package import Hypercore
 import HypercoreCrypto
+import ProtomuxRPC
 import Registry
 import RegistryNode
 import Replication
@@ -23,6 +24,7 @@ package final class SparseView: @unchecked Sendable {
   private let timeoutMilliseconds: Int64
   private let hasOneNamedPeer: Bool
   private let isVerbose: Bool
+  private let keyPair: KeyPair
   /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
 
@@ -53,7 +55,7 @@ package final class SparseView: @unchecked Sendable {
     self.key = key
     self.timeoutMilliseconds = timeoutMilliseconds
     hasOneNamedPeer = peers.count == 1
-    self.isVerbose = isVerbose
+    (self.isVerbose, keyPair) = (isVerbose, try Identity.keyPair() ?? .random())
     try ask("the store") { [self] done in
       done(Result { try open(directory) })
     }
@@ -69,12 +71,14 @@ package final class SparseView: @unchecked Sendable {
   }
 
   private func absence(_ answers: [PeerAnswer]) -> ToolError {
-    ToolError(
+    let answers = withStatus(answers)
+    for answer in answers { if let refusal = answer.refusal { return refusal } }
+    return ToolError(
       .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
       hints: [
         "the key changes when indexers are added or removed; --base takes the key of the registry, which does not"
       ]
-        + withStatus(answers).compactMap { $0.hint(key) })
+        + answers.compactMap { $0.hint(key) })
   }
 
   /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
@@ -180,7 +184,7 @@ package final class SparseView: @unchecked Sendable {
     let (holdings, tell) = AsyncStream.makeStream(of: PeerAnswer.Holding.self)
     do throws(TransportError) {
       _ = try await Connector.connect(
-        on: loop, to: peer.address, serverKey: peer.key, keyPair: .random(), settings: settings
+        on: loop, to: peer.address, serverKey: peer.key, keyPair: keyPair, settings: settings
       ) { [self] _, connection in
         guard let replicator else { preconditionFailure("the store is opened before connections are made") }
         let session = SparseSession(replicator, connection)
@@ -201,21 +205,27 @@ package final class SparseView: @unchecked Sendable {
   /// Adds the status of its registry to the answer of each peer that does not follow the view.
   private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
     waiting(for: { [self] in
-      let tasks = answers.map { answer in Task { answer.holding == .follows ? nil : await self.status(of: answer.peer) }
-      }
-      var answers = answers
-      for index in answers.indices { answers[index].status = await tasks[index].value }
+      let tasks = answers.map { answer in Task { answer.holding == .follows ? answer : await self.withStatus(answer) } }
+      var answers: [PeerAnswer] = []
+      for task in tasks { answers.append(await task.value) }
       return answers
     })
   }
 
-  /// Nil if the peer does not tell, like the nodes of other programs.
-  private func status(of peer: ServerArgument) async -> Status? {
+  /// Nodes of other programs do not tell.
+  private func withStatus(_ answer: PeerAnswer) async -> PeerAnswer {
+    var answer = answer
     let client = try? await RPCClient.connect(
-      on: loop, to: peer.address, serverKey: peer.key, keyPair: .random(), settings: settings)
+      on: loop, to: answer.peer.address, serverKey: answer.peer.key, keyPair: keyPair, settings: settings)
     defer { client?.close() }
-    let reply = try? await client?.call("status", [], timeoutMilliseconds: UInt64(timeoutMilliseconds))
-    return reply.flatMap { try? Status(decoding: $0) }
+    do throws(RPCError) {
+      let reply = try await client?.call("status", [], timeoutMilliseconds: UInt64(timeoutMilliseconds))
+      answer.status = reply.flatMap { try? Status(decoding: $0) }
+    } catch {
+      guard let cause = error.cause, cause.code == FailureCode.notAuthorized else { return answer }
+      answer.refusal = .notAuthorized(keyPair, at: answer.peer.place, cause.message)
+    }
+    return answer
   }
 
   private var settings: TransportSettings {

@@ -155,6 +155,8 @@ struct ModelLookup {
       where failure.code == FailureCode.otherSchema
     {
       throw noRegistry("\(link.place) serves another database")
+    } catch let failure as NodeLink.Failure where failure.code == FailureCode.notAuthorized {
+      throw failure.toolError
     } catch  where link.connectionCount > 0 {
       throw ToolError(
         .temporary,

@@ -1,7 +1,6 @@
 import ArgumentParser
 import Autobase
 import ByteCoding
-import HypercoreCrypto
 import ModelToolKit
 import Registry
 import RegistryNode
@@ -15,26 +14,19 @@ struct RegistryOptions: ParsableArguments {
   @OptionGroup var location: StoreLocation
   @OptionGroup var peers: PeerOptions
 
-  @Option(
-    name: .customLong("identity"),
-    help: ArgumentHelp("Call nodes with the secret key in this file.", valueName: "file"),
-    completion: .file())
-  var identity: String?
-
   /// Nodes on the command line come first, then the node of the store, then the servers of the settings.
   ///
   /// - Parameter peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
   func open(peersAreNodes: Bool = true) throws -> RegistryAccess {
     let member = try StoreMember(location)
-    let keyPair = try identity.map(KeyFile.read) ?? .random()
     if let remote = try peers.remote(member) {
-      let link = try NodeLink(remote.servers(), peers.forLinks(), as: keyPair)
+      let link = try NodeLink(remote.servers(), peers.forLinks())
       return RegistryAccess(.remote(link), options: link.options, member: member, proven: remote)
     }
     var servers = peers.servers + (peersAreNodes || member == nil && peers.servers.isEmpty ? peers.peers : [])
     if servers.isEmpty, member?.isRunning != true { servers = try ServerArgument.list(in: Settings()) }
     if !servers.isEmpty {
-      let link = try NodeLink(servers, peers.forLinks(), as: keyPair)
+      let link = try NodeLink(servers, peers.forLinks())
       return RegistryAccess(.remote(link), options: link.options, member: member)
     }
     guard let member else {

@@ -28,6 +28,7 @@ struct PeerOptions: ParsableArguments {
 
   @OptionGroup var registry: BaseOptions
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var identity: Identity
 
   @Option(
     name: .customLong("timeout"),

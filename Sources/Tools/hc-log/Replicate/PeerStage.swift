@@ -38,7 +38,12 @@ struct PeerStage: ParsableArguments {
   @Flag(name: .shortAndLong, help: "With --base: report every connection that opens or closes.")
   var verbose = false
 
+  @OptionGroup var member: MemberOptions
+
   func validate() throws {
+    if !isChosen, member.rightsFile != nil || !member.advertised.isEmpty {
+      throw ValidationError("--rights and --advertise need --base")
+    }
     if !isChosen, name != nil || !shared.isEmpty || sharesDrives || maximumConnections != nil || verbose {
       throw ValidationError("--name, --share, --drives, --max-connections and --verbose need --base")
     }
@@ -54,7 +59,7 @@ struct PeerStage: ParsableArguments {
     for item in command.listen { try item.address.checkPlace() }
     var daemon = try Daemon(Reporter(isVerbose: verbose, isJSON: command.options.json))
     daemon.addresses = command.listen.isEmpty ? nil : command.listen.map(\.address).filter { $0 != .dht }
-    (daemon.peers, daemon.nodes) = (command.connect.map(\.peer), nodes)
+    (daemon.peers, daemon.advertised) = (command.connect.map(\.peer), member.advertised)
     if let maximumConnections { daemon.maximumConnectionCount = maximumConnections }
     if let time = command.timeout { daemon.drainMilliseconds = time.milliseconds }
     // Each caller has a second connection, to the stage for calls.
@@ -65,7 +70,9 @@ struct PeerStage: ParsableArguments {
     (settings.sharesDrives, settings.copies.limit) = (sharesDrives, keptSize.map { UInt64($0.bytes) })
     if let name { settings.name = name }
     let host = try NodeHost(
-      store, directory: command.location.resolve().path, stage: .peers, settings: settings, reporter: daemon.reporter)
+      store, directory: command.location.resolve().path, stage: .peers, rights: Rights(file: member.rightsFile),
+      settings: settings, reporter: daemon.reporter)
+    daemon.nodes = try nodes.isEmpty ? command.dht.or(host.joined?.dht).nodes() : nodes
     try daemon.run(StageService(host), keyPair: host.keyPair) { command.readiness.announce() }
   }
 }

@@ -30,6 +30,7 @@ struct ReplicateCommand: ParsableCommand {
   var connect: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var identity: Identity
 
   @Flag(name: .customLong("stdio"), help: "Replicate over standard input and output.")
   var stdio = false
@@ -65,6 +66,9 @@ struct ReplicateCommand: ParsableCommand {
   var log: [LogReference] = []
 
   func validate() throws {
+    if identity.file != nil, ephemeral || stage.isChosen {
+      throw ValidationError("only one of --identity and \(ephemeral ? "--ephemeral" : "--base") can be given")
+    }
     if stage.isChosen {
       if !live { throw ValidationError("--base needs --live") }
       guard stdio || initiator || ephemeral || !allow.isEmpty || !log.isEmpty || download.policy != .everything else {
@@ -94,7 +98,7 @@ struct ReplicateCommand: ParsableCommand {
     let time = try live ? timeout?.milliseconds ?? 30_000 : Settings.timeoutMilliseconds(timeout)
     let store = try location.open(create: log.contains { $0.key != nil })
     let directory = try location.resolve().path
-    let keyPair = try identity(in: store)
+    let keyPair = try keyPair(in: store)
     for item in listen { try item.address.checkPlace() }
     let termination = try Signals.catchTermination()
     let job = ReplicationJob(
@@ -122,10 +126,11 @@ struct ReplicateCommand: ParsableCommand {
     try report(job)
   }
 
-  private func identity(in store: Corestore) throws -> KeyPair {
-    if !ephemeral { return try store.keyPair(named: "replicate") }
-    var generator = SystemRandomNumberGenerator()
-    return KeyPair(using: &generator)
+  private func keyPair(in store: Corestore) throws -> KeyPair {
+    if ephemeral { return .random() }
+    // A setting must not change the key under which peers know a server.
+    let isCaller = identity.file != nil || listen.isEmpty && !stdio && !(live && looksForPeers)
+    return try (isCaller ? Identity.keyPair() : nil) ?? store.keyPair(named: "replicate")
   }
 
   private func goals(in store: Corestore) throws -> [ReplicationGoal] {

@@ -12,6 +12,7 @@ struct NodeOptions: ParsableArguments {
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var identity: Identity
 }
 
 /// The peers to fetch missing blocks from, and how.

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Glibc
+import RegistryNode
 import ToolKit
 
 /// What a new store is to hold; by default a new registry.
@@ -8,6 +10,15 @@ struct FoundingOptions: ParsableArguments {
     help: ArgumentHelp("The key of a registry or database: join it instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
+  @Option(help: ArgumentHelp("Join with the token that `registry-admin invite` has printed.", valueName: "token"))
+  var join: String?
+
+  @Option(help: ArgumentHelp("The same with the token in a file.", valueName: "file"), completion: .file())
+  var joinFile: String?
+
+  @Flag(name: .customLong("private"), help: "Let only members and named readers read the registry.")
+  var isPrivate = false
+
   @Option(
     help: ArgumentHelp(
       "A checkpoint: go to this system core, whatever the founder and its chain say.", valueName: "key"))
@@ -15,4 +26,28 @@ struct FoundingOptions: ParsableArguments {
 
   @Option(help: ArgumentHelp("Create a database of your own from this description.", valueName: "file"))
   var schema: String?
+
+  func validate() throws {
+    let given = [("--join", join != nil), ("--join-file", joinFile != nil)].filter(\.1)
+    let others = [("--bootstrap", bootstrap != nil), ("--schema", schema != nil)].filter(\.1)
+    guard !given.isEmpty, case let all = given + others, all.count > 1 else { return }
+    throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
+  }
+
+  /// - Parameter hasJoined: whether the store has used an invitation. Its file may then be gone.
+  func invitation(hasJoined: () -> Bool) throws(ToolError) -> Invitation? {
+    var token = join
+    if let joinFile {
+      if joinFile != "-", access(joinFile, F_OK) != 0, hasJoined() { return nil }
+      var reader = try RecordReader(path: joinFile, framing: .text)
+      token = String(decoding: try reader.next() ?? [], as: UTF8.self)
+    }
+    guard let token else { return nil }
+    do { return try Invitation(token: token) } catch {
+      throw ToolError(
+        error == .tooNew ? .incompatible : .usage, "\(joinFile ?? "--join"): \(error)",
+        hint: "copy all that `registry-admin invite` has printed on a member"
+          + (joinFile == nil ? "; --join-file takes a file" : ""))
+    }
+  }
 }

@@ -17,6 +17,7 @@ extension NodeReport {
     table.add("database view key", options.text(keys.view))
     table.add("system key", options.text(keys.system))
     table.add("RPC server public key", keys.serverText(options))
+    table.add("readers", status.isPrivate ? "members and named keys and tokens: it is private" : "all who reach a node")
     if let own = schema.own {
       table.add("schema", own.title)
     } else if schema.definition == nil {
@@ -38,6 +39,12 @@ extension NodeReport {
       table.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
     }
     for peer in status.live?.peers ?? [] { table.add("peer", nodes.beside("\(peer.name): \(peer.state)")) }
+    for node in status.indirectMembers where !status.memberProblems.contains(where: { $0.keys == [node.key] }) {
+      table.add("member", nodes.beside("\(options.text(node.key)) is reached only through another node"))
+    }
+    for key in status.candidates.map({ options.text($0.key) }) {
+      table.add("waits to join", nodes.beside("\(key): `registry-admin add-writer \(key)` adds it"))
+    }
     for problem in status.memberProblems { table.add("problem", nodes.beside(problem.text)) }
     if status.waits.isEmpty { table.add("waits for", status.waitsText) }
     for wait in status.waits { table.add("waits for", nodes.beside(wait.text)) }

@@ -101,6 +101,10 @@ struct NodeReport {
         .array(
           live.peers.map { ["peer": .string($0.name), "connected": .bool($0.isConnected), "state": .string($0.state)] })
       } ?? .null
+    object["private"] = .bool(status.isPrivate)
+    object["addresses"] = status.live.map { .array($0.addresses.map { .string($0) }) } ?? .null
+    object["candidates"] = .array(
+      status.candidates.map { ["key": .string(options.text($0.key)), "name": text(nodes.name, $0.key)] })
     object["turnedAway"] = status.live.map { .integer(Int64($0.turnedAwayCount)) } ?? .null
     object["synced"] = .bool(isSynced)
     object["indexed"] = .bool(status.isIndexed)
@@ -147,6 +151,7 @@ struct NodeReport {
     }
     object["presence"] = nodes.presence(key).map { .string($0.rawValue) } ?? .null
     object["silence"] = nodes.silence(key).map { .integer(Int64(clamping: $0)) } ?? .null
+    object["direct"] = status.live?.nodes?.first { $0.key == key }?.route.map { .bool($0 == .direct) } ?? .null
     object["head"] = .bool(log?.isHead ?? false)
     return object
   }

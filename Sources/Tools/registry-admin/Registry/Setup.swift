@@ -18,7 +18,8 @@ struct Setup {
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
-    let bootstrap = founding.bootstrap?.key
+    let invitation = try founding.invitation { (try? RegistryNode(location.open(isReadOnly: true)).joined()) != nil }
+    let bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(
         .usage, "--schema creates a database, and --bootstrap joins one",
@@ -31,6 +32,8 @@ struct Setup {
     let description = try founding.schema.map(DescriptionFile.read)
     let definition = try description.map(Definition.first)
     let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
+    if let invitation { try Joining(invitation: invitation).perform(for: node) }
+    if founding.isPrivate { try node.adopt(node.privacy().turned(private: true)) }
     let standing = try Standing(node)
     let schema = standing.schema
     if let description, let definition { try compare(definition, of: description, with: schema.definition) }
@@ -45,6 +48,7 @@ struct Setup {
     }
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
+    let isInvited = try node.joined() != nil && node.base.info.members == 0 && !node.base.isRecovering
     let output = Output.standard()
     if options.json {
       try output.line(.object(Self.members(keys, standing, storage: path, options)))
@@ -52,7 +56,9 @@ struct Setup {
       if let bootstrap { try output.line("using bootstrap \(options.text(bootstrap))") }
       try output.line("Using storage: \(path)")
       if let own = schema.own { try output.line("Schema: \(own.title)") }
-      try output.line(Self.role(of: node, isPlain: isPlain))
+      try output.line(
+        isInvited ? "I am added to the registry, and fetch it from its members." : Self.role(of: node, isPlain: isPlain)
+      )
       try keys.write(to: output, options)
     }
     try output.flush()
@@ -63,7 +69,9 @@ struct Setup {
       Messages.hint(NodeWait.recoveryAdvice)
     }
     // The founder of the registry is a writer already.
-    if !node.base.isIndexer, !isPlain, keys.local != keys.base, let command = try node.admission(options.text) {
+    if !node.base.isIndexer, !isPlain, !isInvited, keys.local != keys.base,
+      let command = try node.admission(options.text)
+    {
       Messages.hint("run this on an indexer: `\(command)`")
     }
   }

@@ -4,6 +4,7 @@ import JSON
 import ProtomuxRPC
 import RegistryCalls
 import ToolKit
+import TransportToolKit
 
 struct CallFailure: Error {
   var status: ExitStatus
@@ -77,9 +78,11 @@ extension CallFailure {
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
     if status == .refused, code == "NOT_AUTHORIZED" || message == "Not authorized" {
+      let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
-        "this caller's key is \(KeyIdentifier.encode(settings.identity.publicKey)); "
-          + "the server must allow it, and --identity keeps it the same"
+        settings.hasKeptIdentity
+          ? "this caller's key is \(key); the server's --rights or --allow-write must name it"
+          : "this caller's key is \(key), and a new one each time; \(Identity.hint)"
       ]
     }
     return ToolError(status, text, hints: hints)

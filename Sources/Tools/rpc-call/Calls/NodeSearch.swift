@@ -15,6 +15,7 @@ enum NodeSearch {
     for (option, key) in [("--base", registry.base), ("--system", registry.system)] {
       if let key { words += [option, "\(key.key)"] }
     }
+    if let file = try Identity.path() { words += ["--identity", file] }
     if dht.isOnCommandLine, case let nodes = try dht.nodes().map({ "\($0)" }) {
       words += ["--dht", nodes.isEmpty ? "none" : nodes.joined(separator: ",")]
     }

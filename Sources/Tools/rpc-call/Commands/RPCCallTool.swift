@@ -31,12 +31,7 @@ struct RPCCallTool: ToolCommand {
 
   @OptionGroup var dht: DHTOptions
   @OptionGroup var registry: BaseOptions
-
-  @Option(
-    name: .customLong("identity"),
-    help: ArgumentHelp("The file with the key pair that identifies the caller.", valueName: "file"),
-    completion: .file())
-  var identity: String?
+  @OptionGroup var identity: Identity
 
   @Option(
     name: .customLong("make-identity"),
@@ -179,15 +174,15 @@ struct RPCCallTool: ToolCommand {
       timeout = DurationArgument(argument: text)
       guard let timeout, timeout.milliseconds > 0 else { throw settings.noTime(text) }
     }
-    let keyPair = try identity.map(KeyFile.read) ?? .random()
+    let keyPair = try Identity.keyPair()
     if registry.base != nil {
       servers = try NodeSearch.run(registry, servers, dht, timeoutMilliseconds: timeout?.milliseconds ?? 10_000)
     }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
     return CallSettings(
-      servers: servers, identity: keyPair, method: method ?? "",
+      servers: servers, identity: keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
-      waitsUntilSigned: waitsUntilSigned, hasKeptIdentity: identity != nil)
+      waitsUntilSigned: waitsUntilSigned, hasKeptIdentity: keyPair != nil)
   }
 
   private func loadSchema() throws(ToolError) -> Schema? {

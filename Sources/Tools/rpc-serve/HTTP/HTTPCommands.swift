@@ -1,6 +1,7 @@
 import ByteCoding
 import HTTP
 import ProtomuxRPC
+import RegistryCalls
 import RegistryHTTP
 import Transport
 
@@ -11,11 +12,14 @@ struct HTTPCommands {
 
   var methods: [String] { service.handlers.keys.sorted().map(\.text) }
 
-  /// Calls one of ``methods`` for a client that may write.
+  /// Calls one of ``methods``.
   func run(
-    _ method: String, _ value: [UInt8], isAbandoned: @escaping @Sendable () -> Bool,
+    _ method: String, _ value: [UInt8], for caller: Fixed32, isAbandoned: @escaping @Sendable () -> Bool,
     _ reply: @escaping (HTTPResponse) -> Void
   ) {
+    if let text = service.refusal(ofCommand: method, for: caller, isLocal: false) {
+      return reply(Router.refusal(.forbidden, code: FailureCode.notAuthorized, text))
+    }
     // It only travels through the thread of the command, back to the event loop.
     nonisolated(unsafe) let reply = reply
     let call = CommandCall(

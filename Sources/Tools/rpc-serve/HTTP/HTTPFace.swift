@@ -1,4 +1,6 @@
+import ByteCoding
 import HTTP
+import HypercoreCrypto
 import ModelHub
 import Registry
 import RegistryHTTP
@@ -10,6 +12,7 @@ import Transport
 /// Use it only on the event loop.
 final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let router: Router
+  private let access: Access
   private let hub: Hub
   private let calls: NodeCalls
   private let loop: TransportLoop
@@ -18,8 +21,9 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let commands: HTTPCommands
   private var waiting: [NodeCalls.LateCall] = []
 
-  init(_ calls: NodeCalls, router: Router, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
+  init(_ calls: NodeCalls, router: Router, access: Access, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
     self.router = router
+    self.access = access
     self.hub = hub
     self.commands = commands
     self.calls = calls
@@ -51,13 +55,16 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
       nonisolated(unsafe) let exchange = exchange
       call.isAbandoned = { exchange.checkAbandoned() }
       call.progress = CallProgress()
+      if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
       ask(call) { [self] result in
         let step = next(result)
         guard case .ask = step else { return take(step, exchange) }
         loop.turns.add { [self] in if !exchange.checkAbandoned() { take(step, exchange) } }
       }
     case .run(let method, let value):
-      commands.run(method, value, isAbandoned: exchange.hasEnded) { [self] in take(.answer($0), exchange) }
+      commands.run(method, value, for: key(of: exchange.request), isAbandoned: exchange.hasEnded) { [self] in
+        take(.answer($0), exchange)
+      }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
     case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }
     case .follow(let feed):
@@ -65,6 +72,11 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
         exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients follow the changes"))
       }
     }
+  }
+
+  /// The key that stands for the token of a request; one without rights if that has lost them just now.
+  private func key(of request: HTTPRequest) -> Fixed32 {
+    (try? access.caller(of: request, needing: .write))?.keyPair.publicKey ?? Fixed32()
   }
 
   /// Makes a call together with all others that arrive at this moment.

@@ -66,22 +66,23 @@ struct HTTPOptions: ParsableArguments {
   private var isUnix: Bool { if case .unix? = listen?.address { true } else { false } }
 
   /// Checks that the options and the settings fit together, without opening the file of tokens.
-  func check() throws { if let listen { _ = try access(at: listen.address) } }
+  ///
+  /// - Parameter hasRights: whether there is a file of rights, which may have tokens.
+  func check(hasRights: Bool) throws { if let listen { _ = try access(at: listen.address, hasRights) } }
 
   /// Nil without `--http`.
-  func setup() throws -> HTTPSetup? {
+  func setup(_ rights: Rights, hasRights: Bool) throws -> HTTPSetup? {
     guard let address = listen?.address else { return nil }
     try address.checkPlace()
-    let file = try tokenFile.map { try TokenFile($0) }
-    var access = try access(at: address)
-    if let file { access.tokens = { file.tokens } }
+    var access = try access(at: address, hasRights)
+    (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
     return HTTPSetup(
       address: address, access: access,
       permissions: SocketPermissions(group: group, mode: mode))
   }
 
   /// Other machines need a token even to read, unless the operator says otherwise.
-  private func access(at address: TransportAddress) throws -> Access {
+  private func access(at address: TransportAddress, _ hasRights: Bool) throws -> Access {
     let settings = try Settings()
     let url = self.url ?? settings.value(.httpURL)
     var publicAddress: PublicAddress?
@@ -94,7 +95,7 @@ struct HTTPOptions: ParsableArguments {
     let chosen = try chosenReaders(settings)
     let reached = url ?? (address.isLocal ? nil : "\(address)")
     let needsToken = chosen.map { $0 == .token } ?? (reached != nil)
-    if needsToken, tokenFile == nil {
+    if needsToken, tokenFile == nil, !hasRights {
       let cause = reached.map { "other machines can reach \($0)" } ?? "the server needs a token for reading"
       throw ToolError(
         .usage, "\(cause), but no option names the tokens of those who may use it",
@@ -105,7 +106,7 @@ struct HTTPOptions: ParsableArguments {
     }
     // No browser reaches a Unix socket, and without a public address nobody knows the names of a server for anyone.
     let checksHost = !isUnix && (chosen == nil || publicAddress != nil)
-    return Access(tokens: [], isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
+    return Access(isOpen: !needsToken, checksHost: checksHost, address: publicAddress)
   }
 
   private func chosenReaders(_ settings: Settings) throws -> Readers? {

@@ -23,7 +23,7 @@ extension NodeService {
     let commands = HTTPCommands(service: self, loop: loop)
     let router = Router(
       access: setup.access, observer: self, sharesDrives: registry.host.sharesDrives, commands: commands.methods)
-    let face = HTTPFace(registry, router: router, hub: hub, commands: commands, on: loop)
+    let face = HTTPFace(registry, router: router, access: setup.access, hub: hub, commands: commands, on: loop)
     loop.execute {
       registry.counts = [:]
       registry.onTurn = { face.viewMayHaveChanged() }

@@ -18,6 +18,7 @@ import Transport
 /// Use it only on the event loop, except where a comment says otherwise.
 final class NodeCalls: @unchecked Sendable {
   let host: NodeHost
+  private let log: WriteLog?
   /// Calls that wait until no other process is writing, in the order in which they arrived.
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
@@ -56,7 +57,10 @@ final class NodeCalls: @unchecked Sendable {
   /// How often to check whether another process is still writing.
   private static let turnMilliseconds: UInt64 = 5
 
-  init(_ host: NodeHost) { self.host = host }
+  init(_ host: NodeHost, _ log: WriteLog?) {
+    (self.host, self.log) = (host, log)
+    host.service.notesNames = log != nil
+  }
 
   /// Starts the service. Call this before the first connection.
   func start(on loop: TransportLoop) {
@@ -75,6 +79,7 @@ final class NodeCalls: @unchecked Sendable {
     guard !calls.isEmpty else { return [] }
     let isReadingOnly = host.isWrittenByOthers
     let asked = calls.map { RegistryService.Call($0) }
+    defer { log?.flush() }
     let earlier = isReadingOnly ? [] : takeWrites(before: asked)
     let results = ask(earlier.map(\.call) + asked, isReadingOnly)
     for (late, result) in zip(earlier, results) { settle(late, result) }
@@ -90,6 +95,7 @@ final class NodeCalls: @unchecked Sendable {
 
   /// Answers calls that came over another protocol, in one batch like those above.
   func answer(_ calls: [LateCall]) {
+    defer { log?.flush() }
     let isReadingOnly = host.isWrittenByOthers
     let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
     guard !all.isEmpty else { return }
@@ -115,6 +121,14 @@ final class NodeCalls: @unchecked Sendable {
   }
 
   private func count(_ call: RegistryService.Call, _ result: Result<[UInt8], RegistryFailure>) {
+    if let log, call.writes, let notes = call.progress {
+      switch result {
+      case .success where notes.isTrial, .failure(.unknownMethod): break
+      case .success: log.add(call.caller, notes.operation ?? call.method, names: notes.names, result: "OK")
+      case .failure(let failure):
+        log.add(call.caller, notes.operation ?? call.method, names: notes.names, result: failure.code)
+      }
+    }
     guard counts != nil else { return }
     let kind: NodeFigures.CallKind =
       switch result {

@@ -1,5 +1,6 @@
 import ByteCoding
 import ProtomuxRPC
+import RegistryCalls
 import RegistryNode
 import ToolKit
 import Transport
@@ -10,7 +11,8 @@ import Transport
 final class NodeService: DaemonService, @unchecked Sendable {
   let registry: NodeCalls?
   let handlers: [ExactText: any CommandHandler]
-  private let rights: RegistryRights
+  private let rights: Rights
+  private let log: WriteLog?
   let commandTimeout: Duration
   var connectionCount = 0 {
     didSet { host?.connected(connectionCount) }
@@ -22,11 +24,12 @@ final class NodeService: DaemonService, @unchecked Sendable {
   ///   - handlers: the handlers of all methods that the registry does not answer.
   ///   - commandTimeout: how long a command may work on a call.
   init(
-    registry: NodeHost?, handlers: [ExactText: any CommandHandler], rights: RegistryRights, commandTimeout: Duration
+    registry: NodeHost?, handlers: [ExactText: any CommandHandler], rights: Rights, log: WriteLog?,
+    commandTimeout: Duration
   ) {
-    self.registry = registry.map { NodeCalls($0) }
+    self.registry = registry.map { NodeCalls($0, log) }
     self.handlers = handlers
-    self.rights = rights
+    (self.rights, self.log) = (rights, log)
     self.commandTimeout = commandTimeout
   }
 
@@ -52,8 +55,9 @@ final class NodeService: DaemonService, @unchecked Sendable {
   ///
   /// - Returns: the error for the caller; nil when the command has accepted the call.
   private func submit(_ call: RPCCall, to handler: any CommandHandler) -> RPCError? {
-    guard rights.allow(call.peer.publicKey, isLocal: call.comesFromThisMachine, .write) else {
-      return .requestFailed(RPCError.Cause("Not authorized", code: "NOT_AUTHORIZED"))
+    if let text = refusal(ofCommand: call.request.method, for: call.peer.publicKey, isLocal: call.comesFromThisMachine)
+    {
+      return .requestFailed(RPCError.Cause(text, code: FailureCode.notAuthorized))
     }
     // Only this thread can ask the system.
     if call.isAbandoned { return CommandFailure.abandoned.error }
@@ -61,6 +65,14 @@ final class NodeService: DaemonService, @unchecked Sendable {
     if handler.submit(CommandCall(call: call, timeout: commandTimeout, pending: pending)) { return nil }
     pending.remove()
     return CommandFailure.busy.error
+  }
+
+  /// Nobody knows what a command changes, so it needs the right to write all names.
+  func refusal(ofCommand method: String, for caller: Fixed32, isLocal: Bool) -> String? {
+    let text = rights.current.rights.grant(of: caller, isLocal: isLocal).refusal(toWrite: nil)
+    log?.add(caller, method, result: text == nil ? "STARTED" : FailureCode.notAuthorized)
+    log?.flush()
+    return text
   }
 
   var host: NodeHost? { registry?.host }

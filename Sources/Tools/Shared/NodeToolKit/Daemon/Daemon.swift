@@ -17,16 +17,21 @@ package struct Daemon {
   /// A server of another protocol on the same event loop.
   package struct SideServer: Sendable {
     let address: String
+    /// Ends the connections that have lost their rights. Called on the event loop.
+    let review: @Sendable () -> Void
     let drain: @Sendable (_ timeoutMilliseconds: Int64) async -> Void
 
-    package init(address: String, drain: @escaping @Sendable (Int64) async -> Void) {
-      self.address = address
-      self.drain = drain
+    package init(
+      address: String, review: @escaping @Sendable () -> Void, drain: @escaping @Sendable (Int64) async -> Void
+    ) {
+      (self.address, self.review, self.drain) = (address, review, drain)
     }
   }
 
   /// Where to listen; nil for the default address, which gives way to another one. One that the user named never does.
   package var addresses: [TransportAddress]? = []
+  /// What to tell other members instead of these addresses.
+  package var advertised: [String] = []
   package var peers: [PeerAddress] = []
   /// The nodes of a DHT; empty for none.
   package var nodes: [DatagramSocket.Address] = []
@@ -83,12 +88,14 @@ package struct Daemon {
       [reporter] in
       reporter.peer($0)
     }
+    let vouched = Set(peers.map(\.publicKey) + [host?.joined?.server].compactMap(\.self))
     loop.execute {
       host?.peers = keeper
+      host?.gate.vouched = vouched
       service.start(on: loop)
     }
     let side = try sideServer?(loop, logger)
-    let standard = ListenAddress.standard.address
+    let standard = Self.standardAddress(after: host?.joined)
     let named = (addresses ?? [standard]) + [relayAddress].compactMap(\.self)
     var looksForNeighbour = false
     var started = start(service, loop, named, keyPair, settings, keeper)
@@ -96,17 +103,25 @@ package struct Daemon {
       started = start(service, loop, [.tcp(host: name, port: 0)], keyPair, settings, keeper)
       if case .success(let server) = started {
         reporter.gaveWay(standard, because: reason, to: server.addresses[0])
-        looksForNeighbour = peers.isEmpty && nodes.isEmpty
+        looksForNeighbour = peers.isEmpty && nodes.isEmpty && host?.joined == nil
       }
     }
     if case .failure = started, let side { waiting { await side.drain(0) } }
     let server = try started.get()
     let listening = server.addresses.compactMap { if case .tcp = $0 { "\($0)" } else { nil } }
-    loop.execute { host?.driver.listening = listening }
+    let dht = nodes.map { "\($0)" }.joined(separator: ",")
+    loop.execute {
+      host?.driver.listening = listening
+      host?.driver.dht = dht
+    }
     if let relay { StoreOwner.handOver(relay.path) }
     let tools = listenForTools(service, loop, keyPair, settings)
     LogTime.begin()
     keeper.start { peer, connection in server.session(with: peer, on: connection) }
+    if let host {
+      let own = OwnAddresses(advertised: advertised, listening: server.addresses)
+      loop.execute { Rounds(host, keeper, own, on: loop) { side?.review() } }
+    }
     if looksForNeighbour, let registry = host?.registryKey {
       loop.execute { [reporter] in Neighbour(at: standard, of: registry, for: keeper, on: loop) { reporter.isAlone() } }
     }
@@ -142,6 +157,14 @@ package struct Daemon {
     }
   }
 
+  /// A node that was invited from another machine must be reachable, or it would meet only the one that has invited it.
+  private static func standardAddress(after invitation: Invitation?) -> TransportAddress {
+    guard case .tcp(_, let port) = ListenAddress.standard.address,
+      invitation?.addresses.contains(where: { TransportAddress($0)?.isLocal == false }) == true
+    else { return ListenAddress.standard.address }
+    return .tcp(host: "0.0.0.0", port: port)
+  }
+
   private var logger: Logger { Logger(label: "node") { [reporter] _ in ReporterLog(reporter) } }
 
   private func start(
@@ -152,7 +175,7 @@ package struct Daemon {
       do throws(TransportError) {
         return .success(
           try await RPCServer.start(
-            on: loop, addresses: addresses, keyPair: keyPair, service: CopyCalls(before: service, isOfStore: false),
+            on: loop, addresses: addresses, keyPair: keyPair, service: FrontDesk(before: service, isOfStore: false),
             settings: settings, logger: logger,
             peers: keeper
           ) { peer, connection in service.host?.parts(with: peer, on: connection) ?? [] })
@@ -172,7 +195,7 @@ package struct Daemon {
     return waiting { [logger] in
       try? await RPCServer.start(
         on: loop, addresses: [.unix(path: path)], keyPair: keyPair,
-        service: CopyCalls(before: service, isOfStore: true),
+        service: FrontDesk(before: service, isOfStore: true),
         settings: settings, logger: logger)
     }
   }

@@ -50,7 +50,7 @@ final class Neighbour: @unchecked Sendable {
     dial(peer.publicKey) { [self] client in
       client.call("status", []) { [self] result in
         let isOurs = (try? Status(decoding: result.get()))?.baseKey == registry
-        if isOurs { keeper.found(peer) }
+        if isOurs { keeper.found(peer.publicKey, at: [address]) }
         client.close()
         if !isOurs { miss(Self.strangerIntervalMilliseconds) }
       }

@@ -170,8 +170,7 @@ package final class Reporter: Sendable {
     }
   }
 
-  /// Reports a connection that was refused because the server is full. Unless the output is verbose, does so at most
-  /// once a minute.
+  /// Reports a connection that was refused. Unless the output is verbose, does so at most once a minute.
   func refused(_ text: String) {
     let now = ContinuousClock.now
     let isDue = lastRefusal.withLock { last in

@@ -5,7 +5,8 @@ import Glibc
 import Hypercore
 package import HypercoreCrypto
 package import JSON
-package import Registry
+import Registry
+import RegistryCalls
 package import RegistryNode
 import RegistryToolKit
 import Replication
@@ -28,6 +29,10 @@ package final class NodeHost: @unchecked Sendable {
   let relay: StoreSocket?
   let tools: StoreSocket
   let reporter: Reporter
+  let rights: Rights
+  let gate: Gate
+  /// The invitation with which the node has joined.
+  package let joined: Invitation?
   /// Called when the state of the node may have changed.
   package var onTurn: (() -> Void)?
   var peers: PeerKeeper?
@@ -54,8 +59,7 @@ package final class NodeHost: @unchecked Sendable {
   /// - Throws: when another process is that already, or when the store holds no registry.
   package init(
     _ store: Corestore, directory: String, stage: NodeStage?, program: (any Application)? = nil,
-    rights: RegistryRights = RegistryRights(unnamedWriters: .none, writers: [], administrators: []),
-    settings: NodeDriver.Settings, reporter: Reporter
+    rights: Rights? = nil, settings: NodeDriver.Settings, reporter: Reporter
   ) throws {
     guard let key = try RegistryNode.baseKey(in: store) else { throw RegistryNodeError.notInitialized }
     (self.directory, self.stage, registryKey) = (directory, stage, key)
@@ -71,8 +75,8 @@ package final class NodeHost: @unchecked Sendable {
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")
     relay = try orders ? nil : StoreSocket(.relay, of: store, directory: directory)
     tools = try StoreSocket(.tools, of: store, directory: directory)
-    var rights = rights
-    rights.writers.insert(tools.keyPair.publicKey)
+    self.rights = try rights ?? Rights()
+    self.rights.add(Grant(.write, name: "store"), for: tools.keyPair.publicKey)
     var replication = NodeDriver.replicationSettings
     // The stages take turns all the time, each for about a millisecond.
     if stage != nil { replication.core.turnMilliseconds = 1 }
@@ -83,7 +87,12 @@ package final class NodeHost: @unchecked Sendable {
     driver = NodeDriver(
       node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
       generator: SystemRandomNumberGenerator(), notes: notes)
-    service = RegistryService(node, rights: rights, software: settings.software)
+    service = RegistryService(node, rights: self.rights.last.rights, software: settings.software)
+    service.presentRights = { [rights = self.rights] in rights.current.rights }
+    driver.cards.contact.tools = try store.keyPair(named: "replicate").publicKey
+    gate = try Gate(
+      driver, self.rights, ownKeys: Set([driver.cards.contact.tools, relay?.keyPair.publicKey].compactMap(\.self)))
+    joined = try node.joined()
     self.reporter = reporter
     if orders, node.base.isRecovering {
       reporter.notice(
@@ -177,18 +186,30 @@ package final class NodeHost: @unchecked Sendable {
 
   /// Replicates the node's logs over a connection, and exchanges cards.
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
-    guard hasPeers else { return [] }
-    let replication = ReplicationPart(driver.replicator, on: connection, with: peer)
-    guard let loop else { return [replication] }
-    let cards = CardPart(driver.cards, on: connection, with: peer, now: { loop.now }) { [weak self] in
-      guard let self else { return }
-      alarm?.set(driver.nextDeadline)
+    let (isAdmitted, watch) = gate.open(connection, with: peer)
+    guard isAdmitted else {
+      reporter.refused(
+        "\(KeyIdentifier.encode(peer.publicKey)) at \(peer.address) is no member, and no right names it")
+      let doorman = Doorman(on: connection, cardKey: driver.cards.channelKey) { [unowned self, unowned connection] in
+        hasPeers ? cards(with: peer, on: connection, isStranger: true) : nil
+      }
+      return [doorman, watch]
     }
-    guard let cards else { return [replication] }
+    guard hasPeers else { return [watch] }
+    let replication = ReplicationPart(driver.replicator, on: connection, with: peer)
+    guard let cards = cards(with: peer, on: connection, isStranger: false) else { return [replication, watch] }
     let question = PeerQuestion(peer, on: connection)
     survey.add(question)
     if isBelieved(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(question) } }
-    return [replication, cards, question]
+    return [replication, cards, question, watch]
+  }
+
+  private func cards(with peer: Peer, on connection: Connection, isStranger: Bool) -> CardPart? {
+    CardPart(driver.cards, on: connection, with: peer, isStranger: isStranger, now: { TransportLoop.now }) {
+      [weak self] in
+      guard let self else { return }
+      alarm?.set(driver.nextDeadline)
+    }
   }
 
   /// Asks a peer that sends no cards which log it writes. Versions of this program from before cards say so in their
@@ -207,7 +228,7 @@ package final class NodeHost: @unchecked Sendable {
   /// Whether to trust what a peer says about itself without proof: the operator has listed the peer, or allows it to
   /// write.
   private func isBelieved(_ peer: Peer, on connection: Connection) -> Bool {
-    service.rights.allow(peer.publicKey, isLocal: connection.comesFromThisMachine, .write)
+    rights.last.rights.grant(of: peer.publicKey, isLocal: connection.comesFromThisMachine).prefixes == nil
       || peers?.isNamed(peer.publicKey) == true
   }
 
@@ -280,7 +301,9 @@ package final class NodeHost: @unchecked Sendable {
     guard !isFollowScheduled.exchange(true, ordering: .sequentiallyConsistent) else { return }
     loop.execute { [self] in
       isFollowScheduled.store(false, ordering: .sequentiallyConsistent)
+      let generation = node.store.context.generation
       turn { driver.follow(at: loop.now) }
+      if stage == nil, generation != node.store.context.generation { gate.followStore() }
     }
   }
 

@@ -13,6 +13,8 @@ public struct Settings: Sendable {
     case sync
     /// Servers that `rpc-call` asks, separated by spaces or commas.
     case server
+    /// The file with the secret key by which nodes know the user.
+    case identity
     /// The longest time to wait.
     case timeout
     /// Nodes of the DHT that is to be used.
@@ -28,7 +30,7 @@ public struct Settings: Sendable {
       case .store: StoreLocation.standardPath
       case .sync: StoreLocation.Sync.full.rawValue
       case .dht: "none"
-      case .server, .timeout, .httpRead, .httpURL: nil
+      case .server, .identity, .timeout, .httpRead, .httpURL: nil
       }
     }
 

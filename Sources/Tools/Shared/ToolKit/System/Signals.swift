@@ -12,6 +12,7 @@ public enum Signals {
   private static let requested = Atomic<Int32>(0)
   private static let pipeEnd = Atomic<Int32>(-1)
   private static let readEnd = Atomic<Int32>(-1)
+  private static let hangUps = Atomic(0)
   private static let secondsToFinish = Atomic<UInt32>(0)
 
   /// Starts to catch SIGTERM and SIGINT, and ignores SIGPIPE, so that writing to a closed socket returns an error.
@@ -39,8 +40,12 @@ public enum Signals {
   /// Lets a server go on when its terminal is closed. The commands that it starts still end by SIGHUP.
   public static func outliveTerminal() {
     // An ignored signal would stay ignored in them.
-    signal(SIGHUP) { _ in }
+    _ = hangUpCount
+    signal(SIGHUP) { _ in Signals.hangUps.add(1, ordering: .relaxed) }
   }
+
+  /// How often SIGHUP has come since ``outliveTerminal()``.
+  package static var hangUpCount: Int { hangUps.load(ordering: .relaxed) }
 
   /// Catches signals for a command that streams until it is interrupted; it has five seconds to write its end record.
   public static func catchEndOfStream() throws(ToolError) -> Int32 { try catchTermination(finishingWithin: 5) }

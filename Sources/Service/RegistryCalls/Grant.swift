@@ -1,0 +1,29 @@
+/// What the lines of a file of rights give to one key or token.
+package struct Grant: Sendable, Hashable {
+  package var right: RegistryRights.Need
+  /// With what the names begin that it may write; nil for all names.
+  package var prefixes: [String]?
+  /// Who has it, for people.
+  package var name: String
+  package var isOfToken = false
+
+  package init(_ right: RegistryRights.Need, prefix: String? = nil, name: String = "") {
+    (self.right, self.name) = (right, name)
+    prefixes = right == .read ? [] : prefix.map { [$0] }
+  }
+
+  package mutating func add(_ other: Grant) {
+    if name.isEmpty || !right.includes(other.right) && !other.name.isEmpty { name = other.name }
+    if !right.includes(other.right) { right = other.right }
+    prefixes = prefixes.flatMap { own in other.prefixes.map { own + $0 } }
+  }
+
+  /// Why it does not let its holder write a name; nil if it does.
+  ///
+  /// - Parameter name: nil for a write that has no name, or may change any.
+  package func refusal(toWrite name: String?) -> String? {
+    guard let prefixes, !prefixes.contains(where: { name?.utf8.starts(with: $0.utf8) == true }) else { return nil }
+    guard !prefixes.isEmpty else { return "Not authorized" }
+    return "Not authorized: this caller may write only names that begin with " + prefixes.joined(separator: " or ")
+  }
+}

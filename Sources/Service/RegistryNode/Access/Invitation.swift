@@ -1,0 +1,93 @@
+import Autobase
+package import ByteCoding
+import Corestore
+import HypercoreCrypto
+
+/// All that a new node needs to become a member, as one word to paste (docs/formats/members.md).
+package struct Invitation: Sendable, Hashable {
+  package enum Fault: Error, CustomStringConvertible {
+    case other, damaged, tooNew
+
+    package var description: String {
+      switch self {
+      case .other: "that is no invitation, which begins with \(Invitation.prefix)"
+      case .damaged: "the invitation is cut off or mistyped"
+      case .tooNew: "the invitation is of a later release"
+      }
+    }
+  }
+
+  private static let prefix = "invite-"
+  private static let (version, checkCount): (UInt8, Int) = (1, 4)
+
+  package let registry: Fixed32
+  package let checkpoint: Fixed32
+  /// The key of the node that has invited, and the `HOST:PORT` of each address that it has.
+  package let server: Fixed32
+  package let addresses: [String]
+  /// The `--dht` of that node; empty for none.
+  package let dht: String
+  package let privacy: Privacy
+  package var secret: [UInt8]
+
+  package init(
+    registry: Fixed32, checkpoint: Fixed32, server: Fixed32, addresses: [String], dht: String, privacy: Privacy,
+    secret: [UInt8]
+  ) {
+    (self.registry, self.checkpoint, self.server, self.addresses) = (registry, checkpoint, server, addresses)
+    (self.dht, self.privacy, self.secret) = (dht, privacy, secret)
+  }
+
+  package var token: String {
+    let bytes = [Self.version] + encoded()
+    return Self.prefix + ZBase32.encode(bytes + Blake2b.hash(bytes).bytes.prefix(Self.checkCount))
+  }
+
+  /// Mail and terminals break long lines, and people add quotes.
+  package init(token: String) throws(Fault) {
+    let text = token.lowercased().filter { !$0.isWhitespace && !"\"'“”‘’`".contains($0) }
+    guard text.hasPrefix(Self.prefix) else { throw .other }
+    guard let all = try? ZBase32.decode(text.dropFirst(Self.prefix.count)),
+      case let bytes = Array(all.dropLast(Self.checkCount)),
+      all.suffix(Self.checkCount) == Blake2b.hash(bytes).bytes.prefix(Self.checkCount)
+    else { throw .damaged }
+    guard bytes.first == Self.version else { throw .tooNew }
+    do { try self.init(decoding: Array(bytes.dropFirst())) } catch { throw .damaged }
+  }
+}
+
+extension Invitation: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    for key in [registry, checkpoint, server] { writer.fixed32(key) }
+    writer.texts(addresses)
+    writer.string(dht)
+    writer.value(privacy)
+    writer.buffer(secret)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (registry, checkpoint, server) = (try reader.fixed32(), try reader.fixed32(), try reader.fixed32())
+    (addresses, dht) = (try reader.addresses(), try reader.string())
+    (privacy, secret) = (try reader.value(), try reader.buffer())
+  }
+}
+
+extension RegistryNode {
+  private static let joinedKey = "hypertools/joined"
+
+  /// The invitation with which the node has joined, with the hash of the secret in its place.
+  package func joined() throws -> Invitation? { try kept(Self.joinedKey) }
+
+  package func hasUsed(_ invitation: Invitation) throws -> Bool {
+    try joined()?.secret == Blake2b.hash(invitation.secret).bytes
+  }
+
+  package func remember(_ invitation: Invitation) throws {
+    var kept = invitation
+    kept.secret = Blake2b.hash(invitation.secret).bytes
+    try store.write {
+      try keep(kept, as: Self.joinedKey)
+      try adopt(invitation.privacy)
+    }
+  }
+}

@@ -1,0 +1,70 @@
+import Autobase
+package import ByteCoding
+import Hypercore
+import HypercoreCrypto
+
+/// The invitations that a node has given out. They lie beside its own log, so no node that is restored as a new one
+/// honours them, and only as hashes, so no backup holds a secret.
+package struct Invitations {
+  package struct Item: Sendable {
+    let hash: Fixed32
+    /// In milliseconds since 1970.
+    package let expiry: UInt64
+    package let isPlain: Bool
+    /// The log of the node that has used it.
+    package fileprivate(set) var user: Fixed32?
+
+    /// What people call it.
+    package var id: String { String(KeyIdentifier.encode(hash).prefix(8)) }
+    package func matches(_ secret: [UInt8]) -> Bool { constantTimeEqual(hash, Blake2b.hash(secret)) }
+  }
+
+  /// The method by which a new node uses one. Its request is `local key(32) ‖ secret`.
+  package static let method = "use-invitation"
+  private static let storedName = "hypertools/invitations"
+
+  package var items: [Item]
+  private let log: (any LocalLog)?
+
+  /// Read, change and ``save()`` them in one transaction.
+  package init(of node: RegistryNode) throws {
+    log = node.base.local
+    let bytes = try log?.userData(Self.storedName) ?? [0]
+    var reader = Reader(bytes.span.bytes)
+    items = try reader.array(minimumSize: 35)
+  }
+
+  package func save() throws { try log?.setUserData(Self.storedName, Writer.bytes { $0.array(items) }) }
+
+  package mutating func add(_ secret: [UInt8], expiry: UInt64, isPlain: Bool) -> Item {
+    items.append(Item(hash: Blake2b.hash(secret), expiry: expiry, isPlain: isPlain))
+    return items[items.count - 1]
+  }
+
+  /// - Returns: the invitation; nil if this writer has used it before, and may have missed the answer.
+  mutating func use(_ secret: [UInt8], for writer: Fixed32, now: UInt64) throws(RegistryFailure) -> Item? {
+    func refusal(_ text: String) -> RegistryFailure { .refused(text, code: "BAD_INVITATION") }
+    guard let index = items.firstIndex(where: { $0.matches(secret) }) else {
+      throw refusal("The invitation is withdrawn, or not of this node")
+    }
+    if items[index].user == writer { return nil }
+    guard items[index].user == nil else { throw refusal("Another node has used the invitation") }
+    guard now < items[index].expiry else { throw refusal("The invitation has expired") }
+    items[index].user = writer
+    return items[index]
+  }
+}
+
+extension Invitations.Item: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.fixed32(hash)
+    writer.uint(expiry)
+    writer.bool(isPlain)
+    writer.buffer(user?.bytes ?? [])
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (hash, expiry, isPlain) = (try reader.fixed32(), try reader.uint(), try reader.bool())
+    user = Fixed32(try reader.buffer())
+  }
+}

@@ -1,0 +1,67 @@
+package import ByteCoding
+import HypercoreCrypto
+package import RegistryCalls
+
+/// A line of a file of rights: `RIGHT HOLDER NAME`, separated by spaces or tabs. The right is `read`, `write`,
+/// `write:PREFIX` or `admin`. Blank lines and lines that begin with `#` say nothing.
+package struct RightsLine: Sendable, Hashable {
+  package enum Holder: Sendable, Hashable {
+    case key(Fixed32)
+    case token(String)
+  }
+
+  /// Never holds a token.
+  package struct Fault: Error, CustomStringConvertible { package let description: String }
+
+  /// llama.cpp sends only tokens that begin like this.
+  package static let tokenPrefix = "hf_"
+  /// Enough for 64 random bits.
+  private static let minimumTokenLength = 16
+
+  package let holder: Holder
+  package let grant: Grant
+
+  /// Nil for a line that says nothing.
+  ///
+  /// - Parameter hasKeys: whether the file names keys. Its tokens must then look like tokens: a key is no secret, and
+  ///   a mistyped one must not become a token.
+  package init?(_ line: some StringProtocol, hasKeys: Bool) throws(Fault) {
+    let words = line.split { $0.isWhitespace }.map { String($0) }
+    guard let first = words.first, !first.hasPrefix("#") else { return nil }
+    let name = words.dropFirst(2).drop { $0 == "#" }.joined(separator: " ")
+    guard var grant = Self.grant(first, name) else {
+      throw Fault(description: "a line begins with read, write or admin, or with write:PREFIX")
+    }
+    guard words.count > 1 else {
+      throw Fault(description: "the \(hasKeys ? "key or token" : "token") is missing after \(first)")
+    }
+    grant.isOfToken = !hasKeys || words[1].hasPrefix(Self.tokenPrefix)
+    (self.grant, holder) = (grant, try grant.isOfToken ? Self.token(words[1]) : Self.key(words[1]))
+  }
+
+  /// What the first word of a line gives.
+  package static func grant(_ word: String, _ name: String = "") -> Grant? {
+    if word.utf8.starts(with: "write:".utf8), word.utf8.count > 6, !word.contains(where: \.isWhitespace) {
+      return Grant(.write, prefix: String(decoding: word.utf8.dropFirst(6), as: UTF8.self), name: name)
+    }
+    return ["read": .read, "write": .write, "admin": .admin][word].map { Grant($0, name: name) }
+  }
+
+  private static func key(_ word: String) throws(Fault) -> Holder {
+    guard let key = try? KeyIdentifier.decode(word) else {
+      throw Fault(description: "after the right comes a public key, or a token that begins with \(tokenPrefix)")
+    }
+    return .key(key)
+  }
+
+  private static func token(_ word: String) throws(Fault) -> Holder {
+    guard word.utf8.count >= minimumTokenLength else {
+      throw Fault(description: "a token has at least \(minimumTokenLength) characters")
+    }
+    // What clients can send after `Bearer` (RFC 6750).
+    guard word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._~+/=".contains($0)) }) else {
+      throw Fault(description: "a token has only letters, digits and -._~+/=")
+    }
+    return .token(word)
+  }
+}

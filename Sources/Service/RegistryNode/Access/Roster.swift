@@ -1,0 +1,33 @@
+import Autobase
+package import ByteCoding
+
+/// The other members of a registry as their cards describe them.
+package struct Roster: Sendable {
+  package private(set) var cards: [NodeCard] = []
+  /// The servers of those that were removed.
+  package private(set) var removed: Set<Fixed32> = []
+
+  package init() {}
+
+  /// While the list of members is on its way, the indexers and those that were members before count.
+  package mutating func update(_ driver: NodeDriver) throws {
+    let node = driver.node
+    let (present, former) = try node.base.reading {
+      // A removed indexer still votes until its removal is final.
+      let indexers = node.base.activeIndexers + node.base.info.indexers.map(\.key)
+      do {
+        let members = try node.members()
+        return (Set(indexers + members.filter { !$0.member.isRemoved }.map(\.key)), members.map(\.key))
+      } catch RegistryNodeError.membersUnknown { return (Set(indexers + cards.map(\.writer)), [Fixed32]()) }
+    }
+    cards = present.subtracting([node.localKey].compactMap(\.self)).sorted().compactMap(driver.card)
+    if !former.isEmpty {
+      removed = Set(former.filter { !present.contains($0) }.compactMap { driver.card(of: $0)?.server })
+    }
+  }
+
+  /// Whether it is the key of a member's node, or of the tools on its store.
+  package func has(_ key: Fixed32) -> Bool { cards.contains { $0.server == key || $0.contact?.tools == key } }
+
+  package var privacy: Privacy { cards.compactMap(\.contact?.privacy).max() ?? Privacy() }
+}

@@ -1,0 +1,55 @@
+import ByteCoding
+import RegistryNode
+import ToolKit
+import Transport
+
+/// What a node does every second: it follows the members and the rights, ends the connections that have lost theirs, and
+/// dials the members that it is not connected with. Use it only on the event loop.
+final class Rounds: @unchecked Sendable {
+  private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
+  /// The addresses of a machine seldom change.
+  private static let addressMilliseconds: UInt64 = 30_000
+
+  private let host: NodeHost
+  private let keeper: PeerKeeper
+  private let own: OwnAddresses
+  private let hasDHT: Bool
+  private let onRights: () -> Void
+  private var alarm: Alarm?
+  private var addressTime: UInt64 = 0
+  private var changeCount: Int
+
+  /// Begins. The alarm keeps the object.
+  ///
+  /// - Parameter onRights: called when somebody may have lost a right.
+  @discardableResult
+  init(
+    _ host: NodeHost, _ keeper: PeerKeeper, _ own: OwnAddresses, on loop: TransportLoop, onRights: @escaping () -> Void
+  ) {
+    (self.host, self.keeper, self.own, self.onRights) = (host, keeper, own, onRights)
+    (hasDHT, changeCount) = (loop.dht != nil, host.rights.changeCount)
+    alarm = Alarm(on: loop) { self.make(at: $0) }
+    make(at: loop.now)
+  }
+
+  private func make(at now: UInt64) {
+    alarm?.set(now + Self.intervalMilliseconds)
+    host.gate.review()
+    if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onRights() }
+    guard host.hasPeers else { return }
+    if now >= addressTime {
+      (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
+    }
+    var told = Dictionary(host.gate.roster.cards.map { ($0.server, $0.contact?.addresses ?? []) }) { $0 + $1 }
+    if let joined = host.joined, !host.gate.roster.removed.contains(joined.server) {
+      told[joined.server, default: []] += joined.addresses
+    }
+    for (server, texts) in told.sorted(by: { $0.key < $1.key }) {
+      let routes = (hasDHT ? [.dht] : []) + texts.filter(mayLeadElsewhere).compactMap { TransportAddress($0) }
+      if !routes.isEmpty { keeper.found(server, at: routes) }
+    }
+  }
+
+  /// Many machines have the same private addresses, and all have the same local ones.
+  private func mayLeadElsewhere(_ address: String) -> Bool { !host.driver.cards.contact.addresses.contains(address) }
+}

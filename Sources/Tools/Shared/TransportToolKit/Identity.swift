@@ -1,0 +1,48 @@
+package import ArgumentParser
+package import HypercoreCrypto
+import Synchronization
+package import ToolKit
+
+/// `--identity`: the key by which nodes know the user, in all connections that a command makes.
+package struct Identity: ParsableArguments {
+  @Option(
+    name: .customLong("identity"),
+    help: ArgumentHelp(
+      "Prove to nodes the secret key in this file (default: $HYPERTOOLS_IDENTITY).", valueName: "file"),
+    completion: .file())
+  package var file: String?
+
+  private static let state = Mutex<(file: String?, keyPair: KeyPair?)>((nil, nil))
+
+  package static let hint =
+    "`rpc-call --make-identity FILE` makes a key, --identity FILE uses it, and the node's --rights admit it"
+
+  package init() {}
+
+  package func validate() throws { if let file { Self.state.withLock { $0.file = file } } }
+
+  /// The file of the command line, or else of the settings.
+  package static func path() throws(ToolError) -> String? {
+    if let file = state.withLock(\.file) { return file }
+    return try Settings().value(.identity)
+  }
+
+  /// Nil when the user has named none.
+  package static func keyPair() throws(ToolError) -> KeyPair? {
+    if let known = state.withLock(\.keyPair) { return known }
+    guard let path = try path() else { return nil }
+    let keyPair = try KeyFile.read(path)
+    state.withLock { $0.keyPair = keyPair }
+    return keyPair
+  }
+}
+
+extension ToolError {
+  /// - Parameter text: the node's refusal, which may give a reason after a colon.
+  package static func notAuthorized(_ caller: KeyPair, at place: String, _ text: String) -> ToolError {
+    let (key, reason) = (KeyIdentifier.encode(caller.publicKey), text.drop { $0 != ":" })
+    return ToolError(
+      .refused, reason.isEmpty ? "\(place) does not let \(key) write" : "\(place) refuses \(key)\(reason)",
+      hint: Identity.hint)
+  }
+}

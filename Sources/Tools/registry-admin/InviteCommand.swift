@@ -1,0 +1,131 @@
+import ArgumentParser
+import ByteCoding
+import Corestore
+import HypercoreCrypto
+import JSON
+import RegistryNode
+import RegistryToolKit
+import StoreToolKit
+import ToolKit
+import Transport
+
+struct InviteCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "invite", abstract: "Print a token with which one new node joins.")
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Option(name: .customLong("expires"), help: ArgumentHelp("How long it works (default: 1d).", valueName: "time"))
+  var lifetime: DurationArgument?
+
+  @Flag(name: .customLong("no-vote"), help: "The new node becomes a plain writer, which is no indexer.")
+  var isPlain = false
+
+  @Flag(name: .customLong("list"), help: "Only show the invitations of this node.")
+  var lists = false
+
+  @Option(
+    name: .customLong("withdraw"),
+    help: ArgumentHelp("Only withdraw the invitation with this id or token.", valueName: "invitation"))
+  var withdrawn: String?
+
+  func validate() throws {
+    guard [lifetime != nil || isPlain, lists, withdrawn != nil].count(where: \.self) < 2 else {
+      throw ValidationError("--list and --withdraw make no invitation, and take no other option")
+    }
+    if lifetime?.milliseconds == 0 { throw ValidationError("--expires needs a time above 0") }
+  }
+
+  func run() throws {
+    let (store, output) = (try location.openNode(isReadOnly: lists), Output.standard())
+    if lists {
+      try store.read { try list(RegistryNode(store), to: output) }
+    } else if let withdrawn {
+      let item = try store.write { try withdraw(withdrawn, RegistryNode.forTool(store)) }
+      try options.json ? output.line(.object(object(item, state: "withdrawn"))) : output.line("withdrew \(item.id)")
+    } else {
+      try invite(store, to: output)
+    }
+    try output.flush()
+  }
+
+  private func invite(_ store: Corestore, to output: Output) throws {
+    let directory = try location.resolve().path
+    guard let live = LiveStatus.ask(directory: directory).status else {
+      throw ToolError(
+        .temporary, "no node answers on this store", hint: "a new node joins through it, so start it first")
+    }
+    let hints = ["start it with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
+    guard !live.addresses.isEmpty || !live.dht.isEmpty else {
+      throw ToolError(.refused, "the node has no address at which a new one could reach it", hints: hints)
+    }
+    let (invitation, item) = try store.write {
+      let node = try RegistryNode.forTool(store)
+      guard try node.isWriter() else { throw Recovery.unwritable(node) }
+      let keys = try Keys(node)
+      let invitation = Invitation(
+        registry: keys.base, checkpoint: keys.system, server: try RegistryNode.serverKey(in: store),
+        addresses: live.addresses, dht: live.dht, privacy: try node.privacy(),
+        secret: Array(Fixed32.random().bytes.prefix(16)))
+      var (all, now) = (try Invitations(of: node), SystemClock.milliseconds())
+      all.items.removeAll { $0.user == nil && $0.expiry + Self.memoryMilliseconds < now }
+      let item = all.add(
+        invitation.secret, expiry: now + UInt64(lifetime?.milliseconds ?? 86_400_000), isPlain: isPlain)
+      try all.save()
+      return (invitation, item)
+    }
+    var object = object(item, state: "open")
+    object["token"] = .string(invitation.token)
+    guard !options.json else { return try output.line(.object(object)) }
+    try output.line(invitation.token)
+    try output.flush()
+    if live.dht.isEmpty, live.addresses.allSatisfy({ TransportAddress($0)?.isLocal == true }) {
+      Messages.warning("the node listens only on this machine; for others, \(hints[0]), and invite again")
+    }
+    Messages.hint(
+      "on the new node: `registry-admin run --join TOKEN`; it works once, until "
+        + "\(LogTime.text(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
+  }
+
+  /// How long the bearer of an expired invitation is told so.
+  private static let memoryMilliseconds: UInt64 = 30 * 86_400_000
+
+  private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {
+    var all = try Invitations(of: node)
+    let secret = (try? Invitation(token: text))?.secret
+    guard let index = all.items.firstIndex(where: { item in secret.map(item.matches) ?? (item.id == text) }) else {
+      throw ToolError(
+        .negative, "this node has no such invitation", hint: "`registry-admin invite --list` shows those that it has")
+    }
+    if let user = all.items[index].user {
+      throw ToolError(
+        .refused, "the invitation is used already",
+        hint: "`registry-admin remove-writer \(options.text(user))` takes that node out")
+    }
+    let item = all.items.remove(at: index)
+    try all.save()
+    return item
+  }
+
+  private func list(_ node: RegistryNode, to output: Output) throws {
+    let (nodes, now) = (try KnownNodes(node, nil), SystemClock.milliseconds())
+    var table = Table(("ID", .left), ("STATE", .left), ("ROLE", .left), ("EXPIRES", .left), ("USED BY", .left))
+    for item in try Invitations(of: node).items {
+      let state = item.user != nil ? "used" : item.expiry <= now ? "expired" : "open"
+      if options.json { try output.line(.object(object(item, state: state))) }
+      table.add(
+        item.id, state, item.isPlain ? "writer, no vote" : "indexer", LogTime.text(milliseconds: item.expiry),
+        item.user.map { nodes.beside(options.text($0)) } ?? "")
+    }
+    if !options.json { try table.write(to: output) }
+  }
+
+  private func object(_ item: Invitations.Item, state: String) -> JSONObject {
+    JSONObject([
+      ("id", .string(item.id)), ("state", .string(state)), ("isPlain", .bool(item.isPlain)),
+      ("expires", .string(LogTime.text(milliseconds: item.expiry))),
+      ("usedBy", item.user.map { .string(options.text($0)) } ?? .null),
+    ])
+  }
+}

@@ -1,0 +1,52 @@
+import ArgumentParser
+import AutobaseOrder
+import Corestore
+import JSON
+import RegistryNode
+import RegistryToolKit
+import StoreToolKit
+import ToolKit
+
+struct PrivacyCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "privacy", abstract: "Show or change whether only members and named readers may read.")
+
+  enum Choice: String, ExpressibleByArgument, CaseIterable { case `private`, `public` }
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Argument(help: "What the registry is to be, at all its nodes.")
+  var choice: Choice?
+
+  func run() throws {
+    let store = try location.openNode(isReadOnly: choice == nil)
+    if let choice {
+      try store.write {
+        let node = try RegistryNode.forTool(store)
+        guard try node.isWriter() else { throw Recovery.unwritable(node) }
+        try node.adopt(node.privacy().turned(private: choice == .private))
+      }
+    }
+    let reader = try location.openNode(isReadOnly: true)
+    let (isPrivate, open) = try reader.read {
+      let node = try RegistryNode(reader)
+      let (nodes, members) = (try KnownNodes(node, nil), (try? node.members()) ?? [])
+      let open = try members.filter {
+        try !$0.member.isRemoved && $0.key != node.localKey && node.card(of: $0.key)?.contact == nil
+      }
+      return (try node.privacy().isPrivate, open.map { nodes.beside(options.text($0.key)) })
+    }
+    let output = Output.standard()
+    if options.json {
+      try output.line(["private": .bool(isPrivate)])
+    } else {
+      try output.line(isPrivate ? "private" : "public")
+    }
+    try output.flush()
+    guard isPrivate, !open.isEmpty else { return }
+    Messages.warning(
+      "these members are not known to keep it private, as no earlier release and no other program does: "
+        + open.joined(separator: ", "))
+  }
+}

@@ -1,0 +1,70 @@
+import ByteCoding
+import HypercoreCrypto
+import RegistryCalls
+import Testing
+
+@testable import RegistryNode
+
+@Suite struct RightsTests {
+  private static let token = String(repeating: "x", count: 16)
+  private let key = Blake2b.hash([1])
+
+  private func permits(_ lines: String..., open: RegistryRights.Unnamed = .none) throws -> Permits {
+    Permits(RegistryRights(unnamedWriters: open), try lines.compactMap { try RightsLine($0, hasKeys: true) })
+  }
+
+  @Test func linesOfOneHolderAddUp() throws {
+    let token = "hf_" + Self.token
+    let all = try permits(
+      "# team", "", "read\t\(token)  who", "write:a/ \(token)", " write:b- \(token)", "write:a/ \(key)", "write \(key)")
+    let bearer = try #require(all.bearer(of: token))
+    #expect(bearer.grant.name == "who" && bearer.grant.right == .write)
+    #expect(
+      ["a/x", "b-", "a", "c/a/", nil].map { bearer.grant.refusal(toWrite: $0) == nil } == [
+        true, true, false, false, false,
+      ])
+    #expect(all.rights.grant(of: key, isLocal: false).refusal(toWrite: nil) == nil)
+    #expect(all.bearer(of: "\(key)") == nil)
+  }
+
+  /// The hub calls its node on this machine, with the key that stands for a token.
+  @Test func aLimitHoldsWhereOthersMayWriteAll() throws {
+    let rights = try permits("write:é \(key)", open: .onThisMachine).rights
+    #expect(rights.grant(of: Fixed32(), isLocal: true).refusal(toWrite: "b") == nil)
+    #expect(
+      ["é", "e\u{301}", "b"].map { rights.grant(of: key, isLocal: true).refusal(toWrite: $0) == nil } == [
+        true, false, false,
+      ])
+  }
+
+  @Test(arguments: [
+    ("read short", "at least 16"), ("secretsecretsecret write", "begins with read, write or admin"),
+    ("write", "missing"),
+    ("read “\(token)”", "letters, digits"), ("write: \(token)", "write:PREFIX"), ("admin:a/ \(token)", "write:PREFIX"),
+  ])
+  func faultsAreNamedWithoutTheSecret(line: String, reason: String) {
+    let fault = #expect(throws: RightsLine.Fault.self) { try RightsLine(line, hasKeys: false) }
+    #expect(fault?.description.contains(reason) == true)
+    #expect(fault?.description.contains("secret") == false)
+  }
+
+  @Test func everyChangeOfATokenIsNoticed() throws {
+    let invitation = Invitation(
+      registry: key, checkpoint: Blake2b.hash([2]), server: Blake2b.hash([3]), addresses: ["[::1]:9", "north:9737"],
+      dht: "", privacy: Privacy().turned(private: true), secret: [1, 2, 3])
+    let letters = Array(invitation.token)
+    #expect(try Invitation(token: invitation.token.uppercased()) == invitation)
+    for index in letters.indices {
+      var changed = letters
+      changed[index] = letters[index] == "9" ? "y" : "9"
+      #expect(throws: Invitation.Fault.self) { try Invitation(token: String(changed)) }
+      #expect(throws: Invitation.Fault.self) { try Invitation(token: String(letters[..<index])) }
+    }
+  }
+
+  @Test func cardsNameNoPathsAndNoControlCharacters() throws {
+    var contact = Contact()
+    contact.addresses = ["/run/x", "unix:x", "a\u{1b}[0m:1", "10.0.0.1:9737"] + Array(repeating: "a:1", count: 20)
+    #expect(try Contact(decoding: contact.encoded()).addresses == ["10.0.0.1:9737"] + Array(repeating: "a:1", count: 7))
+  }
+}
