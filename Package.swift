@@ -455,6 +455,7 @@ let package = Package(
         "TestSupport", "HypercoreTestSupport", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto",
         "Hypercore", "Corestore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase",
         "AutobaseClassic", "UDX", "DHTRPC", "HyperDHT", "Protomux", "ProtomuxRPC", "Replication", "Registry",
+        "RegistryNode",
       ], path: "Tests/Formats", swiftSettings: settings),
     // What released versions had and stored, seen as from another package; see Tests/Released/README.md.
     .testTarget(

@@ -9,6 +9,7 @@ enum ExampleTypes {
 
   static let all = hashes.merging(logs) { $1 }.merging(wire) { $1 }.merging(oplogs) { $1 }.merging(classic) { $1 }
     .merging(databases) { $1 }.merging(drives) { $1 }.merging(dht) { $1 }.merging(hyperDHT) { $1 }
+    .merging(members) { $1 }
 
   /// The bytes of a value of that type. The type is one of ``all``, one of the registry's, which begins with `@`, or
   /// one of the compact encoding, as `array(uint)`.
