@@ -217,7 +217,7 @@ let package = Package(
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
       "Tools/Shared/TransportToolKit",
-      ["ByteCoding", "HypercoreCrypto", "Transport", "ToolKit", logging, argumentParser]),
+      ["ByteCoding", "Pipelines", "HypercoreCrypto", "Transport", "ToolKit", logging, argumentParser]),
     library(
       "Tools/Shared/ReplicationToolKit",
       [

@@ -54,6 +54,8 @@ public final class NodeDriver {
   /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
   package var listening: [String] = []
   package var dht = ""
+  /// The same for ``LiveStatus/reach``.
+  package var reach: ReachStatus?
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.

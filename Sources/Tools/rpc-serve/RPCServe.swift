@@ -96,6 +96,7 @@ struct RPCServe: ToolCommand {
   var peers: [ServerArgument] = []
 
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var udp: DHTPortOptions
 
   @OptionGroup var http: HTTPOptions
 
@@ -179,14 +180,14 @@ struct RPCServe: ToolCommand {
       (!shared.isEmpty, "--share", .peers), (listen.contains { $0.address == .dht }, "--listen dht", .peers),
       (!member.advertised.isEmpty, "--advertise", .peers), (keptSize != nil, "--keep", .peers),
       (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
-      (acknowledgeThreshold != 4, "--ack-threshold", .order),
+      (acknowledgeThreshold != 4, "--ack-threshold", .order), (udp.port != nil, "--dht-port", .peers),
     ]
     guard let (_, option, stage) = foreign.first(where: \.isGiven) else { return }
     throw ValidationError("\(option) belongs to another stage than --calls-only: give it to `\(stage.command)`")
   }
 
   func run() throws {
-    let nodes = try callsOnly ? [] : dht.nodes()
+    let nodes = try callsOnly ? .none : dht.serverNodes()
     let fixedRights = try rights(nodes)
     try Daemon.check(listen, peers: peers, nodes: nodes)
     try http.check(hasRights: member.rightsFile != nil)
@@ -215,7 +216,8 @@ struct RPCServe: ToolCommand {
       log: try writeLog.map { try WriteLog($0, rights, reporter) }, commandTimeout: .milliseconds(time))
     daemon.addresses = usesStandardAddress ? nil : addresses
     (daemon.peers, daemon.advertised) = (peers.map(\.peer), member.advertised)
-    daemon.nodes = try nodes.isEmpty && !callsOnly ? dht.or(registry?.joined?.dht).nodes() : nodes
+    daemon.nodes = try nodes.isChosen || callsOnly ? nodes : dht.or(registry?.joined?.dht).serverNodes()
+    daemon.dhtPort = udp.port
     (daemon.maximumConnectionCount, daemon.drainMilliseconds) = (maximumConnections, time)
     if let web, let path {
       let link = NodeLink.Options(dht: dht, timeoutMilliseconds: TimeScale.scaled(UInt64(60_000)))
@@ -251,11 +253,11 @@ struct RPCServe: ToolCommand {
 
   /// The rights of callers. By default, callers on this machine may write. If other machines can reach the server,
   /// the operator must choose explicitly, so that write access is never open by oversight.
-  private func rights(_ nodes: [DatagramSocket.Address]) throws -> RegistryRights {
+  private func rights(_ nodes: DHTNodes) throws -> RegistryRights {
     let isDecided = openWrite || !writers.isEmpty || !administrators.isEmpty || member.rightsFile != nil
     let place =
       addresses.first { !$0.isLocal }.map { "\($0)" }
-      ?? (nodes.contains { !$0.host.isLoopback } ? "this server through the DHT" : nil)
+      ?? (nodes.isLocal ? nil : "this server through the DHT")
     if !isDecided, let place {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",

@@ -13,8 +13,13 @@ final class Testnet {
     let server: DHTAddress
     var client: DHTAddress
     /// Whether strangers get through. Otherwise only those do that the socket has sent something to.
-    let isOpen: Bool
+    var isOpen: Bool
     var isDown = false
+    /// The router in front of it. Its own addresses are private then.
+    var nat: VirtualNAT?
+    /// The sockets that it has opened for holes.
+    fileprivate(set) var sockets: [DHTSocket: DHTAddress] = [:]
+    fileprivate(set) var openedCount = 0
     fileprivate var contacts: [DHTSocket: Set<DHTAddress>] = [:]
 
     /// Keys of servers that can be found, and of those that are closed.
@@ -69,6 +74,8 @@ final class Testnet {
   var members: [Member] = []
   /// Of 100 datagrams, how many are lost.
   var loss = 0
+  /// What each datagram takes besides 5 to 25 milliseconds.
+  var distance: UInt64 = 0
   /// All datagrams that were sent.
   private(set) var datagramCount = 0
   private(set) var digest: UInt64 = 0xcbf2_9ce4_8422_2325
@@ -78,6 +85,7 @@ final class Testnet {
   var generator: SeededGenerator
   private var places: [DHTAddress: (member: Member, socket: DHTSocket)] = [:]
   private var deliveries: [Delivery] = []
+  private var nats: [VirtualNAT] = []
 
   /// A network of `count` nodes that others can rely on. The first node is given its address.
   init(seed: UInt64, count: Int, change: (inout HyperSettings) -> Void = { _ in }) {
@@ -97,10 +105,11 @@ final class Testnet {
   /// Makes a node with a host of its own. It begins at the first one, unless `configure` says something else.
   @discardableResult
   func add(
-    host: IPv4Address? = nil, port: UInt16 = 49737, isOpen: Bool = true, starts: Bool = true,
+    host: IPv4Address? = nil, port: UInt16 = 49737, isOpen: Bool = true, behind nat: VirtualNAT? = nil,
+    starts: Bool = true,
     configure: (inout HyperSettings, DHTAddress) -> Void = { _, _ in }
   ) -> Member {
-    let host = host ?? IPv4Address(bits: 60 << 24 | UInt32(members.count + 1))
+    let host = host ?? IPv4Address(bits: (nat == nil ? 60 : 10) << 24 | UInt32(members.count + 1))
     let server = DHTAddress(host: host, port: port)
     let client = DHTAddress(host: host, port: 50_000 + UInt16(generator.next() % 10_000))
     var dht = DHTSettings(serverPort: port)
@@ -110,11 +119,17 @@ final class Testnet {
     configure(&settings, server)
     let node = HyperNode(settings, generator: SeededGenerator(seed: generator.next()), now: now)
     let member = Member(node, server: server, client: client, isOpen: isOpen)
+    member.nat = nat
     members.append(member)
     places[server] = (member, .server)
     places[client] = (member, .client)
     if starts { act(member) { $0.start(now: $1) } }
     return member
+  }
+
+  func addNAT(_ kind: VirtualNAT.Kind) -> VirtualNAT {
+    nats.append(VirtualNAT(kind, host: IPv4Address(bits: 70 << 24 | UInt32(nats.count + 1)), seed: generator.next()))
+    return nats[nats.count - 1]
   }
 
   /// Starts a node again that knows nothing of before.
@@ -139,7 +154,14 @@ final class Testnet {
     let result = try body(node, now)
     repeat {
       while let event = node.nextEvent() { handle(event, member) }
-      for datagram in node.takeDatagrams() { send(datagram.bytes, to: datagram.to, from: datagram.socket, of: member) }
+      for socket in node.prober.takeOpenedSockets() {
+        member.openedCount += 1
+        let address = DHTAddress(host: member.server.host, port: 1024 + UInt16(member.openedCount))
+        (member.sockets[socket], places[address]) = (address, (member, socket))
+      }
+      for datagram in node.takeDatagrams() {
+        send(datagram.bytes, to: datagram.to, from: datagram.socket, of: member, isShortLived: datagram.isShortLived)
+      }
     } while node.streams.send(
       at: now,
       { batch in
@@ -147,6 +169,9 @@ final class Testnet {
         batch.forEach { send(Array($0), to: batch.address, from: socket, of: member) }
         return true
       })
+    for socket in node.prober.takeClosedSockets(now: now) {
+      if let address = member.sockets.removeValue(forKey: socket) { places[address] = nil }
+    }
     return result
   }
 
@@ -193,15 +218,22 @@ final class Testnet {
     }
   }
 
-  private func send(_ bytes: [UInt8], to: DHTAddress, from socket: DHTSocket, of member: Member) {
-    let from = socket == .server ? member.server : member.client
+  private func send(
+    _ bytes: [UInt8], to: DHTAddress, from socket: DHTSocket, of member: Member, isShortLived: Bool = false
+  ) {
+    guard var from = socket == .server ? member.server : socket == .client ? member.client : member.sockets[socket]
+    else { return }
+    let isNeighbour = places[to].map { $0.member.nat === member.nat } ?? false
+    if let nat = member.nat, !isNeighbour { from = nat.send(from: from, to: to, now: now) }
     member.contacts[socket, default: []].insert(to)
     datagramCount += 1
     for byte in from.encoded() + to.encoded() + bytes { digest = (digest ^ UInt64(byte)) &* 0x100_0000_01b3 }
     watch(from, to, bytes)
-    guard !member.isDown, Int(generator.next() % 100) >= loss else { return }
+    guard !member.isDown, !isShortLived, isNeighbour || !to.host.isPrivate, Int(generator.next() % 100) >= loss else {
+      return
+    }
     let delivery = Delivery(
-      time: now + 5 + generator.next() % 20, order: datagramCount, from: from, to: to, bytes: bytes)
+      time: now + distance + 5 + generator.next() % 20, order: datagramCount, from: from, to: to, bytes: bytes)
     // Late ones are at the front, so that the next one is removed from the end.
     var (low, high) = (0, deliveries.count)
     while low < high {
@@ -213,7 +245,9 @@ final class Testnet {
   }
 
   private func deliver(_ delivery: Delivery) {
-    guard let (member, socket) = places[delivery.to], !member.isDown else { return }
+    let nat = nats.first { $0.host == delivery.to.host }
+    let to = nat == nil ? delivery.to : nat?.receive(from: delivery.from, at: delivery.to.port, now: now)
+    guard let to, let (member, socket) = places[to], !member.isDown else { return }
     let isKnown = member.contacts[socket]?.contains(delivery.from) ?? false
     guard isKnown || member.isOpen else { return }
     act(member) { $0.receive(delivery.bytes, from: delivery.from, on: socket, now: $1) }
@@ -262,7 +296,7 @@ final class Testnet {
   ) -> (connection: Connection?, error: ConnectError?) {
     let pair = keyPair()
     let task = act(member) { $0.connect(to: key, through: nodes, keyPair: pair, now: $1) }
-    run(for: 30_000) { member.failures[task] != nil || member.tasks[task]?.messages.isEmpty == false }
+    run(for: 60_000) { member.failures[task] != nil || member.tasks[task]?.messages.isEmpty == false }
     return (member.tasks[task], member.failures[task])
   }
 }

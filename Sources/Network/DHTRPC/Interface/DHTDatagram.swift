@@ -20,4 +20,10 @@ public struct DHTDatagram: Hashable, Sendable {
   public let to: DHTAddress
   /// The payload.
   public let bytes: [UInt8]
+  /// Whether it is to die after a few hops: it opens the own NAT, and must not disturb that of the receiver.
+  package let isShortLived: Bool
+
+  package init(socket: DHTSocket, to: DHTAddress, bytes: [UInt8], isShortLived: Bool = false) {
+    (self.socket, self.to, self.bytes, self.isShortLived) = (socket, to, bytes, isShortLived)
+  }
 }

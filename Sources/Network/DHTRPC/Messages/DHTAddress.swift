@@ -9,5 +9,5 @@ extension SocketAddress where Host == IPv4Address {
   public var nodeID: Fixed32 { Blake2b.hash(encoded()) }
 
   /// Whether a datagram can be sent there: not port 0, not 0.0.0.0/8, and neither multicast nor reserved.
-  var isReachable: Bool { port != 0 && host.bits >> 24 != 0 && host.bits >> 24 < 224 }
+  package var isReachable: Bool { port != 0 && host.bits >> 24 != 0 && host.bits >> 24 < 224 }
 }

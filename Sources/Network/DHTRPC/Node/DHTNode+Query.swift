@@ -61,7 +61,7 @@ extension DHTNode {
       return false
     }
     let nodes = table.closest(to: target, limit: missing).map(\.address)
-    let bootstrapNodes = settings.bootstrapNodes
+    let bootstrapNodes = self.bootstrapNodes
     queries[task]?.query.add(table: nodes, bootstrap: bootstrapNodes)
     return true
   }
@@ -95,7 +95,7 @@ extension DHTNode {
     case .success(let reply):
       queries[task]?.query.answered(reply, wasSlow: request.isSlow)
       if case .caller = purpose, reply.message.error == 0 { events.append(.queryReply(task, reply)) }
-      testNAT(with: reply.from)
+      if reply.from.host != reply.message.to.host { testNAT(with: reply.from) }
     case .failure(let error):
       queries[task]?.query.failed(request.to, isDown: error == .timeout, wasSlow: request.isSlow)
     }

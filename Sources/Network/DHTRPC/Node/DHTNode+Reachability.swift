@@ -21,7 +21,7 @@ extension DHTNode {
   // MARK: Own address
 
   /// The most nodes without an id whose samples count: they are easy to forge.
-  private var sampleWithoutIDLimit: Int { max(1, settings.bootstrapNodes.count) }
+  private var sampleWithoutIDLimit: Int { max(1, bootstrapNodes.count) }
 
   mutating func sampleWithoutID(_ address: DHTAddress, from: DHTAddress, on socket: DHTSocket) {
     guard socket == mainSocket, samplesWithoutID.count < sampleWithoutIDLimit, !samplesWithoutID.contains(from) else {
@@ -55,7 +55,7 @@ extension DHTNode {
     if settings.isPersistent != true, settings.publicAddress == nil {
       id = nil
       isFirewalled = settings.isFirewalled
-      isNATTestDue = true
+      (isNATTestDue, hasTestedFirewall) = (true, false)
     }
     events.append(.statusChanged)
   }
@@ -69,12 +69,29 @@ extension DHTNode {
     ask(.pingNAT, to: node, value: serverPort, purpose: .natTest)
   }
 
+  /// Somebody may have opened the port since. A node that can become persistent has its own times for that.
+  mutating func testNATAgain() {
+    guard isFirewalled, settings.isPersistent == false, settings.hasClientSocket,
+      let node = witnesses.randomElement(using: &generator)
+    else { return }
+    isNATTestDue = true
+    testNAT(with: node)
+  }
+
+  /// The nodes to ask in a firewall check. The answer of one on this machine would pass no firewall.
+  private var witnesses: [DHTAddress] {
+    var seen: Set<DHTAddress> = []
+    let others = (nodes + bootstrapNodes).filter { $0.host != ownAddress.verdict.host && seen.insert($0).inserted }
+    return Array(others.prefix(Self.firewallCheckSize))
+  }
+
   private var serverPort: [UInt8] {
     [UInt8(truncatingIfNeeded: settings.serverPort), UInt8(settings.serverPort >> 8)]
   }
 
-  mutating func natTestAnswered(_ reply: DHTReply) {
-    if reply.socket == .server { becomeReachable(andPersistent: settings.isPersistent == true) }
+  mutating func natTestAnswered(_ result: Result<DHTReply, DHTError>) {
+    if (try? result.get())?.socket == .server { becomeReachable(andPersistent: settings.isPersistent == true) }
+    if firewallCheck == nil { hasTestedFirewall = true }
   }
 
   /// Finds out whether strangers can reach this node, unless that is known, and gives it an id if it is to have one.
@@ -91,10 +108,7 @@ extension DHTNode {
       return checkedAtStart()
     }
     guard settings.hasClientSocket else { return checkedAtStart() }
-    var nodes = Array(table.newestFirst.prefix(Self.firewallCheckSize).map(\.address))
-    for node in settings.bootstrapNodes where nodes.count < Self.firewallCheckSize && !nodes.contains(node) {
-      nodes.append(node)
-    }
+    let nodes = witnesses
     guard !nodes.isEmpty else { return checkedAtStart() }
     firewallCheck = FirewallCheck(
       needed: nodes.count < Self.firewallCheckSize ? 1 : 3, waitingCount: nodes.count,
@@ -111,7 +125,7 @@ extension DHTNode {
     }
     firewallCheck = check
     guard check.waitingCount == 0 else { return }
-    firewallCheck = nil
+    (firewallCheck, hasTestedFirewall) = (nil, true)
     if check.arrivedCount >= check.needed, let address = check.ownAddress.verdict.address,
       address.host == ownAddress.verdict.host, address.port == settings.serverPort
     {

@@ -37,6 +37,7 @@ extension DHTNode {
     guard let request = requests.takeAnswered(message.transaction, from: from) else { return }
     let reply = DHTReply(message, from: from, socket: socket, milliseconds: now - request.lastSent)
     healthMeter.answered()
+    roundTripMilliseconds = max(reply.milliseconds, roundTripMilliseconds * 7 / 8)
     if let id = reply.id {
       heard(id, at: from, seesUsAt: message.to, on: socket, isAnswer: true)
     } else {

@@ -55,7 +55,7 @@ extension DHTNode {
     case .commit(let task): commitAnswered(task, result)
     case .check(_, let afterHint): if afterHint { runningHintChecks -= 1 }
     case .replacement(let old, let new): replacementEnded(old: old, new: new)
-    case .natTest: if case .success(let reply) = result { natTestAnswered(reply) }
+    case .natTest: natTestAnswered(result)
     case .firewallCheck: firewallCheckAnswered(result)
     case .hint: break
     }

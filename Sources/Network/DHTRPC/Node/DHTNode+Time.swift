@@ -28,6 +28,7 @@ extension DHTNode {
     }
     guard startup == .ready else { return }
     reviewID()
+    if ticks.number % 12 == 0 { testNATAgain() }
     if ticks.number % 8 == 0 { checkOldest() }
     if ticks.isRefreshDue() || (ticks.number % 64 == 0 && table.count < RoutingTable.bucketSize) {
       let nodes = table.newestFirst

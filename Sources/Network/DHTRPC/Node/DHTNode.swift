@@ -18,6 +18,14 @@ public struct DHTNode: Sendable {
   public var health: DHTHealth { healthMeter.health }
   /// Whether the first search for other nodes has ended.
   public var isReady: Bool { startup == .ready }
+  /// Whether ``isFirewalled`` is more than an assumption.
+  package internal(set) var hasTestedFirewall = false
+  /// About the longest time that answers have taken lately, in milliseconds.
+  package internal(set) var roundTripMilliseconds: UInt64 = 0
+  /// Those of the settings at first. Set them when their names have got other addresses.
+  package var bootstrapNodes: [DHTAddress] {
+    didSet { if startup == .ready, bootstrapNodes != oldValue { searchNearby(.refresh) } }
+  }
 
   var generator: any RandomNumberGenerator & Sendable
   /// The newest time that was passed in.
@@ -56,6 +64,7 @@ public struct DHTNode: Sendable {
     var generator = generator
     self.settings = settings
     self.now = now
+    bootstrapNodes = settings.bootstrapNodes
     id = settings.publicAddress?.nodeID
     isFirewalled = settings.isFirewalled && settings.publicAddress == nil
     table = RoutingTable(center: id ?? .random(using: &generator))

@@ -32,6 +32,8 @@ struct Attempt {
   var server: AnsweredServer?
   /// Addresses of the server from which an answer is awaited.
   var pingCount = 0
+  /// Nil when no holes are needed, or none are punched.
+  var punch: ClientPunch?
   /// When there is room for another handshake; after the server has answered, when the attempt is given up. Before that
   /// it ends with its requests.
   var deadline = UInt64.max

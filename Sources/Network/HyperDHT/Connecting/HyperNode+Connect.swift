@@ -58,6 +58,11 @@ extension HyperNode {
     fail(task, attempt.isKnown ? .noAnswer : attempt.hasAnswer ? .cancelled : .noNodes)
   }
 
+  /// Whether the server has answered, and both sides are sending probes.
+  package func isPunching(_ task: ConnectTask) -> Bool {
+    if case .probing = attempts[task]?.punch?.step { true } else { false }
+  }
+
   // MARK: Search
 
   func found(_ reply: DHTReply, _ task: ConnectTask) {
@@ -109,7 +114,9 @@ extension HyperNode {
     guard nextAttemptDeadline <= now else { return }
     let due = attempts.filter { $0.value.deadline <= now }.keys.sorted { $0.number < $1.number }
     for task in due {
-      if attempts[task]?.server != nil {
+      if attempts[task]?.punch?.step == .idle {
+        startPunch(task)
+      } else if attempts[task]?.server != nil {
         fail(task, .unreachable)
       } else {
         attempts[task]?.deadline = .max
@@ -159,6 +166,7 @@ extension HyperNode {
   func fail(_ task: ConnectTask, _ error: ConnectError) {
     guard let attempt = attempts.removeValue(forKey: task) else { return }
     dropTasks(of: task)
+    attempt.punch?.abandon()
     attempt.stream.destroy()
     events.append(.failed(task, error))
   }
@@ -166,7 +174,7 @@ extension HyperNode {
   func dropTasks(of task: ConnectTask) {
     drop { owner in
       switch owner {
-      case .lookout(task), .handshake(task, _), .reach(task): true
+      case .lookout(task), .handshake(task, _), .reach(task), .punch(task, _): true
       default: false
       }
     }

@@ -7,6 +7,8 @@ internal import UDX
 extension HyperNode {
   /// For how long a client looks for a way to the server.
   private static let reachPeriod: UInt64 = 10_000
+  /// How long a server that seems to be in the same network may take to answer there, before holes are punched as well.
+  private static let localPatience: UInt64 = 500
 
   /// Connects to the server, or finds out where it can be reached.
   func reach(_ task: ConnectTask, _ payload: HandshakePayload, _ message: PeerHandshakeMessage, _ reply: DHTReply) {
@@ -24,7 +26,8 @@ extension HyperNode {
     setDeadline(now + Self.reachPeriod, of: task)
     // A server that does not know its address may be open all the same.
     var addresses = [serverAddress]
-    if reply.message.to.host == serverAddress.host {
+    let isNear = reply.message.to.host == serverAddress.host
+    if isNear {
       // Both are in one network, or behind one NAT.
       let local = payload.addresses4.filter { !$0.host.isReserved }
       if let address = localMatch(of: local, own: localHosts) ?? local.first, address != serverAddress {
@@ -33,17 +36,44 @@ extension HyperNode {
     }
     attempts[task]?.pingCount = addresses.count
     for address in addresses { request(.ping, to: address, for: .reach(task)) }
+    guard settings.punchesHoles, !attempt.saysOpen, let offer = payload.holepunch, let server = attempt.server else {
+      return
+    }
+    let way = HolepunchOffer.Relay(relayAddress: reply.from, peerAddress: serverAddress)
+    attempts[task]?.punch = ClientPunch(self, task, attempt, outcome: server.outcome, offer: offer, way: way)
+    if isNear { setDeadline(now + Self.localPatience, of: task) } else { startPunch(task) }
+  }
+
+  func startPunch(_ task: ConnectTask) {
+    setDeadline(now + Self.reachPeriod, of: task)
+    attempts[task]?.punch?.start()
   }
 
   /// An address of the server answers, or does not.
   func reachEnded(_ task: ConnectTask, _ result: Result<DHTReply, DHTError>) {
-    guard let attempt = attempts[task] else { return }
     if case .success(let reply) = result {
       return connect(task, to: .init(address: reply.from, socket: UDXSocket(reply.socket)))
     }
     attempts[task]?.pingCount -= 1
+    reviewWays(of: task)
+  }
+
+  /// Ends an attempt when the last way to its server has failed.
+  func reviewWays(of task: ConnectTask) {
     // A server that knows this node's address may still send something.
-    if attempt.pingCount == 1, !attempt.saysOpen { fail(task, .unreachable) }
+    guard let attempt = attempts[task], !attempt.saysOpen else { return }
+    switch attempt.punch?.step ?? .failed(.unreachable) {
+    case .failed(let error): if attempt.pingCount == 0 { fail(task, error) }
+    case .probing(let end): setDeadline(end, of: task)
+    case .idle, .learning, .agreeing: break
+    }
+  }
+
+  /// A probe has found its way. A client takes that way, and a server shows it to its client.
+  func probeCame(from address: DHTAddress, on socket: DHTSocket) {
+    guard let stream = prober.owner(of: socket), let task = attempts.first(where: { $0.value.stream === stream })?.key
+    else { return prober.answerProbe(from: address, on: socket) }
+    connect(task, to: .init(address: address, socket: UDXSocket(socket)))
   }
 
   /// The first datagrams for the stream. Returns whether the stream keeps them.

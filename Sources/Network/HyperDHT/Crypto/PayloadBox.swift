@@ -14,6 +14,12 @@ public struct PayloadBox: Sendable {
   /// Creates a box with the holepunch secret of a handshake.
   public init(secret: Fixed32) { key = secret }
 
+  init(_ outcome: NoiseHandshake.Outcome) { key = PeerHandshake.holepunchSecret(handshakeHash: outcome.handshakeHash) }
+
+  func seal(_ payload: HolepunchPayload, using generator: inout some RandomNumberGenerator) -> [UInt8] {
+    seal(payload, nonce: randomBytes(SecretBox.nonceLength, using: &generator))
+  }
+
   /// Encrypts a payload. Never use a nonce twice.
   public func seal(_ payload: HolepunchPayload, nonce: [UInt8]) -> [UInt8] {
     nonce + SecretBox.seal(payload.encoded(), nonce: nonce, key: key)

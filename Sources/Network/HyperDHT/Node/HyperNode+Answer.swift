@@ -92,8 +92,8 @@ extension HyperNode {
     }
   }
 
-  /// Passes a message about holepunching on. A server of this node does not punch holes, and stays silent: clients in
-  /// its own network then find it there, which an answer would keep them from.
+  /// Takes a message about holepunching as the server that it is for, or passes it on. A server that does not punch holes
+  /// stays silent: clients in its own network then find it there, which an answer would keep them from.
   private func answerHolepunch(_ request: IncomingRequest, target: Fixed32) {
     guard let message = try? PeerHolepunchMessage(decoding: request.message.value ?? []) else { return }
     switch message.mode {
@@ -109,7 +109,12 @@ extension HyperNode {
       let reply = PeerHolepunchMessage(
         mode: .reply, id: message.id, payload: message.payload, peerAddress: request.from)
       dht.reply(to: request, reply.encoded(), at: client)
-    case .fromRelay, .fromSecondRelay, .reply: break
+    case .fromRelay:
+      guard let server = servers[target], let client = waitingClients[message.id],
+        client.server == server.keyPair.publicKey, isAffordable(Self.cost, for: request.from)
+      else { return }
+      client.punch?.answer(message, request, for: server)
+    case .fromSecondRelay, .reply: break
     }
   }
 

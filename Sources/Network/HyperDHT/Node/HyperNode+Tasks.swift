@@ -27,6 +27,8 @@ enum TaskOwner: Sendable {
   case handshake(ConnectTask, DHTAddress)
   /// A client finds out whether it can reach an address of the server.
   case reach(ConnectTask)
+  /// A client prepares holes in the NATs.
+  case punch(ConnectTask, ClientPunch.Question)
 }
 
 extension HyperNode {
@@ -84,6 +86,9 @@ extension HyperNode {
     case .topicFarewell(let topic): topicFarewellEnded(topic)
     case .handshake(let attempt, let address): handshakeEnded(attempt, address, result)
     case .reach(let attempt): reachEnded(attempt, result)
+    case .punch(let attempt, let question):
+      attempts[attempt]?.punch?.answered(question, result)
+      reviewWays(of: attempt)
     default: break
     }
   }

@@ -53,6 +53,8 @@ public final class HyperNode {
   public var localHosts: [IPv4Address]
   /// How many clients got no answer because too many waited already.
   public internal(set) var turnedAwayCount = 0
+  /// The probes and the further sockets of a node that punches holes.
+  package let prober = Prober()
 
   var generator: any RandomNumberGenerator & Sendable
   var now: UInt64
@@ -70,10 +72,11 @@ public final class HyperNode {
   var servers: [Fixed32: Server] = [:]
   /// The topics that this node has joined.
   var topics: [Fixed32: Topic] = [:]
-  /// Clients that have shaken hands and have sent nothing yet, by the ids of their streams.
-  var waitingClients: [UInt32: WaitingClient] = [:]
+  /// Clients that have shaken hands and have sent nothing yet, by their numbers.
+  var waitingClients: [UInt64: WaitingClient] = [:]
+  var lastClientNumber: UInt64 = 0
   /// The same in the order in which their time is over.
-  var waitingOrder: [(deadline: UInt64, id: UInt32)] = []
+  var waitingOrder: [(deadline: UInt64, number: UInt64)] = []
   /// The answers of servers to each handshake.
   var answers = AgingTable<Fixed32, HandshakeAnswer>(capacity: 4096, period: HyperNode.answerPeriod)
 
@@ -107,9 +110,11 @@ public final class HyperNode {
   public func receive(_ datagram: RawSpan, from address: DHTAddress, on socket: DHTSocket, now: UInt64) {
     self.now = max(self.now, now)
     if streams.receive(datagram, from: address, on: UDXSocket(socket), at: self.now) { return }
-    // A datagram of one byte opened the way for others.
-    guard datagram.byteCount > 1 else { return }
-    _ = dht.receive(datagram.array, from: address, on: socket, now: self.now)
+    if datagram.byteCount > 1 {
+      _ = dht.receive(datagram.array, from: address, on: socket, now: self.now)
+    } else {
+      probeCame(from: address, on: socket)
+    }
     settle()
   }
 
@@ -123,6 +128,7 @@ public final class HyperNode {
     self.now = max(self.now, now)
     dht.advance(to: self.now)
     streams.expire(at: self.now)
+    prober.advance(to: self.now, using: &generator)
     expireWaitingClients()
     expireAttempts()
     advanceServers()
@@ -134,14 +140,14 @@ public final class HyperNode {
   /// When to call ``advance(to:)``; nil while nothing waits. Possibly nothing is due then.
   public var nextDeadline: UInt64? {
     var next = min(dht.nextDeadline ?? .max, streams.nextDeadline ?? .max, waitingOrder.first?.deadline ?? .max)
-    next = min(next, nextAttemptDeadline)
+    next = min(next, nextAttemptDeadline, prober.nextDeadline)
     for server in servers.values { next = min(next, server.nextDeadline) }
     for topic in topics.values { next = min(next, topic.nextDeadline) }
     return next == .max ? nil : next
   }
 
   /// The requests and answers to send. They are not returned again.
-  public func takeDatagrams() -> [DHTDatagram] { dht.takeDatagrams() }
+  public func takeDatagrams() -> [DHTDatagram] { prober.takeDatagrams() + dht.takeDatagrams() }
 
   /// Removes and returns the next event; nil when there is none.
   public func nextEvent() -> HyperEvent? {
@@ -155,6 +161,12 @@ public final class HyperNode {
   }
 
   // MARK: Life
+
+  /// Replaces the nodes that are asked first.
+  package func setBootstrapNodes(_ nodes: [DHTAddress]) {
+    dht.bootstrapNodes = nodes
+    settle()
+  }
 
   /// Begins to take part in the DHT. ``HyperEvent/ready`` follows, even if no node answers.
   public func start(now: UInt64) {

@@ -20,6 +20,9 @@ public struct HyperSettings: Sendable {
   /// The Unix time when `now` was 0, in milliseconds. Without it a node does not tell others when to look a topic up
   /// again.
   public var unixTimeAtStart: UInt64?
+  /// Whether the node punches holes into NATs. Its program must then open and close the sockets that
+  /// ``HyperNode/prober`` names, and heed ``DHTDatagram/isShortLived``.
+  package var punchesHoles = false
 
   /// Settings for a node with that part in the DHT.
   public init(dht: DHTSettings) { self.dht = dht }

@@ -53,6 +53,11 @@ extension HyperNode {
     return Array(((dht.publicAddress.map { [$0] } ?? []) + relays).prefix(PeerRecord.maximumRelayCount))
   }
 
+  /// Whether strangers can reach a server of this node.
+  package func reachability(of publicKey: Fixed32) -> Reachability? {
+    servers[DHTTarget.of(publicKey)].map { Reachability(of: $0, dht, localHosts: localHosts) }
+  }
+
   // MARK: Rounds
 
   /// The servers in an order that does not depend on the process.
@@ -117,6 +122,9 @@ extension HyperNode {
       owners[task] = .announcement(server: target)
       servers[target]?.round = .announcing
       servers[target]?.closest = found.closest.map(\.from)
+      servers[target]?.samples = found.closest.prefix(NATSamples.wantedCount + 1).reduce(into: NATSamples()) {
+        $0.add($1.message.to, from: $1.from)
+      }
     }
   }
 
@@ -135,6 +143,7 @@ extension HyperNode {
   private func roundEnded(_ target: Fixed32, relays: [HolepunchOffer.Relay]) {
     guard let old = servers[target] else { return }
     servers[target]?.relays = relays
+    servers[target]?.formerRelays = old.relays
     servers[target]?.round = .resting
     servers[target]?.isAnnounced = true
     servers[target]?.failureCount = 0
@@ -181,6 +190,10 @@ extension HyperNode {
       return
     }
     guard server.round == .resting else { return }
+    // The machine is in another network. What strangers can reach there has to be found out anew.
+    if case .success(let reply) = result, reply.message.to.host != relay.peerAddress.host, !server.wasLost {
+      dht.networkChanged(now: now)
+    }
     servers[target]?.wasLost = true
     servers[target]?.nextRound = min(server.nextRound, max(now, (server.lastRound ?? 0) + Server.shortestInterval))
     advanceServers()

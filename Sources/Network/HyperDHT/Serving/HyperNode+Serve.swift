@@ -32,7 +32,9 @@ extension HyperNode {
     guard let noise = answers[key]?.noise else { return }
     if let relay = way.relay {
       let answer = PeerHandshakeMessage(mode: .fromServer, noise: noise, peerAddress: way.client)
-      dht.forward(request, value: answer.encoded(), to: relay)
+      // The client learns the address that this comes from. A server that has just found out that it is open is still
+      // announced at its other socket.
+      dht.forward(request, value: answer.encoded(), to: relay, from: dht.publicAddress == nil ? nil : .server)
     } else {
       let answer = PeerHandshakeMessage(mode: .reply, noise: noise)
       dht.reply(to: request, answer.encoded(), withToken: false, withCloserNodes: false)
@@ -72,20 +74,26 @@ extension HyperNode {
       return nil
     }
     let stream = streams.makeStream(using: &generator)
-    guard let answer = try? handshake.write(payload(server, stream: stream)), let outcome = handshake.outcome else {
+    lastClientNumber += 1
+    let number = lastClientNumber
+    let payload = payload(server, stream: stream, number: number)
+    guard let answer = try? handshake.write(payload), let outcome = handshake.outcome else {
       stream.destroy()
       return silence
     }
-    let client = WaitingClient(stream: stream, outcome: outcome, server: server.keyPair.publicKey)
+    var client = WaitingClient(stream: stream, outcome: outcome, server: server.keyPair.publicKey)
     if connectsAtOnce {
       let socket = way.relay == nil ? request.socket : dht.mainSocket
       accept(client, at: UDXPath(socket: UDXSocket(socket), address: way.client, streamID: remote.id))
     } else {
-      waitingClients[stream.id] = client
-      waitingOrder.append((now + Self.waitingPeriod, stream.id))
+      if settings.punchesHoles, payload.holepunch != nil {
+        client.punch = ServerPunch(self, stream: stream, outcome: outcome)
+      }
+      waitingClients[number] = client
+      waitingOrder.append((now + Self.waitingPeriod, number))
       // A peer that knows the number of the stream is the client: only client and server have seen it.
-      stream.admits = { [weak self, id = stream.id] address, socket in
-        guard let self, let client = waitingClients.removeValue(forKey: id) else { return false }
+      stream.admits = { [weak self] address, socket in
+        guard let self, let client = waitingClients.removeValue(forKey: number) else { return false }
         accept(client, at: UDXPath(socket: socket, address: address, streamID: remote.id))
         return true
       }
@@ -100,11 +108,11 @@ extension HyperNode {
     events.append(.accepted(connection, server: client.server))
   }
 
-  /// How a server describes itself. One that does not know its own address offers its relays, so that clients in its
-  /// network look for it there.
-  private func payload(_ server: Server, stream: UDXStream) -> HandshakePayload {
+  /// How a server describes itself. One that does not know its own address offers its relays even if it punches no holes,
+  /// so that clients in its network look for it there.
+  private func payload(_ server: Server, stream: UDXStream, number: UInt64) -> HandshakePayload {
     var payload = ownPayload(stream: stream)
-    if payload.firewall != .open { payload.holepunch = HolepunchOffer(id: 0, relays: server.relays) }
+    if payload.firewall != .open { payload.holepunch = HolepunchOffer(id: number, relays: server.relays) }
     payload.relayAddresses = relayAddresses(of: server.keyPair.publicKey)
     return payload
   }
@@ -123,7 +131,13 @@ extension HyperNode {
   func expireWaitingClients() {
     let due = waitingOrder.prefix { $0.deadline <= now }
     guard !due.isEmpty else { return }
-    for (_, id) in due { waitingClients.removeValue(forKey: id)?.stream.destroy() }
     waitingOrder.removeFirst(due.count)
+    for (_, number) in due {
+      if let client = waitingClients[number], prober.isProbing(for: client.stream) {
+        waitingOrder.append((now + Self.waitingPeriod, number))
+      } else {
+        waitingClients.removeValue(forKey: number)?.stream.destroy()
+      }
+    }
   }
 }

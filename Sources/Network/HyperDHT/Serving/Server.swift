@@ -18,6 +18,10 @@ struct Server {
 
   /// The nodes that store its announcement, with its address as they see it.
   var relays: [HolepunchOffer.Relay] = []
+  /// Those of the round before. A client may have heard of them a moment ago.
+  var formerRelays: [HolepunchOffer.Relay] = []
+  /// How the nodes of the last search saw it.
+  var samples = NATSamples()
   /// The closest nodes of the last round: the next one begins there, and so finds the same ones.
   var closest: [DHTAddress] = []
   var round = Round.resting
@@ -33,6 +37,8 @@ struct Server {
 
   var target: Fixed32 { DHTTarget.of(keyPair.publicKey) }
   var nextDeadline: UInt64 { isClosing ? .max : min(nextRound, nextCheck) }
+
+  func hasRelay(_ address: DHTAddress) -> Bool { (relays + formerRelays).contains { $0.relayAddress == address } }
 
   /// At how many nodes a server is announced.
   static let relayCount = 3
@@ -57,6 +63,7 @@ struct WaitingClient {
   let stream: UDXStream
   let outcome: NoiseHandshake.Outcome
   let server: Fixed32
+  var punch: ServerPunch?
 }
 
 /// A server's answer to one handshake, however often it arrives.

@@ -10,8 +10,7 @@ extension DHTEndpoint {
     makeSession: @escaping Connection.MakeSession,
     onEnd: @escaping @Sendable (Connection?, TransportError) -> Void
   ) {
-    connect(to: serverKey, keyPair: keyPair, timeoutMilliseconds: settings.connectTimeoutMilliseconds) {
-      [self] result in
+    connect(to: serverKey, keyPair: keyPair, settings: settings) { [self] result in
       switch result {
       case .failure(let error): onEnd(nil, error)
       case .success(let peer): connection(with: peer, settings, budget, makeSession) { onEnd($0, $1) }.start()

@@ -17,16 +17,15 @@ internal import UDX
 /// ```
 ///
 /// The connections are like those over sockets. Their bytes travel in UDP datagrams, straight to the peer: the nodes of
-/// the DHT only help to find it. Nothing is sent before the first connection, or before a server listens.
+/// the DHT only help to find it, and to punch holes into NATs. Nothing is sent before the first connection, or before a
+/// server listens.
 public final class DHTEndpoint: @unchecked Sendable {
   /// The address of the node's socket.
   public var address: DatagramSocket.Address { socket.address }
 
   let eventLoop: any EventLoop
-  private let socket: DatagramSocket
-  /// The socket from which a server behind a firewall asks. By the answers that reach the other one, the node finds out
-  /// whether it is behind one.
-  private let clientSocket: DatagramSocket?
+  private let sockets: DHTSockets
+  private var socket: DatagramSocket { sockets.server }
 
   // Everything below belongs to the event loop.
   private let node: HyperNode
@@ -42,6 +41,7 @@ public final class DHTEndpoint: @unchecked Sendable {
   private var doubtedLinks: [StreamLink] = []
   private var servers: [Fixed32: Server] = [:]
   private var topics: [Fixed32: TopicListener] = [:]
+  private var reachWatcher: (body: (DHTReach) -> Void, last: Reachability?)?
   private var closed: EventLoopPromise<Void>?
 
   /// What a server is told.
@@ -65,38 +65,45 @@ public final class DHTEndpoint: @unchecked Sendable {
   public convenience init(
     on loop: TransportLoop, nodes: [DatagramSocket.Address], isServing: Bool = false
   ) throws(TransportError) {
-    try self.init(on: loop, nodes: nodes, isServing: isServing, relayFolder: nil)
+    try self.init(on: loop, nodes: nodes, isLocal: nodes.allSatisfy(\.host.isLoopback), isServing: isServing)
   }
 
-  /// - Parameter relayFolder: where to remember, for later processes, through which nodes servers were reached.
+  /// - Parameters:
+  ///   - isLocal: whether to stay on the loopback.
+  ///   - ports: the first one that is free is taken; 0 is any.
+  ///   - relayFolder: where to remember, for later processes, through which nodes servers were reached.
   package init(
-    on loop: TransportLoop, nodes: [DatagramSocket.Address], isServing: Bool, relayFolder: String?
+    on loop: TransportLoop, nodes: [DatagramSocket.Address], isLocal: Bool, isServing: Bool, ports: [UInt16] = [0],
+    relayFolder: String? = nil
   ) throws(TransportError) {
     relayCache = relayFolder.map { RelayCache(folder: $0, bootstrapNodes: nodes) }
-    let isLocal = nodes.allSatisfy { $0.host.isLoopback }
-    socket = try DatagramSocket(on: loop, address: .init(host: IPv4Address(bits: isLocal ? 0x7f00_0001 : 0), port: 0))
-    var settings = HyperSettings(dht: DHTSettings(serverPort: socket.address.port))
+    sockets = try DHTSockets(on: loop, host: IPv4Address(bits: isLocal ? 0x7f00_0001 : 0), ports: ports)
+    var settings = HyperSettings(dht: DHTSettings(serverPort: sockets.server.address.port))
     settings.dht.bootstrapNodes = nodes
     settings.dht.isPersistent = false
+    // A server asks from a second socket. By the answers that reach the first, it finds out whether strangers can.
     settings.dht.hasClientSocket = isServing && !isLocal
-    settings.localHosts = isLocal ? [socket.address.host] : LocalHosts.current
+    settings.localHosts = isLocal ? [sockets.server.address.host] : LocalHosts.current
+    settings.punchesHoles = !isLocal
     node = HyperNode(settings, generator: SystemRandomNumberGenerator(), now: DatagramSocket.now)
     eventLoop = loop.group.any()
-    clientSocket =
-      settings.dht.hasClientSocket
-      ? try DatagramSocket(on: loop, address: .init(host: IPv4Address(bits: 0), port: 0)) : nil
-    _ = clientSocket?.begin { [self] in
-      .init(
-        receive: { [self] in node.receive($0, from: $1, on: .client, now: DatagramSocket.now) },
-        advance: { [socket] in
-          socket.setNeedsAdvance()
-          return nil
-        })
-    }
+    if settings.dht.hasClientSocket { try sockets.open(.client, receive: receiver) }
     // Until then, what is sent waits.
     _ = socket.begin { [self] in
       .init(
         receive: { [self] in node.receive($0, from: $1, on: .server, now: DatagramSocket.now) }, advance: advance)
+    }
+  }
+
+  private var receiver: DHTSockets.Receiver {
+    { [self] in node.receive($0, from: $1, on: $2, now: DatagramSocket.now) }
+  }
+
+  /// Replaces the nodes that are asked first. On any thread.
+  package func setNodes(_ nodes: [DatagramSocket.Address]) {
+    eventLoop.execute { [self] in
+      node.setBootstrapNodes(nodes)
+      socket.setNeedsAdvance()
     }
   }
 
@@ -108,14 +115,16 @@ public final class DHTEndpoint: @unchecked Sendable {
     var isFull = false
     repeat {
       while let event = node.nextEvent() { handle(event) }
-      for datagram in node.takeDatagrams() {
-        datagram.bytes.withUnsafeBytes { _ = socket(datagram.socket.rawValue).send($0, to: datagram.to) }
-      }
+      // With fewer sockets, a hole is only less likely.
+      for number in node.prober.takeOpenedSockets() { try? sockets.open(number, receive: receiver) }
+      for datagram in node.takeDatagrams() { sockets.send(datagram) }
     } while node.streams.send(at: now) { datagrams in
-      isFull = !socket(datagrams.socket.number).send(
-        datagrams.bytes, ofSize: datagrams.datagramByteCount, to: datagrams.address)
+      let socket = sockets[DHTSocket(rawValue: datagrams.socket.number)]
+      isFull = socket?.send(datagrams.bytes, ofSize: datagrams.datagramByteCount, to: datagrams.address) == false
       return !isFull
     }
+    for number in node.prober.takeClosedSockets(now: now) { sockets.close(number) }
+    tellReach()
     if nextRun ?? 0 <= now { nextRun = links.values.contains(where: \.isAccepted) ? now + Self.pulseMilliseconds : nil }
     return [node.nextDeadline, nextRun, isFull ? now + 1 : nil].compactMap(\.self).min()
   }
@@ -127,10 +136,6 @@ public final class DHTEndpoint: @unchecked Sendable {
     let hasStoodStill = nextRun.map { now > $0 + Self.pulseMilliseconds } ?? false
     if hasStoodStill { doubtedLinks = links.values.filter { $0.awaitSignOfLife() } }
     doubtedLinks.removeAll { $0.takeSignOfLife() }
-  }
-
-  private func socket(_ number: UInt32) -> DatagramSocket {
-    number == DHTSocket.client.rawValue ? clientSocket ?? socket : socket
   }
 
   private func handle(_ event: HyperEvent) {
@@ -149,7 +154,8 @@ public final class DHTEndpoint: @unchecked Sendable {
       topics[topic] = nil
       finishClosing()
     case .stream(let event): handle(event)
-    case .ready, .statusChanged: break
+    case .statusChanged: if !address.host.isLoopback { node.localHosts = LocalHosts.current }
+    case .ready: break
     }
   }
 
@@ -163,29 +169,54 @@ public final class DHTEndpoint: @unchecked Sendable {
   // MARK: Connecting
 
   /// Looks for the owner of a key, and connects to it. `completion` is called once, on the event loop.
+  ///
+  /// A random NAT takes its time. While one is punched, or is busy with another peer, the attempt goes on for as long as
+  /// it would be repeated.
+  ///
+  /// - Parameter start: when the first attempt began, if this is a later one.
   func connect(
-    to key: Fixed32, keyPair: KeyPair, timeoutMilliseconds: UInt64,
+    to key: Fixed32, keyPair: KeyPair, settings: TransportSettings, start: UInt64? = nil,
     completion: @escaping (Result<PeerConnection, TransportError>) -> Void
   ) {
     guard !isClosing else { return completion(.failure(.closed)) }
-    let task = node.connect(
-      to: key, through: relayCache?.relays(of: key) ?? [], keyPair: keyPair, now: DatagramSocket.now)
-    let time = TimeAmount.milliseconds(Int64(clamping: min(timeoutMilliseconds, 1 << 40)))
-    let alarm = eventLoop.assumeIsolated().scheduleTask(in: time) { [self] in
-      node.giveUp(task)
-      socket.setNeedsAdvance()
+    let (now, timeout) = (DatagramSocket.now, min(settings.connectTimeoutMilliseconds, 1 << 40))
+    let end = (start ?? now) + max(timeout, min(settings.persistenceMilliseconds, 1 << 40))
+    let task = node.connect(to: key, through: relayCache?.relays(of: key) ?? [], keyPair: keyPair, now: now)
+    let rest = end - min(end, now)
+    let alarms = [min(timeout, rest), rest].map { time in
+      after(time) { [self] in if time == rest || !node.isPunching(task) { node.giveUp(task) } }
     }
     attempts[task] = { [self] result in
-      alarm.cancel()
-      if case .success(let peer) = result { relayCache?.remember(peer.relays, of: key) }
-      if case .failure(.notFound) = result { relayCache?.remember([], of: key) }
-      completion(
-        result.mapError { error in
-          if let failure = DHTFailure(error) { return TransportError(failure) }
-          return isClosing ? .closed : .connectTimeout(.dht, milliseconds: timeoutMilliseconds)
-        })
+      for alarm in alarms { alarm.cancel() }
+      switch result {
+      case .success(let peer):
+        relayCache?.remember(peer.relays, of: key)
+        completion(.success(peer))
+      case .failure(.refused(.tryLater)):
+        guard DatagramSocket.now + 2 * Self.busyMilliseconds < end else {
+          return completion(.failure(TransportError(.unreachable)))
+        }
+        after(Self.busyMilliseconds) { [self] in
+          connect(to: key, keyPair: keyPair, settings: settings, start: start ?? now, completion: completion)
+        }
+      case .failure(let error):
+        if error == .notFound { relayCache?.remember([], of: key) }
+        let unknown: TransportError = isClosing ? .closed : .connectTimeout(.dht, milliseconds: timeout)
+        completion(.failure(DHTFailure(error).map { TransportError($0) } ?? unknown))
+      }
     }
     socket.setNeedsAdvance()
+  }
+
+  /// The pause before a server is asked again that has said it is busy.
+  private static let busyMilliseconds: UInt64 = 1_000
+
+  @discardableResult
+  private func after(_ milliseconds: UInt64, _ body: @escaping () -> Void) -> Scheduled<Void> {
+    eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(Int64(milliseconds))) { [self] in
+      body()
+      socket.setNeedsAdvance()
+    }
   }
 
   /// The link for a connection over the stream of a peer.
@@ -199,7 +230,7 @@ public final class DHTEndpoint: @unchecked Sendable {
   /// Gives the peer time to take what was sent last.
   private func closeSoon(_ link: StreamLink) {
     guard !link.stream.isClosed else { return remove(link.stream.id) }
-    eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(Int64(StreamLink.farewellMilliseconds))) { [self] in
+    after(StreamLink.farewellMilliseconds + roundTripsForFarewell([link])) { [self] in
       link.giveUp()
       remove(link.stream.id)
     }
@@ -229,6 +260,25 @@ public final class DHTEndpoint: @unchecked Sendable {
 
   /// How many clients were turned away because there were too many handshakes or connections. On the event loop.
   public var turnedAwayCount: Int { node.turnedAwayCount + refusedCount }
+
+  /// Whether strangers can reach the first server of this node; nil without one. On the event loop.
+  package var reach: DHTReach? {
+    servers.keys.min().flatMap(node.reachability).map { DHTReach($0, at: address) }
+  }
+
+  /// Calls `body` on the event loop whenever ``reach`` has become known, or another; never on the loopback.
+  package func watchReach(_ body: @escaping @Sendable (DHTReach) -> Void) {
+    guard !address.host.isLoopback else { return }
+    eventLoop.execute { [self] in reachWatcher = (body, nil) }
+  }
+
+  private func tellReach() {
+    guard let (body, last) = reachWatcher, let key = servers.keys.min(), let found = node.reachability(of: key),
+      found != last, found != .checking
+    else { return }
+    reachWatcher = (body, found)
+    body(DHTReach(found, at: address))
+  }
 
   func refuse(_ peer: PeerConnection) {
     refusedCount += 1
@@ -273,8 +323,7 @@ public final class DHTEndpoint: @unchecked Sendable {
   /// Closes all connections, and waits for the peers to take what was sent last, but not for long.
   public func close() async {
     try? await leaveAll().get()
-    await socket.close()
-    await clientSocket?.close()
+    try? await eventLoop.flatSubmit { [self] in sockets.closeAll() }.get()
   }
 
   /// The same for a process that ends: blocks the calling thread, and leaves the sockets to the system.
@@ -293,7 +342,7 @@ public final class DHTEndpoint: @unchecked Sendable {
       for key in servers.keys { node.close(key, now: DatagramSocket.now) }
       for topic in topics.keys { node.leave(topic, now: DatagramSocket.now) }
       socket.setNeedsAdvance()
-      eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(Self.farewellMilliseconds)) { [self] in
+      after(Self.farewellMilliseconds + roundTripsForFarewell(links.values)) { [self] in
         for link in links.values { link.giveUp() }
         (links, servers, topics) = ([:], [:], [:])
         finishClosing()
@@ -304,7 +353,14 @@ public final class DHTEndpoint: @unchecked Sendable {
   }
 
   /// Programs that make one call end at once when the server answers, and soon when it does not.
-  private static let farewellMilliseconds: Int64 = 200
+  private static let farewellMilliseconds: UInt64 = 200
+
+  /// The time that distance adds to a farewell. Taking an announcement back needs two round trips, and the last output of
+  /// a young stream five. A peer that has long been slow to answer is not waited for.
+  private func roundTripsForFarewell(_ links: some Sequence<StreamLink>) -> UInt64 {
+    let times = links.compactMap(\.stream.roundTripMilliseconds) + [node.dht.roundTripMilliseconds]
+    return 6 * min(times.max() ?? 0, 1_000)
+  }
 
   private func finishClosing() {
     guard let closed, links.isEmpty, servers.isEmpty, topics.isEmpty else { return }

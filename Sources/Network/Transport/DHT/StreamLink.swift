@@ -6,7 +6,7 @@ internal import UDX
 final class StreamLink: ConnectionLink {
   /// How many bytes may wait to be sent before the writer has to wait: what a socket would keep for it.
   static let bufferByteCount = UDXSettings().lowWatermarkByteCount
-  /// How long the peer may take to answer the end of a closed connection.
+  /// How long the peer may take to answer the end of a closed connection, besides the round trips.
   static let farewellMilliseconds: UInt64 = 2_000
 
   let stream: UDXStream

@@ -49,8 +49,28 @@ extension DatagramSocket {
 
   /// Sends all datagrams with one call of the system, which costs little more than one datagram.
   private func sendSegments(_ datagrams: UnsafeRawBufferPointer, _ size: Int, _ address: Address) -> Outcome {
-    var address = sockaddr_in(address)
-    var control = SegmentSize(size: UInt16(size))
+    send(datagrams, to: address, with: SegmentSize(size: UInt16(size)))
+  }
+
+  /// The ancillary data `IP_PKTINFO`, which names the sender's address.
+  private struct Source {
+    let length = 28
+    let level = Int32(IPPROTO_IP)
+    let type = IP_PKTINFO
+    let interface: Int32 = 0
+    let host: UInt32
+    let padding: (UInt32, UInt32) = (0, 0)
+  }
+
+  /// Sends a datagram from one of the addresses of a socket that is bound to all. The system would choose by the route.
+  package func send(_ datagram: UnsafeRawBufferPointer, to address: Address, from host: IPv4Address) {
+    _ = send(datagram, to: address, with: Source(host: host.bits.bigEndian))
+  }
+
+  private func send<Control: BitwiseCopyable>(
+    _ datagrams: UnsafeRawBufferPointer, to address: Address, with control: Control
+  ) -> Outcome {
+    var (address, control) = (sockaddr_in(address), control)
     var part = iovec(iov_base: UnsafeMutableRawPointer(mutating: datagrams.baseAddress), iov_len: datagrams.count)
     let result = withUnsafeMutablePointer(to: &address) { address in
       withUnsafeMutablePointer(to: &control) { control in
@@ -61,7 +81,7 @@ extension DatagramSocket {
           message.msg_iov = part
           message.msg_iovlen = 1
           message.msg_control = UnsafeMutableRawPointer(control)
-          message.msg_controllen = MemoryLayout<SegmentSize>.size
+          message.msg_controllen = MemoryLayout<Control>.size
           return sendmsg(descriptor, &message, Int32(MSG_NOSIGNAL))
         }
       }

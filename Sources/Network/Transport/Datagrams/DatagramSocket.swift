@@ -113,10 +113,19 @@ public final class DatagramSocket: @unchecked Sendable {
     }
   }
 
+  /// Sets after how many routers the next datagrams are dropped; nil for the system's default.
+  func setTimeToLive(_ hops: Int32?) {
+    var value = hops ?? -1
+    setsockopt(descriptor, Int32(IPPROTO_IP), IP_TTL, &value, socklen_t(MemoryLayout<Int32>.size))
+  }
+
   /// Closes the socket after ``start(_:)``, and forgets the state machine.
-  public func close() async {
+  public func close() async { try? await end().get() }
+
+  /// The same without waiting.
+  func end() -> EventLoopFuture<Void> {
     let eventLoop = group.any()
-    try? await eventLoop.flatSubmit { [self] in channel?.close() ?? eventLoop.makeSucceededVoidFuture() }.get()
+    return eventLoop.flatSubmit { [self] in channel?.close() ?? eventLoop.makeSucceededVoidFuture() }
   }
 
   /// Milliseconds on a clock that never goes back, and continues while the machine sleeps.

@@ -108,6 +108,8 @@ public struct LiveStatus: Sendable {
   package var dht = ""
   /// The servers that are private, and do not let the node in.
   package var closedDoors: [Fixed32] = []
+  /// Nil without a DHT.
+  package var reach: ReachStatus?
 
   /// What keeps the node from all its work.
   var obstacles: [NodeWait] {

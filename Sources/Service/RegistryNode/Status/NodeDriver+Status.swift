@@ -17,7 +17,7 @@ extension NodeDriver {
   ) throws -> NodeStatus {
     var live = self.peers?.status(at: now) ?? LiveStatus()
     live.peers = peers
-    (live.listening, live.dht) = (listening, dht)
+    (live.listening, live.dht, live.reach) = (listening, dht, reach)
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)

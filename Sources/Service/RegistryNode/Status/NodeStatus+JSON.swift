@@ -30,6 +30,7 @@ extension NodeStatus {
       object["addresses"] = .array(live.addresses.map { .string($0) })
       object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
       object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
+      object["reachable"] = live.reach?.json
       object["copies"] = live.copies?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
     }
@@ -58,6 +59,7 @@ extension LiveStatus {
     listening = list("listening") { $0.string } ?? []
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
+    reach = ReachStatus(json["reachable"])
     copies = CopyStatus(json["copies"])
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)

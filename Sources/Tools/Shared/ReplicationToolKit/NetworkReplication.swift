@@ -30,15 +30,16 @@ package struct NetworkReplication {
   /// Without `connect` and `announced`, a run that is not live dials the peers that the job has already.
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
-    announced: [Fixed32] = [], dht: DHTOptions, allowed: Set<Fixed32>, isLive: Bool,
+    announced: [Fixed32] = [], dht: DHTOptions, dhtPort: UInt16? = nil, allowed: Set<Fixed32>, isLive: Bool,
     timeoutMilliseconds: Int64,
     storeDirectory: String, announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
     loop = try .forTool()
     if listen.contains(.dht) {
-      let nodes = try dht.nodes()
-      guard !nodes.isEmpty else { throw .noDHT() }
-      try loop.join(nodes, isServing: true)
+      let nodes = try dht.serverNodes()
+      guard nodes.isChosen else { throw .noDHT() }
+      try loop.serve(in: nodes, port: dhtPort)
+      loop.dht?.watchReach { Messages.note($0.line) }
     }
     try loop.find(connect + job.dials.addresses.map { ServerArgument($0) }, in: dht)
     if loop.dht == nil, !job.dials.searched.isEmpty { try loop.join(dht.nodes()) }

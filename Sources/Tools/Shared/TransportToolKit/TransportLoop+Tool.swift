@@ -23,14 +23,31 @@ extension TransportLoop {
     try join(nodes, relayFolder: Settings.cacheFolder.map { $0 + "/relays" })
   }
 
-  /// Opens this program's node of a DHT. It says good-bye to the peers when the process ends: from a socket they would
-  /// learn that by themselves.
-  public func join(
-    _ nodes: [SocketAddress<IPv4Address>], isServing: Bool = false, relayFolder: String? = nil
-  ) throws(ToolError) {
-    do { dht = try DHTEndpoint(on: self, nodes: nodes, isServing: isServing, relayFolder: relayFolder) } catch {
-      throw ToolError(error)
+  /// Opens this program's node of a DHT, to look for peers there.
+  public func join(_ nodes: [SocketAddress<IPv4Address>], relayFolder: String? = nil) throws(ToolError) {
+    let isLocal = nodes.allSatisfy(\.host.isLoopback)
+    do {
+      use(try DHTEndpoint(on: self, nodes: nodes, isLocal: isLocal, isServing: false, relayFolder: relayFolder))
+    } catch { throw ToolError(error) }
+  }
+
+  /// The same for a server, which others are to find.
+  ///
+  /// - Parameter port: the UDP port that the user has named.
+  package func serve(in nodes: DHTNodes, port: UInt16?) throws(ToolError) {
+    do {
+      let endpoint = try DHTEndpoint(
+        on: self, nodes: nodes.addresses, isLocal: nodes.isLocal, isServing: true, ports: nodes.serverPorts(port))
+      use(endpoint)
+      nodes.follow(endpoint.setNodes)
+    } catch {
+      throw ToolError(.localIO, "\(error)", hint: "--dht-port names another UDP port")
     }
+  }
+
+  /// The endpoint says good-bye to the peers when the process ends: from a socket they would learn that by themselves.
+  private func use(_ endpoint: DHTEndpoint) {
+    dht = endpoint
     let isFirst = Self.joined.withLock { loop in
       defer { loop = self }
       return loop == nil

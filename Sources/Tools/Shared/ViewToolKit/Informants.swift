@@ -30,8 +30,7 @@ final class Informants: @unchecked Sendable {
     let stream: ReplicationStream
   }
 
-  /// How long to wait for the others after the first answer, and for blocks that none may have.
-  private static let graceMilliseconds = 500
+  /// How long to wait for blocks that none may have.
   private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
 
   private let loop: TransportLoop
@@ -87,10 +86,11 @@ final class Informants: @unchecked Sendable {
       }
     }
     func answers() -> [Answer] { results.value.withLock { $0 }.compactMap { try? $0?.get() } }
-    var deadline = DispatchTime.now() + .milliseconds(Int(clamping: timeoutMilliseconds))
+    let start = DispatchTime.now()
+    var deadline = start + .milliseconds(Int(clamping: timeoutMilliseconds))
     for _ in lines {
       guard finished.wait(timeout: deadline) == .success else { break }
-      if !answers().isEmpty { deadline = min(deadline, .now() + .milliseconds(Self.graceMilliseconds)) }
+      if !answers().isEmpty { deadline = min(deadline, .grace(forAnswersSince: start)) }
     }
     if !answers().isEmpty { return answers() }
     for case .failure(let error)? in results.value.withLock({ $0 }) { throw error }

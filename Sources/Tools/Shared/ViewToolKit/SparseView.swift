@@ -132,9 +132,6 @@ package final class SparseView: @unchecked Sendable {
 
   // MARK: Connections
 
-  /// How long to wait for the other peers after one that has the view: they may know more.
-  private static let graceMilliseconds = 500
-
   /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
   private func search(_ dht: DHTOptions) throws -> [PeerAnswer] {
     func announcers(of log: Fixed32) throws -> [ServerArgument] {
@@ -163,12 +160,13 @@ package final class SparseView: @unchecked Sendable {
       }
     }
     func answers() -> [PeerAnswer] { results.value.withLock { $0 }.compactMap { try? $0?.get() } }
-    var deadline = DispatchTime.now() + .milliseconds(Int(clamping: timeoutMilliseconds))
+    let start = DispatchTime.now()
+    var deadline = start + .milliseconds(Int(clamping: timeoutMilliseconds))
     var left = peers.count
     while left > 0, finished.wait(timeout: deadline) == .success {
       left -= 1
       guard answers().contains(where: { $0.holding != .lacks }) else { continue }
-      deadline = min(deadline, .now() + .milliseconds(Self.graceMilliseconds))
+      deadline = min(deadline, .grace(forAnswersSince: start))
     }
     if !answers().isEmpty { return answers() }
     var failures: [ToolError] = []

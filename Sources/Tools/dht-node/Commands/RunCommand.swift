@@ -29,8 +29,8 @@ struct RunCommand: ParsableCommand {
   func validate() throws { if address?.port == 0 { throw ValidationError("others cannot reach port 0") } }
 
   func run() throws {
-    let nodes = try dht.nodes()
-    let derived = address == nil && listen == nil ? NodePlace(joining: nodes) : nil
+    let derived = address == nil && listen == nil ? try NodePlace(joining: dht.nodes()) : nil
+    let nodes = try dht.serverNodes()
     let place = try derived ?? NodePlace(address: address, listen: listen)
     let termination = try Signals.catchTermination()
     Signals.outliveTerminal()
@@ -38,11 +38,11 @@ struct RunCommand: ParsableCommand {
     do {
       let socket = try DatagramSocket(on: loop, address: place.listening)
       let own = place.address(port: socket.address.port)
-      let others = try NodePlace.others(nodes, than: own)
+      let others = try NodePlace.others(nodes.addresses, than: own)
       Messages.line("listening \(own)")
       LogTime.begin()
       Messages.goOnUnread()
-      try serve(socket, own, others).get()
+      try serve(socket, own, others, following: nodes, on: loop).get()
     } catch let error as TransportError {
       throw ToolError(error)
     }
@@ -53,7 +53,8 @@ struct RunCommand: ParsableCommand {
 
   /// Starts the node on the thread of the loop.
   private func serve(
-    _ socket: DatagramSocket, _ own: DHTAddress, _ others: [DHTAddress]
+    _ socket: DatagramSocket, _ own: DHTAddress, _ others: [DHTAddress], following nodes: DHTNodes,
+    on loop: TransportLoop
   ) -> Result<Void, TransportError> {
     waiting { [readiness] in
       do throws(TransportError) {
@@ -65,6 +66,7 @@ struct RunCommand: ParsableCommand {
             }
             readiness.announce()
           }
+          nodes.follow { addresses in loop.execute { node.setNodes(addresses) } }
           return .init(receive: node.receive, advance: node.advance)
         }
         return .success(())

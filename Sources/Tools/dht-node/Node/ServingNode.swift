@@ -4,10 +4,15 @@ import Glibc
 import HyperDHT
 import Transport
 
-/// A node that answers others, on its socket.
-final class ServingNode {
+/// A node that answers others, on its socket. It belongs to the thread of the loop.
+final class ServingNode: @unchecked Sendable {
   private let node: HyperNode
   private let socket: DatagramSocket
+  private let address: DHTAddress
+  /// Whether the system could send from another address than the one that is the node's id.
+  private let choosesSource: Bool
+  /// Who has lately asked at another address of this machine, and expects the answer from there.
+  private var askingElsewhere: Set<DHTAddress> = []
   private let isReady: (_ knowsOthers: Bool) -> Void
 
   /// Makes a node, and starts it.
@@ -30,13 +35,24 @@ final class ServingNode {
     clock_gettime(CLOCK_REALTIME, &time)
     // A clock that was never set can show less than the time since the machine started.
     settings.unixTimeAtStart = UInt64(exactly: time.tv_sec * 1000 - Int(now))
-    (self.socket, self.isReady) = (socket, isReady)
+    (self.socket, self.address, self.isReady) = (socket, address, isReady)
+    choosesSource = socket.address.host.bits == 0 && LocalHosts.current.contains(address.host)
     node = HyperNode(settings, generator: SystemRandomNumberGenerator(), now: now)
     node.start(now: now)
   }
 
-  func receive(_ datagram: RawSpan, from address: DHTAddress) {
-    node.receive(datagram, from: address, on: .server, now: DatagramSocket.now)
+  /// Replaces the nodes that it asks first.
+  func setNodes(_ nodes: [DHTAddress]) {
+    node.setBootstrapNodes(nodes.filter { $0 != address })
+    socket.setNeedsAdvance()
+  }
+
+  func receive(_ datagram: RawSpan, from sender: DHTAddress) {
+    if choosesSource, let request = try? DHTRequest(decoding: datagram.array) {
+      if askingElsewhere.count > 4096 { askingElsewhere = [] }
+      if request.to.host == address.host { askingElsewhere.remove(sender) } else { askingElsewhere.insert(sender) }
+    }
+    node.receive(datagram, from: sender, on: .server, now: DatagramSocket.now)
   }
 
   /// Does what is due, and sends. The node has no servers, and so no streams.
@@ -44,7 +60,14 @@ final class ServingNode {
     node.advance(to: DatagramSocket.now)
     while let event = node.nextEvent() { if case .ready = event { isReady(!node.dht.nodes.isEmpty) } }
     for datagram in node.takeDatagrams() {
-      datagram.bytes.withUnsafeBytes { _ = socket.send($0, to: datagram.to) }
+      let isFromAddress = choosesSource && !datagram.to.host.isLoopback && !askingElsewhere.contains(datagram.to)
+      datagram.bytes.withUnsafeBytes {
+        if isFromAddress {
+          socket.send($0, to: datagram.to, from: address.host)
+        } else {
+          socket.send($0, to: datagram.to)
+        }
+      }
     }
     return node.nextDeadline
   }

@@ -28,6 +28,7 @@ struct ServeCommand: ParsableCommand {
   var allow: [KeyArgument] = []
 
   @OptionGroup var dht: DHTOptions
+  @OptionGroup var udp: DHTPortOptions
   @OptionGroup var readiness: ReadinessOptions
 
   @Argument(help: "The drives (default: all drives of the store, later ones too).")
@@ -52,7 +53,8 @@ struct ServeCommand: ParsableCommand {
     }
     Signals.outliveTerminal()
     try NetworkReplication(
-      job: job, keyPair: keyPair, listen: addresses, connect: [], dht: dht, allowed: Set(allow.map(\.key)),
+      job: job, keyPair: keyPair, listen: addresses, connect: [], dht: dht, dhtPort: udp.port,
+      allowed: Set(allow.map(\.key)),
       isLive: true, timeoutMilliseconds: 30_000, storeDirectory: location.resolve().path
     ) { address in
       Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")
@@ -66,7 +68,9 @@ struct ServeCommand: ParsableCommand {
   /// A server that was given a private address must not become public through a DHT in the settings.
   private func addresses() throws -> [TransportAddress] {
     let named = listen.map(\.address)
-    if named.isEmpty || dht.isOnCommandLine, !named.contains(.dht), try !dht.nodes().isEmpty { return named + [.dht] }
+    if named.isEmpty || dht.isOnCommandLine, !named.contains(.dht), try dht.serverNodes().isChosen {
+      return named + [.dht]
+    }
     if named.isEmpty { throw ValidationError("--listen is needed, HOST:PORT or unix:PATH, or else --dht") }
     return named
   }

@@ -54,7 +54,7 @@ struct PeerStage: ParsableArguments {
   }
 
   func run(_ command: ReplicateCommand) throws {
-    let nodes = try command.dht.nodes()
+    let nodes = try command.dht.serverNodes()
     try Daemon.check(command.listen, peers: command.connect, nodes: nodes)
     for item in command.listen { try item.address.checkPlace() }
     var daemon = try Daemon(Reporter(isVerbose: verbose, isJSON: command.options.json))
@@ -72,7 +72,8 @@ struct PeerStage: ParsableArguments {
     let host = try NodeHost(
       store, directory: command.location.resolve().path, stage: .peers, rights: Rights(file: member.rightsFile),
       settings: settings, reporter: daemon.reporter)
-    daemon.nodes = try nodes.isEmpty ? command.dht.or(host.joined?.dht).nodes() : nodes
+    daemon.nodes = try nodes.isChosen ? nodes : command.dht.or(host.joined?.dht).serverNodes()
+    daemon.dhtPort = command.udp.port
     try daemon.run(StageService(host), keyPair: host.keyPair) { command.readiness.announce() }
   }
 }

@@ -31,6 +31,7 @@ struct ReplicateCommand: ParsableCommand {
 
   @OptionGroup var dht: DHTOptions
   @OptionGroup var identity: Identity
+  @OptionGroup var udp: DHTPortOptions
 
   @Flag(name: .customLong("stdio"), help: "Replicate over standard input and output.")
   var stdio = false
@@ -91,7 +92,7 @@ struct ReplicateCommand: ParsableCommand {
 
   func run() throws {
     if stage.isChosen { return try stage.run(self) }
-    if looksForPeers, try dht.nodes().isEmpty {
+    if looksForPeers, try live ? !dht.serverNodes().isChosen : dht.nodes().isEmpty {
       throw ToolError.noDHT("one of --listen, --connect and --stdio is needed, or a DHT with peers of the logs")
     }
     // With --live, ignore the timeout in the settings: it is meant for single calls and may be too short for peers.
@@ -116,7 +117,8 @@ struct ReplicateCommand: ParsableCommand {
       if live, looksForPeers || !listen.isEmpty { Signals.outliveTerminal() }
       try NetworkReplication(
         job: job, keyPair: keyPair, listen: looksForPeers && live ? [.dht] : listen.map(\.address), connect: connect,
-        announced: looksForPeers ? job.goals.map(\.log.key) : [], dht: dht, allowed: Set(allow.map(\.key)),
+        announced: looksForPeers ? job.goals.map(\.log.key) : [], dht: dht, dhtPort: udp.port,
+        allowed: Set(allow.map(\.key)),
         isLive: live, timeoutMilliseconds: time, storeDirectory: directory
       ) { address in
         Messages.line("listening \(PeerAddress(publicKey: keyPair.publicKey, address: address))")

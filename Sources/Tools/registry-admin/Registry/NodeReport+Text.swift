@@ -35,6 +35,7 @@ extension NodeReport {
         "system", "\(counted(system.length, "block")), \(system.indexedLength) indexed, \(system.signedLength) signed")
     }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
+    if let reach = status.live?.reach { table.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {
       table.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
     }

@@ -105,6 +105,7 @@ struct NodeReport {
     object["addresses"] = status.live.map { .array($0.addresses.map { .string($0) }) } ?? .null
     object["candidates"] = .array(
       status.candidates.map { ["key": .string(options.text($0.key)), "name": text(nodes.name, $0.key)] })
+    object["reachable"] = status.live?.reach?.json ?? .null
     object["turnedAway"] = status.live.map { .integer(Int64($0.turnedAwayCount)) } ?? .null
     object["synced"] = .bool(isSynced)
     object["indexed"] = .bool(status.isIndexed)

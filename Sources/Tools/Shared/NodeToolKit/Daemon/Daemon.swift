@@ -33,8 +33,9 @@ package struct Daemon {
   /// What to tell other members instead of these addresses.
   package var advertised: [String] = []
   package var peers: [PeerAddress] = []
-  /// The nodes of a DHT; empty for none.
-  package var nodes: [DatagramSocket.Address] = []
+  package var nodes = DHTNodes.none
+  /// The UDP port that the user has named.
+  package var dhtPort: UInt16?
   package var maximumConnectionCount = 1_024
   /// How long open calls may take at the end.
   package var drainMilliseconds: Int64 = 30_000
@@ -55,9 +56,8 @@ package struct Daemon {
   }
 
   /// Refuses addresses and peers that need a DHT when there is none.
-  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: [DatagramSocket.Address]) throws
-  {
-    guard nodes.isEmpty else { return }
+  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: DHTNodes) throws {
+    guard !nodes.isChosen else { return }
     if listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
   }
@@ -79,7 +79,7 @@ package struct Daemon {
       reporter.closed(peer, reason)
     }
     let loop = try TransportLoop.forTool()
-    if !nodes.isEmpty { try loop.join(nodes, isServing: true) }
+    if nodes.isChosen { try loop.serve(in: nodes, port: dhtPort) }
     let watcher = host.map { StoreWatcher(directory: $0.directory) }
     var dialing = settings.transport
     // The buffer grows only while reads fill it, as those of files do.
@@ -103,13 +103,13 @@ package struct Daemon {
       started = start(service, loop, [.tcp(host: name, port: 0)], keyPair, settings, keeper)
       if case .success(let server) = started {
         reporter.gaveWay(standard, because: reason, to: server.addresses[0])
-        looksForNeighbour = peers.isEmpty && nodes.isEmpty && host?.joined == nil
+        looksForNeighbour = peers.isEmpty && !nodes.isChosen && host?.joined == nil
       }
     }
     if case .failure = started, let side { waiting { await side.drain(0) } }
     let server = try started.get()
     let listening = server.addresses.compactMap { if case .tcp = $0 { "\($0)" } else { nil } }
-    let dht = nodes.map { "\($0)" }.joined(separator: ",")
+    let dht = nodes.argument
     loop.execute {
       host?.driver.listening = listening
       host?.driver.dht = dht
@@ -131,6 +131,7 @@ package struct Daemon {
       reporter.listening(address, key: keyPair.publicKey)
     }
     if let dht = loop.dht {
+      dht.watchReach { [reporter] in reporter.reachable($0) }
       server.listen(through: dht) { [reporter] in reporter.announced(keyPair.publicKey, $0) }
       loop.execute { host?.join(dht, keeper) }
     }

@@ -12,7 +12,8 @@ package enum Descriptors {
       _ = open("/dev/null", O_RDWR)
     }
     var limit = rlimit()
-    let wanted = rlim_t(connections + 256)
+    // A hole in a random NAT takes 256 sockets for a moment.
+    let wanted = rlim_t(connections + 512)
     if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0, limit.rlim_cur < wanted {
       limit.rlim_cur = min(wanted, limit.rlim_max)
       _ = setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)

@@ -58,6 +58,11 @@ package final class Reporter: Sendable {
     problem("others cannot find this server by its key yet: \(failure)", hint: failure.nextStep)
   }
 
+  /// Reports the UDP port, and whether strangers get there.
+  func reachable(_ reach: DHTReach) {
+    say(reach.line, ["event": "reachable", "kind": .string(reach.kind.rawValue), "port": .integer(Int64(reach.port))])
+  }
+
   func opened(_ peer: Peer) {
     guard isVerbose else { return }
     let key = KeyIdentifier.encode(peer.publicKey)

@@ -264,6 +264,9 @@ package final class NodeHost: @unchecked Sendable {
       live.isForeign = self.peers?.isNamed(peer.peer.publicKey) == true && driver.isForeign(peer.peer.publicKey)
       return live
     }
+    driver.reach = loop?.dht?.reach.map {
+      ReachStatus(kind: $0.kind.rawValue, port: Int($0.port), text: $0.text, nextStep: $0.nextStep)
+    }
     return try driver.status(
       at: now, peers: peers, others: others, search: topics?.wait, turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
   }

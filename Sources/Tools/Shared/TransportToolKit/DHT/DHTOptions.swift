@@ -17,14 +17,18 @@ public struct DHTOptions: ParsableArguments {
   package var isOnCommandLine: Bool { choice != nil }
 
   /// The addresses of the nodes; empty when no DHT is chosen.
-  public func nodes() throws(ToolError) -> [SocketAddress<IPv4Address>] {
+  ///
+  /// - Throws: when none of their names has an address.
+  public func nodes() throws(ToolError) -> [SocketAddress<IPv4Address>] { try nodes(waits: false).addresses }
+
+  /// The nodes for a server. It starts even if none of their names has an address yet.
+  package func serverNodes() throws(ToolError) -> DHTNodes { try nodes(waits: true) }
+
+  private func nodes(waits: Bool) throws(ToolError) -> DHTNodes {
     switch try chosen() {
-    case .nobody: return []
-    case .public: return DHTChoice.publicNodes
-    case .nodes(let hosts):
-      var nodes: [SocketAddress<IPv4Address>] = []
-      for host in hosts { nodes.append(try host.address()) }
-      return nodes
+    case .nobody: .none
+    case .public: DHTNodes(DHTChoice.publicNodes)
+    case .nodes(let hosts): try .named(hosts, waits: waits)
     }
   }
 
