@@ -65,6 +65,7 @@ public enum Connector {
       guard connection?.peer == nil, reason.isTimeout, now + 1_000 < end else { return onEnd(connection, reason) }
       var rest = settings
       rest.persistenceMilliseconds = end - now
+      rest.punchMilliseconds = min(rest.punchMilliseconds, end - now)
       rest.connectTimeoutMilliseconds = min(rest.connectTimeoutMilliseconds, end - now)
       rest.handshakeTimeoutMilliseconds = min(rest.handshakeTimeoutMilliseconds, end - now)
       open(

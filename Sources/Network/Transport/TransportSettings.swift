@@ -25,6 +25,8 @@ public struct TransportSettings: Sendable {
   package var readByteCount = 65_536
   /// For how long attempts to connect are repeated that only timed out.
   package var persistenceMilliseconds: UInt64 = 0
+  /// The time to make a connection through a random NAT, if that is longer than the usual one.
+  package var punchMilliseconds: UInt64 = 0
 
   /// The default settings.
   public init() {}

@@ -15,7 +15,8 @@ final class LoneDHTNode: Sendable {
   private let socket: DatagramSocket
   var address: DatagramSocket.Address { socket.address }
 
-  init() async throws {
+  /// - Parameter delay: the milliseconds for which each of its datagrams is held back.
+  init(delay: UInt64 = 0) async throws {
     let socket = try DatagramSocket(on: loop, address: .init(host: IPv4Address(bits: 0x7f00_0001), port: 0))
     self.socket = socket
     try await socket.start {
@@ -25,15 +26,18 @@ final class LoneDHTNode: Sendable {
       settings.dht.hasClientSocket = false
       let node = HyperNode(settings, generator: SystemRandomNumberGenerator(), now: DatagramSocket.now)
       node.start(now: DatagramSocket.now)
+      var held: [(time: UInt64, datagram: DHTDatagram)] = []
       return .init(
         receive: { node.receive($0, from: $1, on: .server, now: DatagramSocket.now) },
         advance: {
           node.advance(to: DatagramSocket.now)
           while node.nextEvent() != nil {}
-          for datagram in node.takeDatagrams() {
+          held += node.takeDatagrams().map { (DatagramSocket.now + delay, $0) }
+          while let (time, datagram) = held.first, time <= DatagramSocket.now {
+            held.removeFirst()
             datagram.bytes.withUnsafeBytes { _ = socket.send($0, to: datagram.to) }
           }
-          return node.nextDeadline
+          return min(node.nextDeadline ?? .max, held.first?.time ?? .max)
         })
     }
   }
@@ -145,6 +149,21 @@ final class LoneDHTNode: Sendable {
     #expect(try await again.call("echo", [2]) == [2])
     await loop.shutdown()
     await second.server.stop()
+    await node.stop()
+  }
+
+  @Test func farewellReachesADistantNode() async throws {
+    let node = try await LoneDHTNode(delay: 400)
+    let loop = try loop(node)
+    // A busy machine can miss one farewell. With a fixed time for it, all are missed.
+    try await eventually("a farewell that is in time") {
+      let server = try await KeyServer(node)
+      await server.server.loop.dht?.close()
+      let error = await #expect(throws: TransportError.self) { try await self.client(of: server.key, on: loop) }
+      await server.server.stop()
+      return error?.dhtFailure == .notAnnounced
+    }
+    await loop.shutdown()
     await node.stop()
   }
 

@@ -170,8 +170,8 @@ public final class DHTEndpoint: @unchecked Sendable {
 
   /// Looks for the owner of a key, and connects to it. `completion` is called once, on the event loop.
   ///
-  /// A random NAT takes its time. While one is punched, or is busy with another peer, the attempt goes on for as long as
-  /// it would be repeated.
+  /// A random NAT takes its time. While one is punched, or is busy with another peer, the attempt goes on beyond the usual
+  /// timeout.
   ///
   /// - Parameter start: when the first attempt began, if this is a later one.
   func connect(
@@ -180,7 +180,7 @@ public final class DHTEndpoint: @unchecked Sendable {
   ) {
     guard !isClosing else { return completion(.failure(.closed)) }
     let (now, timeout) = (DatagramSocket.now, min(settings.connectTimeoutMilliseconds, 1 << 40))
-    let end = (start ?? now) + max(timeout, min(settings.persistenceMilliseconds, 1 << 40))
+    let end = (start ?? now) + max(timeout, min(settings.punchMilliseconds, 1 << 40))
     let task = node.connect(to: key, through: relayCache?.relays(of: key) ?? [], keyPair: keyPair, now: now)
     let rest = end - min(end, now)
     let alarms = [min(timeout, rest), rest].map { time in

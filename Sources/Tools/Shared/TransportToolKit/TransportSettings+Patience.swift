@@ -6,5 +6,6 @@ extension TransportSettings {
     self.init()
     connectTimeoutMilliseconds = min(connectTimeoutMilliseconds, time)
     handshakeTimeoutMilliseconds = min(handshakeTimeoutMilliseconds, time)
+    punchMilliseconds = time
   }
 }

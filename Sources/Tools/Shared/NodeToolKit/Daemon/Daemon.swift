@@ -84,6 +84,7 @@ package struct Daemon {
     var dialing = settings.transport
     // The buffer grows only while reads fill it, as those of files do.
     dialing.readByteCount = 1 << 20
+    dialing.punchMilliseconds = 40_000
     let keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: peers, settings: dialing, backoff: .scaled) {
       [reporter] in
       reporter.peer($0)
