@@ -1,11 +1,11 @@
 import TestSupport
 import Testing
 
-/// Tools on machines of their own, behind firewalls and the NATs of Linux.
-@Suite(.enabled(if: NATTests.hasLab, "a laboratory needs root or user name spaces, ip and nft"))
-struct NATTests {
-  static let hasLab = (try? run("machine a 101 random").status) == 0
+private let hasLab = (try? Store().shell("'\(checkout)/Tests/Tools/nat-lab' 'machine a 101 random'").status) == 0
 
+/// Tools on machines of their own, behind firewalls and the NATs of Linux.
+@Suite(.enabled(if: hasLab, "a laboratory needs root or user name spaces, ip and nft"))
+struct NATTests {
   private static func run(_ script: String) throws -> Command.Result {
     try Store().shell(
       """
@@ -105,7 +105,7 @@ struct NATTests {
       on a registry-admin run --store a --open-write >a.log 2>&1 &
       dht-node run --listen 10.91.0.2 2>second.log &
       await grep 'reachable: no' a.log; await grep ^listening second.log
-      cat a.log second.log | grep -c 'warning: no IPv4 address is known for first.test'
+      grep -l 'warning: no IPv4 address is known for first.test' a.log second.log | wc -l
       echo 10.91.0.1 first.test >>hosts
       await grep -E '^listening \\w+$' a.log; key=$(sed -n 's/^listening \\(\\w*\\)$/\\1/p' a.log)
       rpc-call --dht gone.test,first.test --server $key --timeout 1m --ping 2>&1 >/dev/null | cut -d : -f 1-3
