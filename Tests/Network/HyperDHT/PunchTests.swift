@@ -90,11 +90,20 @@ struct PunchTests {
     let clients = (0..<2).map { _ in net.addTool(.random, isServer: false) }
     let keys = servers.map { net.serve($0) }
     let (key, client) = atServer ? (keys[0], clients[1]) : (keys[1], clients[0])
-    #expect(net.reaches(keys[0], from: clients[0]))
+    let pair = net.keyPair()
+    // One at a time, also while the first one is still at work.
+    let task = net.act(clients[0]) { $0.connect(to: keys[0], keyPair: pair, now: $1) }
+    #expect(net.run(for: 5000) { clients[0].node.isPunching(task) })
+    net.drops = { $0 == [0] }
+    #expect(net.call(key, from: client).error == .refused(.tryLater))
+    net.act(clients[0]) { node, _ in node.cancel(task) }
+    net.drops = { _ in false }
+    net.run(for: 100)
     let end = net.now
+    for _ in 1..<Prober.randomBurst { #expect(net.reaches(keys[0], from: clients[0])) }
     #expect(net.call(key, from: client).error == .refused(.tryLater))
     // Others need no turn.
-    #expect(net.reaches(keys[0], from: net.addTool(.portRestricted, isServer: false)))
+    if atServer { #expect(net.reaches(key, from: net.addTool(.portRestricted, isServer: false))) }
     net.run(for: end + Prober.randomPause - net.now)
     #expect(net.reaches(key, from: client))
   }

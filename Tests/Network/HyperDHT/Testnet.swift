@@ -74,6 +74,8 @@ final class Testnet {
   var members: [Member] = []
   /// Of 100 datagrams, how many are lost.
   var loss = 0
+  /// Which ones are lost besides.
+  var drops: ([UInt8]) -> Bool = { _ in false }
   /// What each datagram takes besides 5 to 25 milliseconds.
   var distance: UInt64 = 0
   /// All datagrams that were sent.
@@ -229,6 +231,7 @@ final class Testnet {
     datagramCount += 1
     for byte in from.encoded() + to.encoded() + bytes { digest = (digest ^ UInt64(byte)) &* 0x100_0000_01b3 }
     watch(from, to, bytes)
+    if drops(bytes) { return }
     guard !member.isDown, !isShortLived, isNeighbour || !to.host.isPrivate, Int(generator.next() % 100) >= loss else {
       return
     }

@@ -21,11 +21,14 @@ package final class Prober {
     init(_ stream: UDXStream, host: IPv4Address) { (self.stream, self.host) = (stream, host) }
   }
 
-  /// Punching through a random NAT fills the tables of both NATs. So there is one at a time, and then this pause.
+  /// Punching through a random NAT fills the tables of both NATs. So there is one at a time, and one in this period.
   static let randomPause: UInt64 = 20_000
+  /// After a quiet minute, so many may follow each other without it: one command may connect several times.
+  static let randomBurst: UInt64 = 4
 
   private var holes: [Hole] = []
-  private var nextTurn: UInt64 = 0
+  /// When the pauses of all past turns would be over.
+  private var restedAt: UInt64 = 0
   private var lastSocket = DHTSocket.client.rawValue
   private var opened: [DHTSocket] = []
   private var closed: [DHTSocket] = []
@@ -68,7 +71,7 @@ package final class Prober {
   }
 
   private func end(_ hole: Hole, now: UInt64) {
-    if hole.series?.plan.isRandom == true { nextTurn = now + Self.randomPause }
+    if hole.series?.plan.isRandom == true { restedAt = max(restedAt, now) + Self.randomPause }
     (hole.series, hole.hasTurn) = (nil, false)
     let kept = hole.stream.isClosed ? nil : hole.stream.path.map { DHTSocket($0.socket) }
     closed += hole.sockets.lazy.filter { $0 != kept }
@@ -110,7 +113,9 @@ package final class Prober {
   /// Whether the stream may punch through a random NAT now. If so, no other may until it has ended.
   func takeTurn(for stream: UDXStream, to host: IPv4Address, now: UInt64) -> Bool {
     tidyUp(now: now)
-    guard nextTurn <= now, !holes.contains(where: \.hasTurn) else { return false }
+    guard restedAt <= now + (Self.randomBurst - 1) * Self.randomPause, !holes.contains(where: \.hasTurn) else {
+      return false
+    }
     hole(stream, to: host).hasTurn = true
     return true
   }
