@@ -40,16 +40,22 @@ final class Rounds: @unchecked Sendable {
     if now >= addressTime {
       (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
     }
-    var told = Dictionary(host.gate.roster.cards.map { ($0.server, $0.contact?.addresses ?? []) }) { $0 + $1 }
+    let cards = host.gate.roster.cards
+    var told = Dictionary(cards.map { ($0.server, addresses(in: $0)) }) { $0 + $1 }
     if let joined = host.joined, !host.gate.roster.removed.contains(joined.server) {
-      told[joined.server, default: []] += joined.addresses
+      told[joined.server, default: []] += joined.addresses.compactMap { TransportAddress($0) }
     }
-    for (server, texts) in told.sorted(by: { $0.key < $1.key }) {
-      let routes = (hasDHT ? [.dht] : []) + texts.filter(mayLeadElsewhere).compactMap { TransportAddress($0) }
-      if !routes.isEmpty { keeper.found(server, at: routes) }
+    for (server, addresses) in told.sorted(by: { $0.key < $1.key }) where hasDHT || !addresses.isEmpty {
+      keeper.found(server, at: (hasDHT ? [.dht] : []) + addresses)
     }
   }
 
-  /// Many machines have the same private addresses, and all have the same local ones.
-  private func mayLeadElsewhere(_ address: String) -> Bool { !host.driver.cards.contact.addresses.contains(address) }
+  /// Many machines have the same private addresses, and all have the same local ones. A member on this machine that has no
+  /// others dials this node.
+  private func addresses(in card: NodeCard) -> [TransportAddress] {
+    let own = host.driver.cards.contact.addresses.compactMap { TransportAddress($0) }
+    return (card.contact?.addresses ?? []).compactMap { TransportAddress($0) }.filter {
+      !own.contains($0) && (!$0.isLocal || own.allSatisfy(\.isLocal))
+    }
+  }
 }
