@@ -1,12 +1,12 @@
 import TestSupport
 import Testing
 
-private let hasLab = (try? Store().shell("'\(checkout)/Tests/Tools/nat-lab' 'machine a 101 random'").status) == 0
+let hasLab = (try? Store().shell("'\(checkout)/Tests/Tools/nat-lab' 'machine a 101 random'").status) == 0
 
 /// Tools on machines of their own, behind firewalls and the NATs of Linux.
 @Suite(.enabled(if: hasLab, "a laboratory needs root or user name spaces, ip and nft"))
 struct NATTests {
-  private static func run(_ script: String) throws -> Command.Result {
+  static func run(_ script: String) throws -> Command.Result {
     try Store().shell(
       """
       "\(checkout)/Tests/Tools/nat-lab" "$(cat <<'end'
