@@ -49,7 +49,7 @@ final class DatagramNetwork {
     }
   }
 
-  /// The settings of `rpc-serve`, whose ports are new at each start.
+  /// The settings of `rpc-serve`, with ports that are new at each start, as with a DHT on the loopback.
   func serverSettings(_ machine: Int) -> HyperSettings {
     var settings = settings(machine, port: UInt16.random(in: 32_768..<61_000, using: &generator))
     settings.dht.isPersistent = false
