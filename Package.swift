@@ -97,6 +97,7 @@ let package = Package(
     .systemLibrary(name: "CLeafHash", path: "Sources/C/CLeafHash"),
     .systemLibrary(name: "CLZ4", path: "Sources/C/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
+    .systemLibrary(name: "CMemmem", path: "Sources/C/CMemmem"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
@@ -168,7 +169,8 @@ let package = Package(
         "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hyperschema", "Hyperdispatch", "HyperDB",
         "SchemaJSON",
       ]),
-    library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
+    library("Service/Database", ["CMemmem", "Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
+    library("Service/ReadIndex", ["Corestore", "Database", systemPackage]),
     .target(
       name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/RegistryCalls",
       resources: [.embedInCode("../../../examples/registry-schema.json")], swiftSettings: settings),
@@ -190,7 +192,7 @@ let package = Package(
       name: "RegistryHTTP",
       dependencies: [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "HTTP",
+        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "ReadIndex", "HTTP",
       ], path: "Sources/Service/RegistryHTTP",
       resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css")]
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
@@ -382,6 +384,7 @@ let package = Package(
         "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
         "HTTP",
       ]),
+    tests("Service/ReadIndex"),
     tests(
       "Service/Registry",
       [

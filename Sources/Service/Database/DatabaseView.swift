@@ -33,15 +33,16 @@ package final class DatabaseView {
     case forGood
   }
 
-  /// 15 MB for tree nodes: all of about 40,000 records, or the upper levels of some million.
-  private static let cachedNodes = 10_000
-  static let notePrefix: UInt8 = 0xfb
+  /// For tree nodes: all of about 40,000 records, or the upper levels of some million.
+  package static let standardCacheByteCount = 20 << 20
+  package static let notePrefix: UInt8 = 0xfb
   /// The registry is the database without this note.
   package static let definitionKey = key("definition")
 
   /// - Parameter initial: the definition of a log that holds none.
-  package convenience init(_ log: any ReadableLog, initial: Definition) {
-    let bee = Hyperbee(log, options: Hyperbee.Options(cachedNodes: Self.cachedNodes))
+  package convenience init(_ log: any ReadableLog, initial: Definition, cacheByteCount: Int = standardCacheByteCount) {
+    // Each unit is 1.5 KiB for lookups, and one node for ranges.
+    let bee = Hyperbee(log, options: Hyperbee.Options(cachedNodes: max(2, cacheByteCount >> 11)))
     self.init(HyperDB(bee, initial.database, autoUpdate: true), initial)
     knowledge = .none
   }

@@ -64,7 +64,7 @@ package struct RecordScan: Sendable {
 }
 
 extension Value {
-  fileprivate var roughSize: Int {
+  package var roughSize: Int {
     switch self {
     case .string(let text): 1 + text.utf8.count
     case .bytes(let bytes): 1 + bytes.count

@@ -2,11 +2,16 @@ import Autobase
 import ByteCoding
 public import HTTP
 import JSON
+package import ReadIndex
 import Registry
 import RegistryNode
 
 /// Decides what to do for a request. See the module's head comment.
 public struct Router: Sendable {
+  /// Gives the index of the view at a length, if there is one. It is called on the thread of the node.
+  package typealias IndexSource = @Sendable (UInt64) -> ReadIndex?
+
+  package var index: IndexSource?
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
@@ -104,7 +109,7 @@ public struct Router: Sendable {
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
-    case .list(let form): return try RecordList(form, query, request.fields).step
+    case .list(let form): return try RecordList(form, query, request.fields, index: index).step
     case .record(let form, let key):
       return try RecordRequests(form: form, key: form.key(key), request: request, right: right, waits: query.waits())
         .step()

@@ -8,6 +8,8 @@ public enum Step {
   case answer(HTTPResponse)
   /// Ask the node, and continue with the result.
   case ask(RegistryService.Call, (Result<[UInt8], RegistryFailure>) -> Step)
+  /// Answer with what another thread makes, or if that is nil, go on otherwise.
+  indirect case work(@Sendable () -> HTTPResponse?, otherwise: Step)
   /// Send the changes that a feed returns, now and whenever the view has changed.
   case follow(ChangeFeed)
   /// Answer with the output of the command of a method.

@@ -55,11 +55,11 @@ public final class RegistryNode {
   ///   - programs: carries out the operations that the definition leaves to programs.
   package init(
     _ store: Corestore, bootstrap: Fixed32?, founding: Definition?, programs: (any OperationPrograms)?,
-    applier: Applier = .rule
+    applier: Applier = .rule, cacheByteCount: Int = DatabaseView.standardCacheByteCount
   ) throws {
     self.store = store
     application = RegistryApplication()
-    application.programs = programs
+    (application.programs, application.cacheByteCount) = (programs, cacheByteCount)
     (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, founding, applier)
     try noticeOlderDatabase()
   }

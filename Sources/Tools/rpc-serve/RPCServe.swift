@@ -223,7 +223,7 @@ struct RPCServe: ToolCommand {
       let link = NodeLink.Options(dht: dht, timeoutMilliseconds: TimeScale.scaled(UInt64(60_000)))
       let hub = Hub(.init(directory: path, link: link, uploadByteCount: http.uploadByteCount), access: web.access)
       daemon.sideServer = { loop, logger in
-        let server = try service.listen(web, hub: hub, on: loop, logger: logger)
+        let server = try service.listen(web, hub: hub, reporter, on: loop, logger: logger)
         return Daemon.SideServer(address: HTTPAddress.text(server.address)) {
           server.end { !hub.stillAdmits($0) }
         } drain: {

@@ -28,7 +28,9 @@ final class Site {
 
   let service: RegistryService
   let observer: Observer
-  let router: Router
+  var router: Router
+  /// How often the index has been asked.
+  var workCount = 0
   /// How often the node has been asked.
   var turnCount = 0
 
@@ -59,6 +61,9 @@ final class Site {
       case .ask(let call, let next):
         turnCount += 1
         step = next(try #require(service.respond(to: [call]).first))
+      case .work(let work, let otherwise):
+        workCount += 1
+        step = work().map { .answer($0) } ?? otherwise
       case .follow: return Router.eventStream
       case .askPeers(let answer): return answer([])
       case .draw: return NodeGraph.response(service.node, names: [service.node.base.key: "<founder>"])

@@ -1,5 +1,6 @@
 public import CompactEncoding
 public import Hyperschema
+package import IndexEncoder
 
 /// A definition compiled together with the schema of its records. Any number of databases can use it.
 public final class DatabaseSchema: Sendable {
@@ -48,6 +49,24 @@ public final class DatabaseSchema: Sendable {
     names = compiler.names
     identifiers = Dictionary(
       compiler.collections.enumerated().map { ($1.key.id, $0) }, uniquingKeysWith: { first, _ in first })
+  }
+
+  /// The keys of the bee that a search in a collection or an index reads.
+  package func keys(of name: String, _ range: Bounds<Value>) throws -> KeyRange {
+    switch names[name] {
+    case .collection(let position): return try collections[position].key.encode(range: range)
+    case .index(let position):
+      let index = indexes[position]
+      return try index.key.encode(range: range, naming: index.map == nil ? nil : index.mappedCount)
+    case nil: throw DatabaseError.unknownIndex(name)
+    }
+  }
+
+  /// The record in an entry of the bee; nil for an entry of an index.
+  package func record(key: [UInt8], value: [UInt8]) throws -> (collection: String, record: Value)? {
+    var reader = IndexKeyReader(key)
+    guard let id = try? reader.uint(), let plan = identifiers[id].map({ collections[$0] }) else { return nil }
+    return (plan.name, .object(try plan.decode(key: key, value: value).record))
   }
 
   func collection(_ name: String) -> Int? { if case .collection(let i)? = names[name] { i } else { nil } }

@@ -74,12 +74,12 @@ extension HyperDB {
     case .collection(let position):
       let plan = schema.collections[position]
       return try RecordIterator(
-        view, plan, nil, plan.key.encode(range: range), reverse: reverse, limit: limit, overlaid)
+        view, plan, nil, schema.keys(of: name, range), reverse: reverse, limit: limit, overlaid)
     case .index(let position):
       let index = schema.indexes[position]
       return try RecordIterator(
         view, schema.collections[index.collection], index,
-        index.key.encode(range: range, naming: index.map == nil ? nil : index.mappedCount), reverse: reverse,
+        schema.keys(of: name, range), reverse: reverse,
         limit: limit, overlaid)
     case nil: throw DatabaseError.unknownIndex(name)
     }

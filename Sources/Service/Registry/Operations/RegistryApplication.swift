@@ -13,6 +13,8 @@ public final class RegistryApplication: Application {
 
   /// Carries out the operations that a database leaves to programs.
   package var programs: (any OperationPrograms)?
+  /// Set it before the base is opened.
+  package var cacheByteCount = DatabaseView.standardCacheByteCount
 
   public init() {}
 
@@ -32,7 +34,7 @@ public final class RegistryApplication: Application {
 
   private func database(over log: View) -> RegistryView {
     if let view, view.log === log { return view.database }
-    let database = RegistryView(log)
+    let database = RegistryView(log, cacheByteCount: cacheByteCount)
     view = (log, database)
     return database
   }

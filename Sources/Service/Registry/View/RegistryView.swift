@@ -21,6 +21,10 @@ public final class RegistryView {
     database = records.initialDatabase
   }
 
+  package convenience init(_ log: any ReadableLog, cacheByteCount: Int) {
+    self.init(DatabaseView(log, initial: .registry, cacheByteCount: cacheByteCount))
+  }
+
   /// One state of the registry's log.
   package convenience init(_ bee: Hyperbee) {
     self.init(DatabaseView(HyperDB(bee, Definition.registry.database), .registry))

@@ -2,6 +2,7 @@ import CompactEncoding
 import HTTP
 import HyperDB
 import JSON
+import ReadIndex
 import Registry
 import RegistryNode
 
@@ -25,13 +26,15 @@ struct RecordList: Sendable {
   private var scan: (any ListScan)?
   private var source = Source.first(nil)
   private let fields: HTTPFields
+  /// Nil once the bee is to answer.
+  private var index: Router.IndexSource?
   /// What the address of the next page repeats.
   private let parameters: [(name: String, value: String)]
 
   static let maximumCheckCount = 200_000
 
-  init(_ form: RecordForm, _ query: Parameters, _ fields: HTTPFields) throws {
-    (self.form, self.fields) = (form, fields)
+  init(_ form: RecordForm, _ query: Parameters, _ fields: HTTPFields, index: Router.IndexSource?) throws {
+    (self.form, self.fields, self.index) = (form, fields, index)
     selection = try RecordSelection(query, form)
     let flags = try (query.flag("reverse") ? ["reverse"] : []) + [selection.kind.flag].compactMap(\.self)
     parameters =
@@ -45,22 +48,62 @@ struct RecordList: Sendable {
   private func look(_ service: RegistryService) throws -> Look {
     var list = self
     let (view, state) = try list.open(service.node)
-    var scan = try self.scan ?? start(query(in: view, state, service), state)
+    let query = try scan == nil ? query(in: view, state, service) : selection.queries[0]
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
+    if let source = list.index.take(), usesIndex(for: query), let index = source(state.length) {
+      let definition = try view.definition()
+      return .more(.work({ try? answer(query, from: index, definition, state, tag) }, otherwise: list.step))
+    }
+    var scan = scan ?? start(query, state)
     let database = try view.database()
     let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.wants) }
     list.scan = scan
     guard let page else { return .more(list.step) }
     let json = form.isEntries ? EntryPaths.page(page) : page
-    var response = HTTPResponse.json(json, .ok, tag)
-    if let next = json["next"] {
+    return .done(response(json.utf8(), next: json["next"], state, tag))
+  }
+
+  private func response(_ body: [UInt8], next: JSON?, _ state: ViewState, _ tag: HTTPFields) -> HTTPResponse {
+    var response = HTTPResponse.json(body, .ok, tag)
+    if let next {
       let all = parameters + [(name: "after", value: next.string ?? next.text()), (name: "at", value: "\(state)")]
       let query = all.map { "\(RequestTarget.encode($0.name))=\(RequestTarget.encode($0.value))" }
       response.fields["Link"] = "<\(form.path)?\(query.joined(separator: "&"))>; rel=\"next\""
     }
-    return .done(response)
+    return response
+  }
+
+  /// The bee counts keys without reading them.
+  private func usesIndex(for query: RecordQuery) -> Bool {
+    switch selection.kind {
+    case .records: true
+    case .count: !selection.isDecided(by: query)
+    case .values, .newest: false
+    }
+  }
+
+  private func answer(
+    _ query: RecordQuery, from index: ReadIndex, _ definition: Definition, _ state: ViewState, _ tag: HTTPFields
+  ) throws -> HTTPResponse {
+    let onlyCounts = if case .count = selection.kind { true } else { false }
+    var filter: ((Value) -> Bool)?
+    if selection.hasFilters { filter = { selection.passesFilters($0) } }
+    let page = try index.page(
+      query, of: definition, search: selection.search, onlyCounts: onlyCounts,
+      maximumCheckCount: Self.maximumCheckCount,
+      where: filter)
+    var next = try page.last.map { try query.position(of: $0) }
+    if form.isEntries { next = next?["name"] }
+    var body: [UInt8] = []
+    body.reserveCapacity(page.records.count + 256)
+    body += (onlyCounts ? "{\"count\":\(page.count)" : form.isEntries ? "{\"entries\":[" : "{\"records\":[").utf8
+    body += page.records
+    body += ((onlyCounts ? "" : "]") + (next == nil ? "" : ",\"next\":")).utf8
+    next?.write(to: &body)
+    body += "}".utf8
+    return response(body, next: next, state, tag)
   }
 
   private func start(_ query: RecordQuery, _ state: ViewState) -> any ListScan {

@@ -16,7 +16,7 @@ struct RecordSelection: Sendable {
   /// For ``ListKind/newest``: the block at which the last page ended.
   private(set) var lastBlock: UInt64?
   private let filters: [(path: [String], value: Value)]
-  private let search: TextSearch?
+  let search: TextSearch?
 
   init(_ given: Parameters, _ form: RecordForm) throws {
     let (collection, fields) = (form.collection, form.fields)
@@ -33,7 +33,7 @@ struct RecordSelection: Sendable {
         throw error.inside(path)
       }
     }
-    search = try given["search"].map { try TextSearch($0) }
+    do { search = try TextSearch(given["search"] ?? "") } catch { throw Refusal.badRequest("\(error)") }
 
     let limit = Int64(min(try given.number("limit") ?? 0, UInt64(RecordQuery.maximumLimit)))
     var request = JSONObject([("limit", .integer(limit)), ("reverse", .bool(try given.flag("reverse")))])
@@ -110,12 +110,15 @@ struct RecordSelection: Sendable {
     return search == nil && filters.allSatisfy { first.containsExactly($0.path.joined(separator: ".")) }
   }
 
-  func wants(_ record: Value) -> Bool {
-    for (path, wanted) in filters {
+  func wants(_ record: Value) -> Bool { passesFilters(record) && search?.matches(record) != false }
+
+  func passesFilters(_ record: Value) -> Bool {
+    filters.allSatisfy { path, wanted in
       let value = path.reduce(record) { $0[$1] }
       // An optional field does not store what counts as false.
-      guard value == wanted || !value.isTruthy && !wanted.isTruthy else { return false }
+      return value == wanted || !value.isTruthy && !wanted.isTruthy
     }
-    return search?.matches(record) ?? true
   }
+
+  var hasFilters: Bool { !filters.isEmpty }
 }

@@ -80,11 +80,13 @@ package final class StorePrograms: OperationPrograms {
 extension RegistryNode {
   /// Opens the node of a store, with the programs in the store's folder.
   package static func forTool(
-    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule
+    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule,
+    cacheByteCount: Int = DatabaseView.standardCacheByteCount
   ) throws
     -> RegistryNode
   {
     try RegistryNode(
-      store, bootstrap: bootstrap, founding: founding, programs: StorePrograms(of: store), applier: applier)
+      store, bootstrap: bootstrap, founding: founding, programs: StorePrograms(of: store), applier: applier,
+      cacheByteCount: cacheByteCount)
   }
 }

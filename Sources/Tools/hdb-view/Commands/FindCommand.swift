@@ -20,8 +20,9 @@ struct FindCommand: ParsableCommand {
   var terms: [String] = []
 
   func validate() throws {
-    if terms.isEmpty, filter.search == nil, bounds.isEmpty {
-      throw ValidationError("an index, --type, --owner or --drive-key is needed; `hdb-view scan` prints all records")
+    if terms.isEmpty, filter.search == nil, filter.texts == nil, bounds.isEmpty {
+      throw ValidationError(
+        "an index, --type, --owner, --drive-key or --search is needed; `hdb-view scan` prints all records")
     }
   }
 

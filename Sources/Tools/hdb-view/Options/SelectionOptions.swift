@@ -1,5 +1,6 @@
 import ArgumentParser
 import CompactEncoding
+import Database
 import IndexEncoder
 import ToolKit
 
@@ -52,7 +53,7 @@ struct OrderOptions: ParsableArguments {
   }
 }
 
-/// Shortcuts for the registry's indexes: `--type`, `--owner`, `--drive-key`.
+/// Shortcuts for the registry's indexes: `--type`, `--owner`, `--drive-key`; and `--search`, for any database.
 struct RegistryFilter: ParsableArguments {
   @Option(name: .customLong("type"), help: ArgumentHelp("Registry: entries of this type.", valueName: "type"))
   var type: String?
@@ -60,6 +61,11 @@ struct RegistryFilter: ParsableArguments {
   var owner: String?
   @Option(name: .customLong("drive-key"), help: ArgumentHelp("Registry: entries of this drive.", valueName: "key"))
   var driveKey: KeyArgument?
+  @Option(
+    name: .customLong("search"),
+    help: ArgumentHelp("Only records in which all these words occur, whatever their case.", valueName: "words"),
+    transform: { [try TextSearch($0)].compactMap(\.self) })
+  var texts: [TextSearch]?
 
   /// The conditions on the entries' fields. The first one is likely to leave the fewest entries.
   private var conditions: [(field: String, index: String, value: Value)] {
@@ -79,14 +85,15 @@ struct RegistryFilter: ParsableArguments {
   }
 
   /// Whether ``search`` already checks all conditions.
-  var isExact: Bool { conditions.count < 2 }
+  var isExact: Bool { conditions.count < 2 && texts?.first == nil }
 
   /// Whether a record passes all conditions. Texts are equal when their bytes are; a missing text equals "".
   func wants(_ record: Value) -> Bool {
-    conditions.allSatisfy { condition in
-      if let key = condition.value.fixed32 { return record[condition.field].fixed32 == key }
-      return (record[condition.field].string ?? "").utf8.elementsEqual((condition.value.string ?? "").utf8)
-    }
+    texts?.first?.matches(record) != false
+      && conditions.allSatisfy { condition in
+        if let key = condition.value.fixed32 { return record[condition.field].fixed32 == key }
+        return (record[condition.field].string ?? "").utf8.elementsEqual((condition.value.string ?? "").utf8)
+      }
   }
 
   /// The index or collection to search, and the remaining terms. Without a name or a shortcut, it is the only

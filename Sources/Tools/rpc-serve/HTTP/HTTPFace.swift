@@ -19,6 +19,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let feeds: HTTPFeeds
   private let painter: GraphPainter
   private let commands: HTTPCommands
+  private let readers = Readers()
   private var waiting: [NodeCalls.LateCall] = []
 
   init(_ calls: NodeCalls, router: Router, access: Access, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
@@ -64,6 +65,12 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
     case .run(let method, let value):
       commands.run(method, value, for: key(of: exchange.request), isAbandoned: exchange.hasEnded) { [self] in
         take(.answer($0), exchange)
+      }
+    case .work(let work, let otherwise):
+      nonisolated(unsafe) let (exchange, otherwise) = (exchange, otherwise)
+      readers.add { [self, hasEnded = exchange.hasEnded] in
+        let response = hasEnded() ? nil : work()
+        loop.execute { [self] in take(response.map { .answer($0) } ?? otherwise, exchange) }
       }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
     case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }

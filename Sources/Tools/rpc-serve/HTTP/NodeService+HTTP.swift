@@ -17,16 +17,23 @@ struct HTTPSetup {
 
 extension NodeService {
   /// Starts to answer HTTP requests. Call this from the main thread, after the service has started.
-  func listen(_ setup: HTTPSetup, hub: Hub, on loop: TransportLoop, logger: Logger) throws(TransportError) -> HTTPServer
-  {
+  func listen(
+    _ setup: HTTPSetup, hub: Hub, _ reporter: Reporter, on loop: TransportLoop, logger: Logger
+  ) throws(TransportError) -> HTTPServer {
     guard let registry else { preconditionFailure("only a registry answers HTTP requests") }
     let commands = HTTPCommands(service: self, loop: loop)
-    let router = Router(
+    let index = IndexKeeper(registry.host, reporter)
+    var router = Router(
       access: setup.access, observer: self, sharesDrives: registry.host.sharesDrives, commands: commands.methods)
+    router.index = { index.index(at: $0) }
     let face = HTTPFace(registry, router: router, access: setup.access, hub: hub, commands: commands, on: loop)
     loop.execute {
       registry.counts = [:]
-      registry.onTurn = { face.viewMayHaveChanged() }
+      registry.onTurn = {
+        face.viewMayHaveChanged()
+        index.follow()
+      }
+      index.follow()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
       do throws(TransportError) {

@@ -69,7 +69,9 @@ package final class NodeHost: @unchecked Sendable {
     let notes = try stage.map { try StageNotes($0, directory: directory) }
     stageSurvey = notes.map { StageSurvey($0) }
     let orders = stage == nil || stage == .order
-    node = try RegistryNode.forTool(store, applier: program.map { .program($0) } ?? (orders ? .rule : .stage))
+    node = try RegistryNode.forTool(
+      store, applier: program.map { .program($0) } ?? (orders ? .rule : .stage),
+      cacheByteCount: Settings.cacheByteCount())
     // A node must start on a full disk, too.
     if stage == nil || stage == .peers { try? StoredNodeNames.keep(settings.name, of: node) }
     keyPair = try node.serverKeyPair ?? store.keyPair(named: "public-key")

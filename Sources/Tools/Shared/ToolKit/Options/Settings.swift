@@ -11,6 +11,8 @@ public struct Settings: Sendable {
     case store
     /// When a commit counts as done: `full` or `normal`.
     case sync
+    /// The memory that a node may take for the tree of its view.
+    case cache
     /// Servers that `rpc-call` asks, separated by spaces or commas.
     case server
     /// The file with the secret key by which nodes know the user.
@@ -30,6 +32,7 @@ public struct Settings: Sendable {
       case .store: StoreLocation.standardPath
       case .sync: StoreLocation.Sync.full.rawValue
       case .dht: "none"
+      case .cache: "256M"
       case .server, .identity, .timeout, .httpRead, .httpURL: nil
       }
     }
@@ -79,6 +82,16 @@ public struct Settings: Sendable {
     (System.baseFolder("XDG_CACHE_HOME") ?? System.environment("HOME").map { $0 + "/.cache" }).map {
       $0 + "/hypertools"
     }
+  }
+
+  package static func cacheByteCount() throws(ToolError) -> Int {
+    let settings = try Settings()
+    let text = settings.value(.cache) ?? Name.cache.standard ?? ""
+    guard let size = SizeArgument(argument: text), size.bytes >= 1 << 20 else {
+      throw ToolError(
+        .usage, "\(settings.place(of: .cache)): not a size of at least 1M: \(text)", hint: "for example: 256M")
+    }
+    return Int(size.bytes)
   }
 
   /// The timeout in milliseconds: the given one, else the setting, else the default.

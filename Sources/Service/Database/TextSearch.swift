@@ -1,27 +1,42 @@
-import CompactEncoding
-import Registry
+import CMemmem
+package import CompactEncoding
 
 /// Finds records in whose texts and whole numbers every word of a text occurs, whatever its case.
-struct TextSearch: Sendable {
+package struct TextSearch: Sendable {
+  /// Why a text is no search.
+  package struct Excess: Error, CustomStringConvertible { package let description: String }
+
   private let words: [[UInt8]]
 
   /// Each word is looked for in each record.
   private static let maximumWordCount = 32
 
-  init(_ text: String) throws(Refusal) {
-    try RegistryMethod.excess("search", text).map { reason throws(Refusal) in throw .badRequest(reason) }
+  /// Nil for a text without words, which all records match.
+  package init?(_ text: String) throws(Excess) {
+    guard text.utf8.count <= RecordCollection.maximumKeySize else {
+      throw Excess(description: "search has \(text.utf8.count) bytes, more than \(RecordCollection.maximumKeySize)")
+    }
     words = text.split(whereSeparator: \.isWhitespace).map { Self.folded(Array($0.utf8)) }
     guard words.count <= Self.maximumWordCount else {
-      throw .badRequest("search has \(words.count) words, more than \(Self.maximumWordCount)")
+      throw Excess(description: "search has \(words.count) words, more than \(Self.maximumWordCount)")
     }
+    if words.isEmpty { return nil }
   }
 
-  func matches(_ record: Value) -> Bool {
+  package func matches(_ record: Value) -> Bool { occurs(in: Self.text(of: record)[...]) }
+
+  /// What is searched in a record. It ends with a line feed, so no word reaches from one such text into the next.
+  package static func text(of record: Value) -> [UInt8] {
     var all: [UInt8] = []
     all.reserveCapacity(256)
-    Self.add(record, to: &all)
-    let text = Self.folded(all)
-    return words.allSatisfy { Self.contains(text, $0) }
+    add(record, to: &all)
+    return folded(all)
+  }
+
+  package func occurs(in text: ArraySlice<UInt8>) -> Bool {
+    text.withUnsafeBytes { text in
+      words.allSatisfy { $0.count <= text.count && bytes_contain(text.baseAddress, text.count, $0, $0.count) }
+    }
   }
 
   private static func add(_ value: Value, to text: inout [UInt8]) {
@@ -42,17 +57,5 @@ struct TextSearch: Sendable {
     }
     for index in bytes.indices where (0x41...0x5a).contains(bytes[index]) { bytes[index] |= 0x20 }
     return bytes
-  }
-
-  private static func contains(_ text: [UInt8], _ word: [UInt8]) -> Bool {
-    guard let first = word.first, text.count >= word.count else { return word.isEmpty }
-    return text.withUnsafeBufferPointer { text in
-      word.withUnsafeBufferPointer { word in
-        for start in 0...(text.count - word.count) where text[start] == first {
-          if text[start..<start + word.count].elementsEqual(word) { return true }
-        }
-        return false
-      }
-    }
   }
 }

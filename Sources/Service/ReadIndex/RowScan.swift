@@ -1,0 +1,93 @@
+import Database
+import IndexEncoder
+
+/// The rows of one run in a range; with a search, only those that match it.
+private struct Cursor {
+  private let run: Run
+  private let range: KeyRange
+  private let reverse: Bool
+  private let search: TextSearch?
+  private var chunks: Range<Int>
+  private var chunk = Chunk([])
+  private var rows = 0..<0
+
+  init(_ run: Run, _ range: KeyRange, reverse: Bool, _ search: TextSearch?) {
+    (self.run, self.range, self.reverse, self.search) = (run, range, reverse, search)
+    let end = (range.lt ?? range.lte).map(run.chunkCount) ?? run.places.count
+    chunks = min(end, max(0, ((range.gt ?? range.gte).map(run.chunkCount) ?? 0) - 1))..<end
+  }
+
+  mutating func next() throws(Run.Damage) -> Row? {
+    while true {
+      while let row = reverse ? rows.popLast() : rows.popFirst() {
+        if search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
+      }
+      guard let index = reverse ? chunks.popLast() : chunks.popFirst() else { return nil }
+      if let search, try !search.occurs(in: run.text(index)) { continue }
+      chunk = try run.chunk(index)
+      let end = range.lt.map { place(of: $0, isAfter: false) } ?? range.lte.map { place(of: $0, isAfter: true) }
+      let start = range.gt.map { place(of: $0, isAfter: true) } ?? range.gte.map { place(of: $0, isAfter: false) }
+      rows = min(start ?? 0, end ?? chunk.count)..<(end ?? chunk.count)
+    }
+  }
+
+  private func place(of key: [UInt8], isAfter: Bool) -> Int {
+    (0..<chunk.count).firstPlace { compare(chunk.key($0), key[...]) >= (isAfter ? 1 : 0) }
+  }
+}
+
+/// Looks keys up in runs. Keys that follow each other mostly lie in the same chunks.
+struct RowFinder {
+  private let runs: [Run]
+  private var last: [(index: Int, chunk: Chunk)?]
+
+  /// - Parameter runs: the newest first.
+  init(_ runs: [Run]) { (self.runs, last) = (runs, runs.map { _ in nil }) }
+
+  /// The last change of a key in the first `count` runs.
+  mutating func row(_ key: ArraySlice<UInt8>, among count: Int = .max) throws(Run.Damage) -> Row? {
+    let whole = Array(key)
+    for (number, run) in runs.prefix(count).enumerated() {
+      guard case let index = run.chunkCount(upTo: whole) - 1, index >= 0 else { continue }
+      if last[number]?.index != index { last[number] = (index, try run.chunk(index)) }
+      guard let chunk = last[number]?.chunk else { continue }
+      let place = (0..<chunk.count).firstPlace { compare(chunk.key($0), key) >= 0 }
+      if place < chunk.count, compare(chunk.key(place), key) == 0 { return chunk[place] }
+    }
+    return nil
+  }
+}
+
+/// The last change of each key in a range, over several runs.
+struct RowScan {
+  private var cursors: [Cursor]
+  private var heads: [Row?] = []
+  private let reverse: Bool
+  /// With a search, a cursor passes over the change that has ended a match.
+  private var later: RowFinder?
+
+  /// - Parameter runs: the newest first.
+  init(
+    _ runs: [Run], _ range: KeyRange = KeyRange(), reverse: Bool = false, search: TextSearch? = nil
+  ) throws(Run.Damage) {
+    (cursors, self.reverse) = (runs.map { Cursor($0, range, reverse: reverse, search) }, reverse)
+    later = search.map { _ in RowFinder(runs) }
+    for index in cursors.indices { heads.append(try cursors[index].next()) }
+  }
+
+  mutating func next(withDeleted: Bool = false) throws(Run.Damage) -> Row? {
+    while true {
+      var best = -1
+      for index in heads.indices where heads[index] != nil {
+        let order = best < 0 ? 0 : compare(heads[index]?.key ?? [], heads[best]?.key ?? [])
+        if best < 0 || (reverse ? order > 0 : order < 0) {
+          best = index
+        } else if order == 0 {
+          heads[index] = try cursors[index].next()
+        }
+      }
+      guard best >= 0, let row = exchange(&heads[best], with: try cursors[best].next()) else { return nil }
+      if withDeleted || !row.isDeleted, try later?.row(row.key, among: best) == nil { return row }
+    }
+  }
+}

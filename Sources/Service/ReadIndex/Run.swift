@@ -1,0 +1,171 @@
+import ByteCoding
+import Glibc
+import HypercoreCrypto
+import Synchronization
+import SystemPackage
+
+/// The last change of each key in some blocks of the view, in the order of the keys. It never changes. From any thread.
+///
+/// Its file has the ``Chunk``s, then the ``Directory``, the hash of that, and its size in 8 bytes. Nothing waits for the disk:
+/// the hashes show what a crash has left incomplete.
+final class Run: Sendable {
+  struct Damage: Error {}
+
+  /// Which blocks of which view a run stands for, and by which definition its records were read.
+  struct Origin: Equatable {
+    let definition: Fixed32
+    let blocks: Range<UInt64>
+    /// Of the view up to the end of these blocks.
+    let treeHash: Fixed32
+  }
+
+  struct Place {
+    let firstKey: [UInt8]
+    let (offset, byteCount, textCount, count): (Int, Int, Int, Int)
+    let hash: Fixed32
+  }
+
+  private enum Source {
+    case file(FileDescriptor)
+    case memory([Chunk])
+  }
+
+  private static let chunkByteCount = 24 << 10
+  private static let format = "hypertools index 1"
+
+  let origin: Origin
+  let places: [Place]
+  private let source: Source
+  private let damage = Atomic(false)
+
+  var byteCount: Int { places.last.map { $0.offset + $0.byteCount } ?? 0 }
+  var isDamaged: Bool { damage.load(ordering: .relaxed) }
+
+  /// - Parameter file: where to write; the run closes it. Nil for a run in memory.
+  init(_ origin: Origin, in file: FileDescriptor?, rows next: () throws -> Row?) throws {
+    var (places, chunks, rows, size) = ([Place](), [Chunk](), [Row](), 0)
+    func endChunk() throws {
+      guard let first = rows.first, case let chunk = Chunk(rows) else { return }
+      places.append(
+        Place(
+          firstKey: Array(first.key), offset: places.last.map { $0.offset + $0.byteCount } ?? 0,
+          byteCount: chunk.bytes.count, textCount: chunk.textCount, count: chunk.count,
+          hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
+      if let file { try file.writeAll(chunk.bytes) } else { chunks.append(chunk) }
+      rows.removeAll(keepingCapacity: true)
+      size = 0
+    }
+    do {
+      while let row = try next() {
+        rows.append(row)
+        size += row.key.count + row.value.count + row.json.count + row.text.count
+        if size >= Self.chunkByteCount { try endChunk() }
+      }
+      try endChunk()
+      if let file, case let directory = Self.directory(origin, places) {
+        try file.writeAll(
+          directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
+      }
+    } catch {
+      try? file?.close()
+      throw error
+    }
+    (self.origin, self.places, source) = (origin, places, file.map { .file($0) } ?? .memory(chunks))
+  }
+
+  /// Reads and checks all of a file.
+  init(path: String) throws {
+    let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
+    do {
+      let end = Int(try file.seek(offset: 0, from: .end)) - 40
+      let tail = try Self.read(file, at: end, count: 40)
+      let size = Int(clamping: tail.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 32, as: UInt64.self) })
+      let directory = try Self.read(file, at: end - min(size, end + 1), count: size)
+      guard Blake2b.hash(directory).bytes == Array(tail[..<32]) else { throw Damage() }
+      let (origin, places) = try Self.decode(directory)
+      for place in places
+      where try Blake2b.hash(Self.read(file, at: place.offset, count: place.byteCount)) != place.hash {
+        throw Damage()
+      }
+      (self.origin, self.places, source) = (origin, places, .file(file))
+    } catch {
+      try? file.close()
+      throw error
+    }
+  }
+
+  deinit { if case .file(let file) = source { try? file.close() } }
+
+  private static func directory(_ origin: Origin, _ places: [Place]) -> [UInt8] {
+    Writer.bytes { writer in
+      writer.string(format)
+      for hash in [origin.definition, origin.treeHash] { writer.fixed32(hash) }
+      for number in [origin.blocks.lowerBound, UInt64(origin.blocks.count), UInt64(places.count)] {
+        writer.uint(number)
+      }
+      for place in places {
+        writer.buffer(place.firstKey)
+        for number in [place.offset, place.byteCount, place.textCount, place.count] { writer.uint(UInt64(number)) }
+        writer.fixed32(place.hash)
+      }
+    }
+  }
+
+  private static func decode(_ directory: [UInt8]) throws -> (Origin, [Place]) {
+    var reader = Reader(directory.span.bytes)
+    guard try reader.string() == format else { throw Damage() }
+    let (definition, treeHash, start) = (try reader.fixed32(), try reader.fixed32(), try reader.uint())
+    let origin = Origin(definition: definition, blocks: start..<start + (try reader.uint()), treeHash: treeHash)
+    var places: [Place] = []
+    for _ in 0..<(try reader.count(minimumSize: 37)) {
+      places.append(
+        Place(
+          firstKey: try reader.buffer(), offset: Int(try reader.uint()), byteCount: Int(try reader.uint()),
+          textCount: Int(try reader.uint()), count: Int(try reader.uint()), hash: try reader.fixed32()))
+    }
+    return (origin, places)
+  }
+
+  private static func read(_ file: FileDescriptor, at offset: Int, count: Int) throws -> [UInt8] {
+    guard offset >= 0 else { throw Damage() }
+    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+      filled = max(0, pread(file.rawValue, buffer.baseAddress, count, offset))
+    }
+    guard bytes.count == count else { throw Damage() }
+    return bytes
+  }
+
+  // MARK: Reading
+
+  func chunk(_ index: Int) throws(Damage) -> Chunk {
+    switch source {
+    case .memory(let chunks): return chunks[index]
+    case .file(let file):
+      let place = places[index]
+      let bytes = try? Self.read(file, at: place.offset, count: place.byteCount)
+      return try checked(bytes.flatMap { Chunk($0, count: place.count, textCount: place.textCount) })
+    }
+  }
+
+  /// The texts of all rows of a chunk.
+  func text(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
+    let place = places[index]
+    return switch source {
+    case .memory(let chunks): chunks[index].bytes.suffix(place.textCount)
+    case .file(let file):
+      try checked(try? Self.read(file, at: place.offset + place.byteCount - place.textCount, count: place.textCount))[
+        ...]
+    }
+  }
+
+  private func checked<Part>(_ part: Part?) throws(Damage) -> Part {
+    if let part { return part }
+    damage.store(true, ordering: .relaxed)
+    throw Damage()
+  }
+
+  /// How many chunks begin with this key or an earlier one.
+  func chunkCount(upTo key: [UInt8]) -> Int {
+    places.indices.firstPlace { compare(places[$0].firstKey[...], key[...]) > 0 }
+  }
+}

@@ -1,0 +1,92 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Glibc
+import Hypercore
+import Pipelines
+import ReadIndex
+import Registry
+import RegistryNode
+import Synchronization
+import ToolKit
+
+/// Lets a thread keep the index of a node's view, and gives that to lists. No write waits for it. Use it only on the event loop.
+final class IndexKeeper: @unchecked Sendable {
+  /// The signed part of the view.
+  private struct Goal: Equatable {
+    let key: Fixed32
+    let length: UInt64
+    let definition: Definition
+
+    static func == (a: Goal, b: Goal) -> Bool {
+      a.key == b.key && a.length == b.length && a.definition === b.definition
+    }
+  }
+
+  /// The bee of a smaller view answers as soon, and the node needs no thread and no memory for an index.
+  private static let minimumLength: UInt64 = 4_096
+  private static let pauseMicroseconds: UInt32 = 100_000
+  private static let retryMicroseconds = UInt32(TimeScale.scaled(UInt64(5_000))) * 1_000
+
+  private let host: NodeHost
+  private let reporter: Reporter
+  /// What the thread has not taken yet.
+  private let goal = Monitor(Goal?.none)
+  private let stored = Mutex(ReadIndex())
+  private var lastGoal: Goal?
+  private var tip = IndexTip()
+
+  init(_ host: NodeHost, _ reporter: Reporter) { (self.host, self.reporter) = (host, reporter) }
+
+  /// Call it whenever the view may have changed.
+  func follow() {
+    guard let view = try? host.node.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
+      let definition = try? host.node.records.definition(),
+      case let new = Goal(key: view.key, length: min(view.signedLength, view.length), definition: definition),
+      new != lastGoal
+    else { return }
+    // Without a thread, the bee answers.
+    if exchange(&lastGoal, with: new) == nil { try? WorkerThread.detach { [self] in fill() } }
+    goal.change { $0 = new }
+  }
+
+  /// The index of the view at a length; nil when the bee must answer.
+  func index(at length: UInt64) -> ReadIndex? {
+    guard let view = try? host.node.base.view(RegistryView.name) else { return nil }
+    let index = stored.withLock { $0 }
+    if index.isDamaged { goal.change { [lastGoal] in $0 = lastGoal } }
+    return try? tip.complete(index, to: length, of: host.node.records, treeHash: view.treeHash)
+  }
+
+  // MARK: On its thread
+
+  private func fill() {
+    // On Linux this concerns the calling thread alone.
+    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
+    let indexer = Indexer(folder: host.directory + "/index")
+    var (store, hasFailed) = (Corestore?.none, false)
+    while let goal = goal.change(when: { $0 != nil }, { $0.take() }) {
+      do {
+        let open =
+          try store ?? Corestore(directory: host.directory, options: StoreOptions(create: false, isReadOnly: true))
+        store = open
+        let log = try open.get(key: goal.key, isReadOnly: true)
+        defer { log.close() }
+        repeat {
+          stored.withLock { [index = indexer.index] in $0 = index }
+        } while try indexer.step(log, to: goal.length, goal.definition, treeHash: { try log.treeHash(at: $0) })
+        StoreOwner.handOver(host.directory + "/index")
+        hasFailed = false
+        usleep(Self.pauseMicroseconds)
+      } catch {
+        // A new node has the head of the view before its blocks.
+        let isWaiting = error is LogError || error is MerkleError
+        if !isWaiting, !exchange(&hasFailed, with: true) {
+          reporter.problem("the index for reading is behind, so searches are slow: \(error)")
+        }
+        usleep(isWaiting ? 5 * Self.pauseMicroseconds : Self.retryMicroseconds)
+        self.goal.change { $0 = $0 ?? goal }
+      }
+    }
+  }
+}

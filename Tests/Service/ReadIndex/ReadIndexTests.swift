@@ -1,0 +1,184 @@
+import CompactEncoding
+import Corestore
+import Database
+import Glibc
+import HyperDB
+import Hypercore
+import JSON
+import TestSupport
+import Testing
+
+@testable import ReadIndex
+
+/// A view that grows, is reordered and signed, with an indexer that is killed and whose files are damaged.
+private final class World {
+  private static let text = """
+    {"namespace": "shop",
+     "types": [{"name": "item", "fields": [
+       {"name": "shelf", "type": "uint", "required": true}, {"name": "name", "type": "string", "required": true},
+       {"name": "code", "type": "uint", "required": true}, {"name": "colour", "type": "string"},
+       {"name": "notes", "type": "string", "array": true}]}],
+     "collections": [{"name": "item", "schema": "@shop/item", "key": ["shelf", "name"]},
+                     {"name": "offer", "schema": "@shop/item", "key": ["name"]}],
+     "indexes": [{"name": "by-colour", "collection": "@shop/item", "key": ["colour"]},
+                 {"name": "by-code", "collection": "@shop/item", "key": ["code"], "unique": true}]}
+    """
+  private static let words = ["red", "Green", "ÉTÉ", "été", "a\u{0}b", "x\"y", "17", "rare"]
+
+  var random: SeededGenerator
+  let folder = TemporaryDirectory()
+  let definition: Definition
+  let log: Hypercore
+  let view: DatabaseView
+  var indexer: Indexer
+  var tip = IndexTip()
+  private let store: Corestore
+  /// The lengths at which a transaction has ended; the first one is signed.
+  private(set) var ends: [UInt64] = [0]
+  private var code = 0
+
+  init(seed: UInt64) throws {
+    random = SeededGenerator(seed: seed)
+    definition = try Definition(Description(JSON(parsing: Self.text), name: "shop.json"), after: nil)
+    store = try Corestore.inMemory(primaryKey: Fixed32())
+    log = try store.get(name: "view")
+    view = DatabaseView(log, initial: definition)
+    indexer = Indexer(folder: folder.path)
+    restart()
+  }
+
+  private func number(_ end: Int) -> Int { Int.random(in: 0..<end, using: &random) }
+  private func word() -> String { Self.words[number(Self.words.count - (number(20) == 0 ? 0 : 1))] }
+
+  func restart() {
+    indexer = Indexer(folder: folder.path)
+    (indexer.minimumBlockCount, indexer.maximumBatchByteCount) = (5, 40_000)
+  }
+
+  func write() throws {
+    for _ in 0..<number(40) {
+      let (collection, database) = (definition.collections[number(8) / 7], try view.database())
+      code += 1
+      let padding = String(repeating: "-", count: number(60) == 0 ? 150_000 : number(400))
+      let record = try collection.record([
+        "shelf": .integer(Int64(number(4))), "name": .string("n\(number(120))"), "code": .integer(Int64(code)),
+        "colour": number(5) == 0 ? .null : .string(word()), "notes": [.string(word()), .string(padding)],
+      ])
+      try number(5) == 0 ? database.delete(collection.fullName, record) : database.insert(collection.fullName, record)
+      try database.flush()
+      ends.append(log.length)
+    }
+  }
+
+  func sign() { ends.removeFirst(number(ends.count)) }
+
+  func reorder() throws {
+    ends.removeLast(number(ends.count))
+    try log.truncate(to: ends[ends.count - 1])
+  }
+
+  /// As after a forced replacement of the indexers.
+  func leaveTheSignedLine() throws {
+    ends = [0]
+    try log.truncate(to: 0)
+  }
+
+  func index(steps: Int) throws {
+    for _ in 0..<steps where try !indexer.step(log, to: ends[0], definition, treeHash: { try log.treeHash(at: $0) }) {
+      return
+    }
+  }
+
+  /// What a crash or a user leaves of a file.
+  func damage() throws {
+    guard let blocks = indexer.index.runs.randomElement(using: &random)?.origin.blocks else { return }
+    let path = folder.file("\(blocks.lowerBound)-\(blocks.upperBound)")
+    guard var bytes = try? readFile(path) else { return }
+    unlink(path)
+    guard number(3) > 0 else { return }
+    if number(2) == 0 { bytes.removeLast(1 + number(bytes.count)) } else { bytes[number(bytes.count)] ^= 1 }
+    try folder.write("\(blocks.lowerBound)-\(blocks.upperBound)", bytes)
+  }
+
+  /// - Returns: whether the index could answer.
+  func compare() throws -> Bool {
+    let length = ends[number(2) == 0 ? ends.count - 1 : number(ends.count)]
+    guard let index = try tip.complete(indexer.index, to: length, of: view, treeHash: { try log.treeHash(at: $0) })
+    else { return false }
+    let collection = definition.collections[number(8) / 7]
+    var request = JSONObject([
+      ("limit", .integer(Int64([1, 7, 1_000][number(3)]))), ("reverse", .bool(number(2) == 0)),
+    ])
+    var bound: (World) -> JSON = { ["name": .string("n\($0.number(120))")] }
+    switch collection.indexes.isEmpty ? -1 : number(3) {
+    case 0: bound = { $0.number(2) == 0 ? ["shelf": 1] : ["shelf": .integer(Int64($0.number(4))), "name": "n50"] }
+    case 1: (request["index"], bound) = ("by-colour", { ["colour": .string($0.word())] })
+    case 2: (request["index"], bound) = ("by-code", { ["code": .integer(Int64($0.number($0.code + 1)))] })
+    default: break
+    }
+    for names in [["gt", "gte"], ["lt", "lte"]] where number(3) == 0 { request[names[number(2)]] = bound(self) }
+    let query = try RecordQuery(.object(request), of: collection)
+    let search = try TextSearch(["", word(), word() + " " + word().lowercased(), "rare", "nothing"][number(5)])
+    let filter: ((Value) -> Bool)? = number(3) == 0 ? { $0["shelf"].unsigned != 2 } : nil
+    let checkCount = search == nil && number(3) == 0 ? 5 : Int.max
+    let database = try #require(try view.at(length)).database()
+    func isWanted(_ record: Value) -> Bool { filter?(record) != false && search?.matches(record) != false }
+
+    var (scan, work) = (RecordScan(query, maximumCheckCount: checkCount), Int.max)
+    let expected = try #require(try scan.advance(in: database, work: &work, where: isWanted))
+    let page = try index.page(query, of: definition, search: search, maximumCheckCount: checkCount, where: filter)
+    let isSame = try [0x5b] + page.records + [0x5d] == expected.json(for: query)["records"]?.utf8()
+    #expect(isSame && page.last == expected.last, "\(request): \(page.count), not \(expected.records.count)")
+    let counted = try index.page(
+      query, of: definition, search: search, onlyCounts: true, maximumCheckCount: .max, where: filter)
+    let all = try database.find(query.index?.fullName ?? collection.fullName, query.bounds).collect()
+    #expect(counted.count == all.count(where: isWanted) && counted.last == nil, "\(request)")
+    return true
+  }
+}
+
+@Suite struct ReadIndexTests {
+  @Test(arguments: 1...4 as ClosedRange<UInt64>)
+  func answersAreThoseOfTheBee(seed: UInt64) throws {
+    let world = try World(seed: seed)
+    var answeredCount = 0
+    for round in 0..<70 {
+      try world.write()
+      switch Int.random(in: 0..<10, using: &world.random) {
+      case 0, 1: try world.reorder()
+      case 2: world.restart()
+      case 3:
+        try world.damage()
+        if round % 2 == 0 { world.restart() }
+      default: world.sign()
+      }
+      if round == 8 { try world.leaveTheSignedLine() }
+      try world.index(steps: Int.random(in: 0..<8, using: &world.random))
+      for _ in 0..<4 where try world.compare() { answeredCount += 1 }
+    }
+    #expect(answeredCount > 100)
+    try world.index(steps: .max)
+    #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
+  }
+
+  @Test func aFileThatShrinksWhileItIsOpenIsNoticedAndMadeAnew() throws {
+    let world = try World(seed: 1)
+    while world.ends[0] < 300 {
+      try world.write()
+      world.sign()
+    }
+    try world.index(steps: .max)
+    let (index, query) = (world.indexer.index, RecordQuery(world.definition.collections[0]))
+    func count(_ index: ReadIndex) throws -> Int {
+      try index.page(query, of: world.definition, search: nil, onlyCounts: true, maximumCheckCount: .max, where: nil)
+        .count
+    }
+    let before = try count(index)
+    for run in index.runs {
+      truncate(world.folder.file("\(run.origin.blocks.lowerBound)-\(run.origin.blocks.upperBound)"), 9)
+    }
+    #expect(throws: Run.Damage.self) { try count(index) }
+    try world.index(steps: .max)
+    #expect(try count(world.indexer.index) == before && before > 0)
+  }
+}
