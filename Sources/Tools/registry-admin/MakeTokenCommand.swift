@@ -16,7 +16,7 @@ struct MakeTokenCommand: ParsableCommand {
   var right = "write"
 
   @Argument(
-    help: "The file that `rpc-serve --rights` or `--http-tokens` reads; it is made if there is none.",
+    help: "The file that `rpc-serve --rights` reads; it is made if there is none.",
     completion: .file())
   var file: String
 

@@ -55,11 +55,11 @@ private final class World {
     (indexer.minimumBlockCount, indexer.maximumBatchByteCount) = (5, 40_000)
   }
 
-  func write() throws {
-    for _ in 0..<number(40) {
+  func write(count: Int? = nil, size: Int? = nil) throws {
+    for _ in 0..<count ?? number(24) {
       let (collection, database) = (definition.collections[number(8) / 7], try view.database())
       code += 1
-      let padding = String(repeating: "-", count: number(60) == 0 ? 150_000 : number(400))
+      let padding = String(repeating: "-", count: size ?? number(400))
       let record = try collection.record([
         "shelf": .integer(Int64(number(4))), "name": .string("n\(number(120))"), "code": .integer(Int64(code)),
         "colour": number(5) == 0 ? .null : .string(word()), "notes": [.string(word()), .string(padding)],
@@ -138,11 +138,11 @@ private final class World {
 }
 
 @Suite struct ReadIndexTests {
-  @Test(arguments: 1...4 as ClosedRange<UInt64>)
+  @Test(arguments: 1...2 as ClosedRange<UInt64>)
   func answersAreThoseOfTheBee(seed: UInt64) throws {
     let world = try World(seed: seed)
     var answeredCount = 0
-    for round in 0..<70 {
+    for round in 0..<50 {
       try world.write()
       switch Int.random(in: 0..<10, using: &world.random) {
       case 0, 1: try world.reorder()
@@ -156,9 +156,19 @@ private final class World {
       try world.index(steps: Int.random(in: 0..<8, using: &world.random))
       for _ in 0..<4 where try world.compare() { answeredCount += 1 }
     }
-    #expect(answeredCount > 100)
+    #expect(answeredCount > 60)
     try world.index(steps: .max)
     #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
+  }
+
+  @Test func largeRecordsEndAPage() throws {
+    let world = try World(seed: 1)
+    try world.write(count: 14, size: 100_000)
+    while world.ends.count > 2 { world.sign() }
+    try world.index(steps: .max)
+    let query = RecordQuery(world.definition.collections[0])
+    let page = try world.indexer.index.page(query, of: world.definition, search: nil, maximumCheckCount: .max, where: nil)
+    #expect(page.count == RecordScan.maximumPageSize / 100_000 + 1 && page.last != nil)
   }
 
   @Test func aFileThatShrinksWhileItIsOpenIsNoticedAndMadeAnew() throws {

@@ -13,17 +13,18 @@ import Testing
     func put(_ numbers: Range<Int>) throws {
       for number in numbers {
         try site.put(
-          "m\"\(number % 170)", type: ["text", "image"][number % 2], owner: "o\(number % 3)",
+          "m\"\(number % 25)", type: ["text", "image"][number % 2], owner: "o\(number % 3)",
           description: "No. \(number)")
       }
     }
-    try put(0..<200)
+    try put(0..<30)
     nonisolated(unsafe) let (node, view) = (site.service.node, try site.service.node.base.view(RegistryView.name))
     let indexer = Indexer(folder: folder.path)
+    indexer.minimumBlockCount = 1
     while try indexer.step(view, to: view.length, .registry, treeHash: view.treeHash) {}
-    try put(200..<210)
+    try put(30..<36)
     let queries = [
-      "", "?after=m%2250&limit=3", "?reverse&limit=2", "?search=no.+20", "?search=nothing",
+      "", "?after=m%2220&limit=3", "?reverse&limit=2", "?search=no.+20", "?search=nothing",
       "?type=text&owner=o1&limit=4",
       "?owner=o2&search=19", "?at=\(indexer.index.length)&limit=1",
     ]

@@ -81,7 +81,7 @@ extension CallFailure {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
         settings.hasKeptIdentity
-          ? "this caller's key is \(key); the server's --rights or --allow-write must name it"
+          ? "this caller's key is \(key); the server must allow it, as `rpc-serve --rights` does"
           : "this caller's key is \(key), and a new one each time; \(Identity.hint)"
       ]
     }
