@@ -10,6 +10,7 @@ package struct Dials {
   private var peers: [DialledPeer] = []
   /// The logs whose peers are searched for again while a peer is missed.
   let searched: [Fixed32]
+  private var firstDial: UInt64?
   private var firstConnection: UInt64?
   private(set) var lastError: TransportError?
 
@@ -24,10 +25,12 @@ package struct Dials {
     case nothing
 
     /// How long to wait for a peer that the user did not name.
-    var patienceMilliseconds: UInt64 {
+    ///
+    /// - Parameter connecting: how long the first connection took. Where that peer is far away, others may be, too.
+    func patienceMilliseconds(connecting: UInt64) -> UInt64 {
       switch self {
       case .blocks: .max
-      case .newerHead: 1_000
+      case .newerHead: max(1_000, 2 * connecting)
       case .nothing: 0
       }
     }
@@ -62,7 +65,7 @@ package struct Dials {
     var due: [PeerAddress] = []
     for index in peers.indices {
       guard case .due(let time) = peers[index].state, time <= now else { continue }
-      peers[index].state = .dialling
+      (peers[index].state, firstDial) = (.dialling, firstDial ?? now)
       due.append(peers[index].address)
     }
     return due
@@ -119,7 +122,8 @@ package struct Dials {
     let pending = pending
     guard !pending.isEmpty else { return false }
     guard let firstConnection, !pending.contains(where: \.isNamed) else { return true }
-    return now - min(now, firstConnection) < need().patienceMilliseconds
+    let connecting = firstConnection - min(firstConnection, firstDial ?? .max)
+    return now - min(now, firstConnection) < need().patienceMilliseconds(connecting: connecting)
   }
 
   /// Whether a connected peer gets only a moment to answer, once others have.
