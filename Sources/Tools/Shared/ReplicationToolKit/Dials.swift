@@ -10,8 +10,9 @@ package struct Dials {
   private var peers: [DialledPeer] = []
   /// The logs whose peers are searched for again while a peer is missed.
   let searched: [Fixed32]
-  private var firstDial: UInt64?
   private var firstConnection: UInt64?
+  /// Of the last attempt before that.
+  private var dialTime: UInt64 = 0
   private(set) var lastError: TransportError?
 
   /// Anybody can announce any number of keys.
@@ -23,16 +24,14 @@ package struct Dials {
     /// A peer has sent all that it has, but another one may have a longer log.
     case newerHead
     case nothing
+  }
 
-    /// How long to wait for a peer that the user did not name.
-    ///
-    /// - Parameter connecting: how long the first connection took. Where that peer is far away, others may be, too.
-    func patienceMilliseconds(connecting: UInt64) -> UInt64 {
-      switch self {
-      case .blocks: .max
-      case .newerHead: max(1_000, 2 * connecting)
-      case .nothing: 0
-      }
+  /// How long to wait for a peer that the user did not name. Where the first one was far away, others may be, too.
+  func patienceMilliseconds(for need: Need) -> UInt64 {
+    switch need {
+    case .blocks: .max
+    case .newerHead: max(1_000, 2 * (max(firstConnection ?? 0, dialTime) - dialTime))
+    case .nothing: 0
     }
   }
 
@@ -65,7 +64,8 @@ package struct Dials {
     var due: [PeerAddress] = []
     for index in peers.indices {
       guard case .due(let time) = peers[index].state, time <= now else { continue }
-      (peers[index].state, firstDial) = (.dialling, firstDial ?? now)
+      peers[index].state = .dialling
+      if firstConnection == nil { dialTime = now }
       due.append(peers[index].address)
     }
     return due
@@ -122,8 +122,7 @@ package struct Dials {
     let pending = pending
     guard !pending.isEmpty else { return false }
     guard let firstConnection, !pending.contains(where: \.isNamed) else { return true }
-    let connecting = firstConnection - min(firstConnection, firstDial ?? .max)
-    return now - min(now, firstConnection) < need().patienceMilliseconds(connecting: connecting)
+    return now - min(now, firstConnection) < patienceMilliseconds(for: need())
   }
 
   /// Whether a connected peer gets only a moment to answer, once others have.

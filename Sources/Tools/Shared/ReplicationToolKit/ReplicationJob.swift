@@ -317,7 +317,8 @@ package final class ReplicationJob: @unchecked Sendable {
   private func givesUp(on stream: ReplicationStream, at now: UInt64) -> Bool {
     guard replicator.streams.contains(where: { !$0.isAwaitingPeers }) else { return false }
     guard dials.isOptional(stream.remotePublicKey) else { return isDownload && isTimeOver(at: now) }
-    return !isAsking || isTimeOver(at: now) || now - min(now, progress.lastChange) >= need.patienceMilliseconds
+    return !isAsking || isTimeOver(at: now)
+      || now - min(now, progress.lastChange) >= dials.patienceMilliseconds(for: need)
   }
 
   /// Records the lengths of the peers' logs while they are connected.
