@@ -6,7 +6,7 @@ package struct TextSearch: Sendable {
   /// Why a text is no search.
   package struct Excess: Error, CustomStringConvertible { package let description: String }
 
-  private let words: [[UInt8]]
+  package let words: [[UInt8]]
 
   /// Each word is looked for in each record.
   private static let maximumWordCount = 32

@@ -7,12 +7,14 @@ private struct Cursor {
   private let range: KeyRange
   private let reverse: Bool
   private let search: TextSearch?
+  private let needed: [Int]
   private var chunks: Range<Int>
   private var chunk = Chunk([])
   private var rows = 0..<0
 
   init(_ run: Run, _ range: KeyRange, reverse: Bool, _ search: TextSearch?) {
     (self.run, self.range, self.reverse, self.search) = (run, range, reverse, search)
+    needed = search.map(Trigrams.needed) ?? []
     let end = (range.lt ?? range.lte).map(run.chunkCount) ?? run.places.count
     chunks = min(end, max(0, ((range.gt ?? range.gte).map(run.chunkCount) ?? 0) - 1))..<end
   }
@@ -23,7 +25,9 @@ private struct Cursor {
         if search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
       }
       guard let index = reverse ? chunks.popLast() : chunks.popFirst() else { return nil }
-      if let search, try !search.occurs(in: run.text(index)) { continue }
+      if let search {
+        guard run.places[index].trigrams.has(needed), try search.occurs(in: run.text(index)) else { continue }
+      }
       chunk = try run.chunk(index)
       let end = range.lt.map { place(of: $0, isAfter: false) } ?? range.lte.map { place(of: $0, isAfter: true) }
       let start = range.gt.map { place(of: $0, isAfter: true) } ?? range.gte.map { place(of: $0, isAfter: false) }

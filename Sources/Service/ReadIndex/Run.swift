@@ -6,7 +6,7 @@ import SystemPackage
 
 /// The last change of each key in some blocks of the view, in the order of the keys. It never changes. From any thread.
 ///
-/// Its file has the ``Chunk``s, then the ``Directory``, the hash of that, and its size in 8 bytes. Nothing waits for the disk:
+/// Its file has the ``Chunk``s, then its origin and their places, the hash of these, and their size in 8 bytes. Nothing waits for the disk:
 /// the hashes show what a crash has left incomplete.
 final class Run: Sendable {
   struct Damage: Error {}
@@ -22,6 +22,7 @@ final class Run: Sendable {
   struct Place {
     let firstKey: [UInt8]
     let (offset, byteCount, textCount, count): (Int, Int, Int, Int)
+    let trigrams: Trigrams
     let hash: Fixed32
   }
 
@@ -50,6 +51,7 @@ final class Run: Sendable {
         Place(
           firstKey: Array(first.key), offset: places.last.map { $0.offset + $0.byteCount } ?? 0,
           byteCount: chunk.bytes.count, textCount: chunk.textCount, count: chunk.count,
+          trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount)),
           hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
       if let file { try file.writeAll(chunk.bytes) } else { chunks.append(chunk) }
       rows.removeAll(keepingCapacity: true)
@@ -106,6 +108,7 @@ final class Run: Sendable {
       for place in places {
         writer.buffer(place.firstKey)
         for number in [place.offset, place.byteCount, place.textCount, place.count] { writer.uint(UInt64(number)) }
+        writer.buffer(place.trigrams.bits)
         writer.fixed32(place.hash)
       }
     }
@@ -121,7 +124,8 @@ final class Run: Sendable {
       places.append(
         Place(
           firstKey: try reader.buffer(), offset: Int(try reader.uint()), byteCount: Int(try reader.uint()),
-          textCount: Int(try reader.uint()), count: Int(try reader.uint()), hash: try reader.fixed32()))
+          textCount: Int(try reader.uint()), count: Int(try reader.uint()),
+          trigrams: Trigrams(bits: try reader.buffer()), hash: try reader.fixed32()))
     }
     return (origin, places)
   }

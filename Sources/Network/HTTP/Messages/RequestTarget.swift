@@ -47,7 +47,13 @@ public struct RequestTarget: Sendable, Equatable {
   ///
   /// - Parameter isForm: whether a plus sign stands for a space, as in a query.
   public static func decode(_ text: some Collection<UInt8>, isForm: Bool = false) throws(Failure) -> String {
+    try decode(bytes: Array(text), isForm: isForm)
+  }
+
+  /// Other modules would call the generic form, which is slow for each byte.
+  private static func decode(bytes text: [UInt8], isForm: Bool) throws(Failure) -> String {
     var bytes: [UInt8] = []
+    bytes.reserveCapacity(text.count)
     var iterator = text.makeIterator()
     while let byte = iterator.next() {
       switch byte {

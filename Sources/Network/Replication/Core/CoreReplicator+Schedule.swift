@@ -16,7 +16,7 @@ extension CoreReplicator {
       try scheduleSeeks(peer)
     }
     try scheduleGets()
-    for peer in peers where peer.canBeAsked { try peer.askForWanted() }
+    for peer in peers where peer.canBeAsked && now >= rightOfWay.end { try peer.askForWanted() }
     try hotswap()
     try scheduleEarlier()
   }
@@ -124,6 +124,7 @@ extension CoreReplicator {
         if index < state.length, peer.have.contains(index) {
           guard peer.requests.blockCount < settings.maximumRequestsInFlight else { continue }
           isSent = try peer.ask(for: index, priority: 1)
+          if isSent { rightOfWay.claim(at: now, for: settings.yieldMilliseconds) }
         } else if index < max(peer.remote.length, state.length), !peer.have.contains(index) {
           peer.want(index..<index + 1)
         }

@@ -43,6 +43,7 @@ extension CoreReplicator {
     if let storeFailure { earliest = min(earliest, storeFailure.retry) }
     if let time = frozen.nextDeadline { earliest = min(earliest, time) }
     if let gatheringEnd { earliest = min(earliest, gatheringEnd) }
+    if rightOfWay.end > now { earliest = min(earliest, rightOfWay.end) }
     if let time = foreign.time { earliest = min(earliest, time) }
     if let hotswapDeadline { earliest = min(earliest, hotswapDeadline) }
     if let stalled, stalled + settings.hotswapMilliseconds > now {

@@ -61,6 +61,7 @@ public final class CoreReplicator {
   // Requests.
 
   var asks = Asks()
+  var rightOfWay = RightOfWay()
   /// Blocks that were requested from peers and are not stored yet.
   var inFlight = Bitfield(pageLimit: .max)
   /// For blocks requested from several peers: the number of additional requests.

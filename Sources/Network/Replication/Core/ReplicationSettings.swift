@@ -26,6 +26,8 @@ public struct ReplicationSettings: Sendable {
   public var turnMilliseconds: UInt64 = 10
   /// How long large blocks may wait for those that follow them, with which they are hashed and stored faster.
   package var gatheringMilliseconds: UInt64 = 0
+  /// How long the download policy waits for the next block that a reader asks for; see ``RightOfWay``.
+  package var yieldMilliseconds: UInt64 = 0
   /// Whether to follow a fork that is higher than ours.
   public var followsForks = true
   /// Whether to accept blocks that were not requested.

@@ -40,8 +40,10 @@ extension RegistryNode {
   /// What is kept beside the founder's log, where a node that is restored from a backup finds it, too.
   func kept<Value: CompactDecodable>(_ name: String) throws -> Value? {
     let logs = store.namespace(Self.namespace)
-    guard try logs.has(key: base.key) else { return nil }
-    return try logs.get(key: base.key, isReadOnly: true).userData(name).map { try Value(decoding: $0) }
+    let bytes = try store.read {
+      try logs.has(key: base.key) ? logs.get(key: base.key, isReadOnly: true).userData(name) : nil
+    }
+    return try bytes.map { try Value(decoding: $0) }
   }
 
   func keep(_ value: some CompactEncodable, as name: String) throws {
