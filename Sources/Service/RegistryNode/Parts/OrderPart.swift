@@ -139,11 +139,7 @@ final class OrderPart {
     if seen.isIndexer != before.isIndexer { onEvent(seen.isIndexer ? .becameIndexer : .ceasedToBeIndexer) }
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
-    let cores = base.wantedCores
-    let blocks = base.missingBlocks.flatMap { view, blocks -> [FetchedBlock] in
-      guard let key = cores.first(where: { $0.role == .view(view) })?.key else { return [] }
-      return blocks.map { FetchedBlock(core: key, index: $0) }
-    }
-    return Needs(cores: cores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount)
+    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) }
+    return Needs(cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount)
   }
 }
