@@ -74,7 +74,7 @@ public final class View: AppendableLog {
   private func storedBlock(at index: UInt64) throws -> [UInt8] {
     if index < kept {
       do { return try storage.block(at: index) } catch LogError.blockNotAvailable(let index, let length) {
-        if unread.count < Self.maximumUnread { unread.insert(index) }
+        if isWorking || unread.count < Self.maximumUnread { unread.insert(index) }
         if isWorking { needed.insert(index) }
         throw LogError.blockNotAvailable(index: index, length: length)
       }
