@@ -56,7 +56,7 @@ private final class World {
   }
 
   func write(count: Int? = nil, size: Int? = nil) throws {
-    for _ in 0..<count ?? number(24) {
+    for _ in 0..<(count ?? number(24)) {
       let (collection, database) = (definition.collections[number(8) / 7], try view.database())
       code += 1
       let padding = String(repeating: "-", count: size ?? number(400))
