@@ -167,7 +167,8 @@ private final class World {
     while world.ends.count > 2 { world.sign() }
     try world.index(steps: .max)
     let query = RecordQuery(world.definition.collections[0])
-    let page = try world.indexer.index.page(query, of: world.definition, search: nil, maximumCheckCount: .max, where: nil)
+    let page = try world.indexer.index.page(
+      query, of: world.definition, search: nil, maximumCheckCount: .max, where: nil)
     #expect(page.count == RecordScan.maximumPageSize / 100_000 + 1 && page.last != nil)
   }
 

@@ -48,7 +48,8 @@ final class ClusterNode {
   func start(peers: [ClusterNode] = [], options: [String] = []) throws {
     // The tests say who reaches whom.
     let arguments =
-      ["--listen", port.address, "--advertise", "none", "--ack-interval", "10ms"] + peers.flatMap { ["--peer", $0.name] } + options
+      ["--listen", port.address, "--advertise", "none", "--ack-interval", "10ms"]
+      + peers.flatMap { ["--peer", $0.name] } + options
     let server = try Server(store, running: store.command("rpc-serve", arguments, environment: environment))
     self.server = server
     serverKey = server.key
