@@ -141,7 +141,7 @@ final class CallRunner {
   private var sender: CallSender {
     CallSender(
       method: kind.method, attemptMilliseconds: settings.attemptMilliseconds, asksForStatus: waitsUntilSigned,
-      mailbox: mailbox)
+      mailbox: mailbox, loop: loop)
   }
 
   private func admit(_ now: UInt64) {

@@ -7,6 +7,7 @@ struct CallSender: Sendable {
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
   let mailbox: Mailbox<CallEvent>
+  let loop: TransportLoop
 
   func send(_ batch: CallWindow.Batch, on client: RPCClient, _ connection: Int) {
     let (numbers, now) = (batch.numbers, monotonicMilliseconds())
@@ -15,7 +16,7 @@ struct CallSender: Sendable {
     // A call that has only one attempt gets all of the time.
     let limit = batch.isRepeatable ? min(attemptMilliseconds, rest) : rest
     client.call(method, batch: batch.bodies, timeoutMilliseconds: limit) { index, result in
-      mailbox.post(.finished(numbers[index], connection: connection, result))
+      mailbox.post(.finished(numbers[index], connection: connection, result), from: loop)
     }
     // Right behind the writes, so that a node that is stopping answers both.
     if asksForStatus { ask(.status, on: client, connection) }

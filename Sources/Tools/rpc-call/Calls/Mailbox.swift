@@ -1,4 +1,5 @@
 import Glibc
+import Transport
 
 /// Passes events from other threads to the main thread.
 ///
@@ -35,11 +36,15 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     mutex.deallocate()
   }
 
-  func post(_ event: Event) {
+  /// - Parameter loop: the event loop that calls this. The main thread then wakes when the loop has read all that has arrived, not
+  ///   for each event.
+  func post(_ event: Event, from loop: TransportLoop? = nil) {
     pthread_mutex_lock(mutex)
     events.append(event)
-    if isWaiting { pthread_cond_signal(arrival) }
+    let wakes = exchange(&isWaiting, with: false)
     pthread_mutex_unlock(mutex)
+    guard wakes else { return }
+    if let loop { loop.execute { [self] in pthread_cond_signal(arrival) } } else { pthread_cond_signal(arrival) }
   }
 
   /// Posts an event as soon as there is room for its weight.
@@ -47,9 +52,8 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     pthread_mutex_lock(mutex)
     while weight > 0, weight + added > limit { pthread_cond_wait(room, mutex) }
     weight += added
-    events.append(event)
-    if isWaiting { pthread_cond_signal(arrival) }
     pthread_mutex_unlock(mutex)
+    post(event)
   }
 
   /// Makes room after the main thread has processed events of this weight.
@@ -61,7 +65,9 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     pthread_mutex_unlock(mutex)
   }
 
-  /// Takes all events. If there are none, waits for one until `time`, in milliseconds of ``monotonicMilliseconds()``.
+  /// Takes the first events. If there are none, waits for one until `time`, in milliseconds of ``monotonicMilliseconds()``.
+  ///
+  /// With all replies at once, the server would have nothing to do until the last one is printed.
   func take(until time: UInt64) -> [Event] {
     pthread_mutex_lock(mutex)
     defer { pthread_mutex_unlock(mutex) }
@@ -69,8 +75,8 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
     isWaiting = true
     while events.isEmpty, pthread_cond_timedwait(arrival, mutex, &limit) == 0 {}
     isWaiting = false
-    let taken = events
-    events = []
+    let taken = Array(events.prefix(64))
+    events.removeFirst(taken.count)
     return taken
   }
 }
