@@ -12,12 +12,14 @@ extension SQLiteStorage {
     let stored = try storedNodes(of: changes, in: area)
     var first = 0
     var next = 0
+    var packed: [UInt8] = []
     while first < changes.count {
       let entry = changes[first].entry
       var end = first
       while end < changes.count && changes[end].entry == entry { end += 1 }
       while next < stored.count && stored[next].entry < entry { next += 1 }
-      var packed = next < stored.count && stored[next].entry == entry ? stored[next].nodes : []
+      packed.removeAll(keepingCapacity: true)
+      if next < stored.count, stored[next].entry == entry { packed += stored[next].nodes }
       var block: StoredBlock?
       var isChanged = false
       for change in changes[first..<end] {

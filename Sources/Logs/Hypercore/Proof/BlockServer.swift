@@ -10,6 +10,23 @@ public struct BlockServer {
   /// The block at `index` in its stored form, or nil.
   public func block(_ index: UInt64) throws -> [UInt8]? { try state.block(at: index) }
 
+  /// The first blocks of a range, until they have `byteCount` bytes, with their proof under the tree of `length` blocks. Nil if
+  /// a block or a node is missing.
+  package func section(_ range: Range<UInt64>, length: UInt64, byteCount: Int) throws -> Section? {
+    var (blocks, size) = ([ArraySlice<UInt8>](), 0)
+    for index in range where size < byteCount {
+      guard let block = try block(index) else { return nil }
+      blocks.append(block[...])
+      size += block.count
+    }
+    do {
+      let proof = try RangeProof.nodes(of: range.prefix(blocks.count), length: length, from: state)
+      return Section(first: range.lowerBound, blocks: blocks, proof: proof)
+    } catch MerkleError.missingNode {
+      return nil
+    }
+  }
+
   /// Appends the siblings on the path up from a block to `nodes`, starting with the sibling of its leaf.
   ///
   /// - Throws: ``MerkleError/nodesOutOfBounds`` when the path leads out of the log, ``MerkleError/missingNode(_:)``.

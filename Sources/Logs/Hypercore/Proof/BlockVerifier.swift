@@ -105,6 +105,25 @@ public final class BlockVerifier {
     return .proven
   }
 
+  /// Checks a section against the tree of the first `length` blocks, and stores it.
+  ///
+  /// - Returns: false if the log is no longer that long, or has nodes of another history there. The proofs of single blocks then
+  ///   show the conflict.
+  /// - Throws: ``MerkleError`` when the proof is invalid, or an error of the storage.
+  package func store(_ section: Section, length: UInt64) throws -> Bool {
+    let (state, range) = (try log.mainState, section.range)
+    guard length <= tree.length else { return false }
+    let computed = try RangeProof.check(
+      section.blocks, from: section.first, with: section.proof, in: state.tree(at: length))
+    try store()
+    let (nodes, stored) = (computed + section.proof, Set(try state.storage.nodeIndexes(range, in: state.id)))
+    for node in nodes where !range.contains(FlatTree.rightSpan(node.index) / 2) || stored.contains(node.index) {
+      guard try state.node(at: node.index) ?? node == node else { return false }
+    }
+    try log.store(zip(range, section.blocks).map { StoredBlock(index: $0, bytes: $1) }, nodes: nodes)
+    return true
+  }
+
   /// Stores the blocks proven since the last call.
   public func store() throws {
     guard !newBlocks.isEmpty else { return }

@@ -89,6 +89,11 @@ extension CorePeer {
       let open =
         ~(try replicator.local.word(word)) & ~replicator.inFlight.word(word) & Bitfield.mask(of: range, word: word)
       var candidates = open & have.word(word)
+      if candidates == .max, let end = try Sections.ask(self, from: word << 6, before: range.upperBound) {
+        guard end > word << 6 else { return end }
+        word = end >> 6
+        continue
+      }
       if open != candidates { wantMissing(word << 6..<min((word + 1) << 6, range.upperBound)) }
       while candidates != 0 {
         let index = word << 6 + UInt64(candidates.trailingZeroBitCount)
@@ -164,7 +169,7 @@ extension CorePeer {
     let fork = replicator.state.fork
     return requests.cancel { entry in
       let isReorg = entry.kind == .reorg || entry.kind == .reorgHash
-      return (entry.fork != fork || entry.target >= cut) && (!isReorg || entry.fork <= fork)
+      return (entry.fork != fork || entry.target >= cut || entry.end > cut) && (!isReorg || entry.fork <= fork)
     }.map(\.entry)
   }
 }

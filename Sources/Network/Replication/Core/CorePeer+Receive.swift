@@ -34,7 +34,9 @@ extension CorePeer {
     case .unwant: remoteWants.remove(try WantMessage(from: &reader))
     case .bitfield: receive(try BitfieldMessage(from: &reader))
     case .range: receive(try RangeMessage(from: &reader))
-    case .extension: receive(try ExtensionMessage(from: &reader))
+    case .extension: 
+      let name = try reader.string()
+      try receiveExtension(name, payload.dropFirst(reader.position))
     }
   }
 
@@ -90,9 +92,10 @@ extension CorePeer {
     have.advance()
   }
 
-  private func receive(_ message: ExtensionMessage) {
-    if !message.name.isEmpty { lastExtensionReceived = message.name }
-    replicator.extensions[lastExtensionReceived]?(self, message.payload)
+  private func receiveExtension(_ name: String, _ payload: ArraySlice<UInt8>) throws {
+    if !name.isEmpty { lastExtensionReceived = name }
+    if lastExtensionReceived == SectionMessage.name { return try Sections.receive(payload, from: self) }
+    replicator.extensions[lastExtensionReceived]?(self, Array(payload))
   }
 
   // MARK: Requests of the peer
@@ -205,7 +208,7 @@ extension CorePeer {
     replicator.gather(proof, entry, from: self)
   }
 
-  private func receiveMismatch(_ id: UInt64, _ entry: RequestTable.Entry) {
+  func receiveMismatch(_ id: UInt64, _ entry: RequestTable.Entry) {
     requests.remove(id)
     replicator.released(entry, by: self, isRefusal: true)
     if pause == nil { pause = .invalidData("an answer does not fit its request") }

@@ -10,10 +10,11 @@ extension CorePeer {
 
   /// Answers waiting requests while the carrier accepts output. Call it inside a read transaction.
   func serve() throws {
-    guard !queue.isEmpty else { return }
+    guard hasRequests else { return }
     let server = try BlockServer(replicator.log)
     while isActive, takesOutput, let want = queue.nextWant() { try answer(want) }
     while isActive, takesOutput, let request = queue.next() { try answer(request, server) }
+    try Sections.serve(self, server)
   }
 
   // MARK: Requests
@@ -64,7 +65,7 @@ extension CorePeer {
     countUpload(value.count)
   }
 
-  private func countUpload(_ byteCount: Int) {
+  func countUpload(_ byteCount: Int) {
     traffic.sent(byteCount)
     replicator.countUpload(byteCount)
   }

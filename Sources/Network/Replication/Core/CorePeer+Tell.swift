@@ -105,10 +105,13 @@ extension CorePeer {
 
   // MARK: Unrequested messages
 
-  func sendExtension(_ name: String, _ payload: [UInt8]) {
+  func sendExtension(_ name: String, payload: (inout Writer) -> Void) {
     let isSame = lastExtensionSent.isExactly(name)
     lastExtensionSent = name
-    send(.extension, ExtensionMessage(name: isSame ? "" : name, payload: payload))
+    try? carrier.mux.send(type: MessageType.extension.rawValue, on: channel) { writer in
+      writer.string(isSame ? "" : name)
+      payload(&writer)
+    }
     carrier.setNeedsFlush()
   }
 

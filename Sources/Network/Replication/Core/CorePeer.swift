@@ -91,6 +91,7 @@ public final class CorePeer {
   /// Buffer for the siblings of a block that is being sent.
   var servedNodes: [TreeNode] = []
 
+  var sections = Sections()
   var traffic = LogTraffic()
   var hasSentFalseHead = false
 
@@ -106,6 +107,8 @@ public final class CorePeer {
 
   /// Whether the channel is open on both sides.
   var isActive: Bool { isOpen && !isClosed }
+
+  var hasRequests: Bool { !queue.isEmpty || sections.hasRequests }
 
   /// Whether the peer still announces a block that it could not prove under our head.
   var isUnproving: Bool { unproven.map { have.contains($0.index) } ?? false }
@@ -144,7 +147,7 @@ public final class CorePeer {
   /// When to call ``expire(at:)`` next.
   public var nextDeadline: UInt64? {
     // Waiting requests are answered in portions, so that the carrier can write in between.
-    if !queue.isEmpty && replicator.storeFailure == nil && takesOutput { return replicator.now }
+    if hasRequests && replicator.storeFailure == nil && takesOutput { return replicator.now }
     let penalty = penalties.isEmpty ? nil : penalties.lazy.map(\.time).min()
     guard let lateNews, isActive else { return penalty }
     return min(lateNews, penalty ?? lateNews)

@@ -13,7 +13,7 @@ extension CoreReplicator {
   ///
   /// - Parameter stored: blocks that this replicator has stored since the last call, in ascending order; nil if the
   ///   changes were made elsewhere.
-  func absorb(_ new: LogCondition, stored: [UInt64]? = nil) throws {
+  func absorb(_ new: LogCondition, stored: [Range<UInt64>]? = nil) throws {
     guard new.version != state.version else { return }
     let old = state
     guard old.version != nil else {
@@ -40,7 +40,7 @@ extension CoreReplicator {
     try announceChanges(to: new, stored: nil)
   }
 
-  private func announceChanges(to new: LogCondition, stored: [UInt64]?) throws {
+  private func announceChanges(to new: LogCondition, stored: [Range<UInt64>]?) throws {
     let old = state
     var drops: [Change] = []
     let isCut = new.fork != old.fork || new.length < old.length
@@ -65,11 +65,13 @@ extension CoreReplicator {
     if stored == nil { local.forgetPages() }
     var gains: [Change] = []
     if let stored {
-      for index in stored {
-        local.insert(index)
-        foreign.insert(index)
+      for range in stored where range.upperBound > local.contiguous || !foreign.words.isEmpty {
+        for index in range {
+          local.insert(index)
+          foreign.insert(index)
+        }
       }
-      gains = Self.ranges(of: stored).map { Change(range: $0) }
+      gains = stored.map { Change(range: $0) }
     } else {
       if new.contiguousLength < before && clears.isEmpty {
         drops += try missing(in: new.contiguousLength..<before).map { Change(range: $0, isDrop: true) }
@@ -113,7 +115,7 @@ extension CoreReplicator {
       }
       word += 1
     }
-    return Self.ranges(of: indexes.sorted()).map { Change(range: $0) }
+    return Self.ranges(of: indexes).map { Change(range: $0) }
   }
 
   /// Blocks that were cleared since `words` was read, except those already announced.
@@ -152,13 +154,16 @@ extension CoreReplicator {
     }
   }
 
-  static func ranges(of indexes: [UInt64]) -> [Range<UInt64>] {
+  static func ranges(of indexes: [UInt64]) -> [Range<UInt64>] { joined(indexes.map { $0..<$0 + 1 }) }
+
+  /// Sorts ranges, and makes one of those that touch.
+  static func joined(_ parts: [Range<UInt64>]) -> [Range<UInt64>] {
     var ranges: [Range<UInt64>] = []
-    for index in indexes {
-      if let last = ranges.last, last.upperBound == index {
-        ranges[ranges.count - 1] = last.lowerBound..<index + 1
+    for part in parts.sorted(by: { $0.lowerBound < $1.lowerBound }) {
+      if let last = ranges.last, last.upperBound >= part.lowerBound {
+        ranges[ranges.count - 1] = last.lowerBound..<max(last.upperBound, part.upperBound)
       } else {
-        ranges.append(index..<index + 1)
+        ranges.append(part)
       }
     }
     return ranges

@@ -105,7 +105,7 @@ extension CoreReplicator {
   /// Whether a peer was asked for a block only recently.
   private func isAnswering(_ peer: CorePeer) -> Bool {
     peer.requests.blockCount > 0
-      && peer.requests.entries.contains { $0.kind == .block && $0.time + settings.hotswapMilliseconds > now }
+      && peer.requests.entries.contains { $0.hasBlock && $0.time + settings.hotswapMilliseconds > now }
   }
 
   /// A wanted block of a range that is not stored and that the peer has.

@@ -10,7 +10,7 @@ extension CoreReplicator {
 
   /// Sends an extension message to one peer, or to all peers.
   public func sendExtension(_ name: String, _ payload: [UInt8], to peer: CorePeer? = nil) {
-    for peer in peer.map({ [$0] }) ?? peers where peer.isActive { peer.sendExtension(name, payload) }
+    for peer in peer.map({ [$0] }) ?? peers where peer.isActive { peer.sendExtension(name) { $0.raw(payload) } }
   }
 
   /// Sends a block to all peers that accept unrequested blocks and do not have it yet.

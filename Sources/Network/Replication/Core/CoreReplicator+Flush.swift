@@ -73,13 +73,19 @@ extension CoreReplicator {
   /// before that, because a power failure could take them back. Logs of other writers need not wait for the disk.
   @discardableResult
   func durableVersion() throws -> Hypercore.ContentVersion? {
-    guard log.keyPair != nil else { return nil }
+    guard log.keyPair != nil || log.manifest?.quorum == 1 else { return nil }
     let version = try log.context.read { try log.contentVersion() }
-    if version != durable {
+    // The only indexer of a base signs its views with a key that they do not hold, perhaps in another process.
+    if version != durable, try log.keyPair != nil || isGrownByOthers(version) {
       try log.context.makeDurable()
       durable = version
     }
     return version
+  }
+
+  private func isGrownByOthers(_ version: Hypercore.ContentVersion) throws -> Bool {
+    guard let seen = state.version, seen != version, version.differsByOthersOnly(from: seen) else { return false }
+    return try log.context.read { try log.currentTree() } != state.tree
   }
 
   func finishCompletions() {

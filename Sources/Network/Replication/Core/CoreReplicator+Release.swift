@@ -6,6 +6,12 @@ extension CoreReplicator {
     if entry.hasUpgrade && !entry.isEarlier && upgrade?.peer === peer { upgrade = nil }
     switch entry.kind {
     case .block: releasedBlock(entry, by: peer, isStored: isStored)
+    case .section:
+      if !isStored { peer.sections.giveUp() }
+      inFlight.remove(entry.target..<entry.end)
+      // Even a section that was stored may have ended early.
+      for peer in peers { peer.rewind(to: entry.target) }
+      asks.open += asks.gets.keys.filter((entry.target..<entry.end).contains).sorted()
     case .hash, .seek:
       let bytes = entry.kind == .seek ? entry.target : entry.length
       for number in asks.seeks.indices where asks.seeks[number].bytes == bytes {

@@ -7,12 +7,18 @@ extension CoreReplicator {
     let newest = heads.max { ($0.fork, $0.length) < ($1.fork, $1.length) }
     return CoreReplicationStatus(
       key: log.key, length: state.length, contiguousLength: local.contiguous, fork: state.fork,
-      remoteLength: peers.lazy.filter { $0.hasSynced && $0.remote.fork == self.state.fork }.map(\.remote.length).max()
-        ?? 0, newestFork: newest?.fork ?? 0, newestForkLength: newest?.length ?? 0,
+      remoteLength: remoteLength, newestFork: newest?.fork ?? 0, newestForkLength: newest?.length ?? 0,
       outdatedLength: heads.lazy.filter { $0.fork < self.state.fork }.map(\.length).max() ?? 0,
       isFrozen: state.isFrozen,
       peers: peers.map(\.status), waits: waits)
   }
+
+  private var remoteLength: UInt64 {
+    peers.lazy.filter { $0.hasSynced && $0.remote.fork == self.state.fork }.map(\.remote.length).max() ?? 0
+  }
+
+  /// The greatest length that a peer claims, if the log is shorter.
+  package var claimedLength: UInt64? { remoteLength > state.length ? remoteLength : nil }
 
   private var waits: [CoreReplicationStatus.Wait] {
     if state.isFrozen { return [.frozen] }
@@ -41,7 +47,7 @@ extension CoreReplicator {
     }
     let busy = peers.filter { $0.requests.blockCount > 0 }
     if !busy.isEmpty {
-      let targets = busy.flatMap { $0.requests.entries.filter { $0.kind == .block }.map(\.target) }
+      let targets = busy.flatMap { $0.requests.entries.filter(\.hasBlock).map(\.target) }
       if let low = targets.min(), let high = targets.max() {
         waits.append(.blocks(low..<high + 1, count: targets.count, peers: busy.count))
       }

@@ -21,6 +21,11 @@ extension CoreReplicator {
     gathered.append(Gathered(peer: peer, entry: entry, other: OtherAnswer(proof)))
   }
 
+  func gather(_ section: Section, _ entry: RequestTable.Entry, from peer: CorePeer) {
+    gatheredByteCount += section.blocks.reduce(0) { $0 + $1.count + 64 }
+    gathered.append(Gathered(peer: peer, entry: entry, section: section))
+  }
+
   // MARK: Storing
 
   /// Maximum height of a tree.
@@ -91,10 +96,10 @@ extension CoreReplicator {
     guard let work = processed else { return }
     processed = nil
     let stored = work.outcomes.compactMap { outcome in
-      if case .stored = outcome.result { work.items[outcome.item].storedBlock } else { nil }
+      if case .stored = outcome.result { work.items[outcome.item].blocks } else { nil }
     }
     do {
-      try log.context.read { try absorb(work.after, stored: stored.sorted()) }
+      try log.context.read { try absorb(work.after, stored: Self.joined(stored)) }
     } catch {
       storeFailed(error)
       return release(work.items)
@@ -150,6 +155,9 @@ extension CoreReplicator {
         case .proven: return .stored
         case .waits: return .waits
         }
+      }
+      if let section = item.section, let entry = item.entry {
+        return try entry.fork == verifier.fork && verifier.store(section, length: entry.length) ? .stored : .stale
       }
       guard let other = item.other else { return .stale }
       try verifier.store()
@@ -213,7 +221,11 @@ extension CoreReplicator {
       if !work.isTakenIn { didChange = true }
       peer.wasUseful(item.byteCount)
       if let byteCount = item.byteCount { traffic.received(byteCount) }
-      if let index = item.storedBlock { finished(index) }
+      for block in item.section?.blocks ?? [] {
+        peer.traffic.received(block.count)
+        traffic.received(block.count)
+      }
+      if !asks.gets.isEmpty { item.blocks?.forEach(finished) }
       if item.entry?.isEarlier == true { foundEarlier() }
     case .failed(let error):
       if item.entry?.kind == .reorg || item.entry?.kind == .reorgHash { reorg = nil }
@@ -255,14 +267,14 @@ extension CoreReplicator {
 }
 
 extension Gathered {
-  var storedBlock: UInt64? { block?.index ?? other?.proof.block?.index }
+  var blocks: Range<UInt64>? { section?.range ?? (block?.index ?? other?.proof.block?.index).map { $0..<$0 + 1 } }
 
   var byteCount: Int? { block?.value.count ?? other?.proof.block?.value.count }
 }
 
 extension Outcome {
   func isStored(_ item: Gathered) -> Bool {
-    if case .stored = result { item.storedBlock != nil } else { false }
+    if case .stored = result { item.blocks != nil } else { false }
   }
 }
 
@@ -288,7 +300,7 @@ extension RequestTable.Entry {
     case .seek: return proof.block == nil && (proof.seek == nil || proof.seek?.bytes == target)
     case .hash, .reorgHash: return proof.hash?.index == target
     case .upgrade, .reorg, .manifest: return proof.hash == nil && proof.seek == nil
-    case .free: return false
+    case .section, .free: return false
     }
   }
 }

@@ -5,6 +5,7 @@ extension CoreReplicator {
   func hotswap() throws {
     guard peers.count > 1 else { return }
     for slow in peers where slow.requests.blockCount > 0 {
+      takeSections(from: slow)
       let late = slow.requests.outstanding.filter { late in
         late.entry.kind == .block && !late.entry.hasUpgrade && late.entry.time + settings.hotswapMilliseconds <= now
       }
@@ -17,6 +18,16 @@ extension CoreReplicator {
     }
   }
 
+  /// Leaves the late sections of a peer to one that is idle.
+  private func takeSections(from slow: CorePeer) {
+    let idle = peers.filter { $0.canBeAsked && $0.requests.count == 0 }.map(\.have.contiguous).max() ?? 0
+    let late = slow.requests.cancel {
+      $0.kind == .section && $0.end <= idle && $0.time + settings.hotswapMilliseconds <= now
+    }
+    for (_, entry) in late { released(entry, by: slow, isRefusal: true) }
+    if !late.isEmpty { runSoon() }
+  }
+
   /// When another peer may be asked for data that a slow peer has not sent. Requests that are already late need no
   /// deadline: they are checked whenever a message arrives, and nothing else could make another peer available.
   private var hotswapDeadline: UInt64? {
@@ -24,7 +35,7 @@ extension CoreReplicator {
     let (wait, now) = (settings.hotswapMilliseconds, now)
     var earliest = UInt64.max
     for peer in peers where peer.requests.blockCount > 0 {
-      for entry in peer.requests.entries where entry.kind == .block && entry.time + wait > now {
+      for entry in peer.requests.entries where entry.hasBlock && entry.time + wait > now {
         earliest = min(earliest, entry.time + wait)
       }
     }

@@ -8,6 +8,7 @@ struct Gathered {
   /// Index and bytes of an answer that contains only a block. Its siblings are in `gatheredNodes`.
   var block: (index: UInt64, value: ArraySlice<UInt8>, nodes: Range<Int>)?
   var other: OtherAnswer?
+  var section: Section?
   /// The siblings, copied from `gatheredNodes`, of a block that waits for other answers.
   var ownNodes: [TreeNode]?
 }

@@ -3,7 +3,7 @@
 /// Ids are positions in a table, so they stay small. After a cancellation, the position is reused under a higher
 /// id, so that a late answer matches no request.
 struct RequestTable: Sendable {
-  enum Kind: UInt8, Sendable { case free, block, upgrade, hash, seek, manifest, reorg, reorgHash }
+  enum Kind: UInt8, Sendable { case free, block, section, upgrade, hash, seek, manifest, reorg, reorgHash }
 
   struct Entry: Sendable {
     var kind = Kind.free
@@ -14,16 +14,18 @@ struct RequestTable: Sendable {
     var fork: UInt64 = 0
     /// Block index, flat-tree index or byte offset.
     var target: UInt64 = 0
+    /// The end of a section.
+    var end: UInt64 = 0
     /// Length before the upgrade.
     var start: UInt64 = 0
-    /// Length after the upgrade.
+    /// Length after the upgrade, or of the tree that proves a section.
     var length: UInt64 = 0
     var time: UInt64 = 0
     /// Number of the request, which shows its age.
     var sequence: UInt64 = 0
     var generation: UInt64 = 0
 
-    var hasBlock: Bool { kind == .block }
+    var hasBlock: Bool { kind == .block || kind == .section }
   }
 
   static let capacity: UInt64 = 1 << 16

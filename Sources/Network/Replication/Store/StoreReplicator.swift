@@ -246,12 +246,14 @@ public final class StoreReplicator {
 
   /// Ends a read: stores what has arrived, answers requests and sends new ones, log by log.
   public func flush() {
-    while !touched.isEmpty {
-      let cores = touched
-      touched.removeAll(keepingCapacity: true)
-      for core in cores {
-        core.isTouched = false
-        core.replicator.flush()
+    touched.first?.log.context.turn {
+      while !touched.isEmpty {
+        let cores = touched
+        touched.removeAll(keepingCapacity: true)
+        for core in cores {
+          core.isTouched = false
+          core.replicator.flush()
+        }
       }
     }
   }

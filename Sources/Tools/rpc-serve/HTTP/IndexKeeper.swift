@@ -72,6 +72,10 @@ final class IndexKeeper: @unchecked Sendable {
         store = open
         let log = try open.get(key: goal.key, isReadOnly: true)
         defer { log.close() }
+        // An index is of no use before it reaches the end, and would slow the download.
+        if indexer.index.length == 1, log.contiguousLength < goal.length {
+          throw LogError.blockNotAvailable(index: log.contiguousLength, length: goal.length)
+        }
         repeat {
           stored.withLock { [index = indexer.index] in $0 = index }
         } while try indexer.step(log, to: goal.length, goal.definition, treeHash: { try log.treeHash(at: $0) })
