@@ -15,6 +15,8 @@ static inline void hypertools_ignore_triggers(sqlite3 *database) {
   sqlite3_db_config(database, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, (int *)0);
 }
 
+static inline void hypertools_count_no_memory(void) { sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
+
 /* sqlite3_file_control with its one untyped argument given a type. */
 static inline int hypertools_data_version(sqlite3 *database, unsigned int *version) {
   return sqlite3_file_control(database, "main", SQLITE_FCNTL_DATA_VERSION, version);

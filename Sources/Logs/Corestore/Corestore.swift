@@ -187,6 +187,9 @@ public final class Corestore {
   /// It costs nothing when there was no commit since the last call.
   public func makeDurable() throws { try context.makeDurable() }
 
+  /// Whether commits wait for the disk unless they are relaxed.
+  package var waitsForDisk: Bool { (context.storage as? SQLiteStorage)?.options.durability == .full }
+
   /// Checks that the files of the store are still where they were opened. Every commit does that. A process that only
   /// waits for changes should call this now and then, because a file that was moved, replaced or removed will never
   /// show any.

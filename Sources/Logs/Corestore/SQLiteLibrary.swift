@@ -12,6 +12,9 @@ public enum SQLiteLibrary {
     sqlite3_libversion_number() < 3_033_000 ? "SQLite \(version) is too old: 3.33.0 or newer is needed" : nil
   }
 
+  /// Keeps SQLite from counting its memory, for which all threads share one lock. Call it before the first store is opened.
+  package static func countNoMemory() { hypertools_count_no_memory() }
+
   /// Refuses a version that is too old, whose errors would look like damage of the file.
   static func check(opening path: String) throws(StoreError) {
     if let problem { throw .system(path: path, operation: "open", detail: problem) }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autobase
 import ByteCoding
+import Corestore
 import HTTP
 import ModelHub
 import ModelToolKit
@@ -192,6 +193,7 @@ struct RPCServe: ToolCommand {
     try Daemon.check(listen, peers: peers, nodes: nodes)
     try http.check(hasRights: member.rightsFile != nil)
     if checksOnly { return }
+    SQLiteLibrary.countNoMemory()
     for address in addresses { try address.checkPlace() }
     let rights = try Rights(fixedRights, file: member.rightsFile, tokenFile: http.tokenFile)
     let web = try http.setup(rights, hasRights: member.rightsFile != nil)

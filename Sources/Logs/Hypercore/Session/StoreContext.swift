@@ -36,6 +36,9 @@ public final class StoreContext {
   private var durability = CommitDurability.full
   /// Whether the open transaction began as a relaxed one but now contains changes that must be durable.
   private var needsDurability = false
+  /// Whether ``aheadOfDisk(_:)`` is running, and whether it has made a commit that may not be on disk yet.
+  private var isAhead = false
+  private var owesDurability = false
   /// Whether an inner transaction failed after it had changed something. The outer one can then not commit.
   private var isPoisoned = false
   private var changes = 0
@@ -97,6 +100,15 @@ public final class StoreContext {
   public func makeDurable() throws {
     guard kind == nil else { throw SessionError.writeInsideRead }
     if !storage.isDurable { try storage.makeDurable() }
+    owesDurability = false
+  }
+
+  /// Runs `body`, whose commits do not wait for the disk. Its caller must, before it tells anybody of them. Any later transaction
+  /// outside such a call waits first, so no reader and no peer of this process sees what a power failure could undo.
+  package func aheadOfDisk<R>(_ body: () throws -> R) rethrows -> R {
+    isAhead = true
+    defer { isAhead = false }
+    return try body()
   }
 
   /// Runs `body` as one read transaction, in which all reads see the same state of the whole store.
@@ -109,7 +121,7 @@ public final class StoreContext {
   /// faster, and again when another connection has committed meanwhile.
   func readAlone<R>(_ body: () throws -> R) throws -> R {
     if kind != nil { return try body() }
-    if storage.canRead(at: seenVersion) {
+    if isAhead || !owesDurability, storage.canRead(at: seenVersion) {
       (kind, isTentative) = (.read, true)
       let result = try? body()
       (kind, isTentative) = (nil, false)
@@ -136,9 +148,10 @@ public final class StoreContext {
   }
 
   private func run<R>(_ new: TransactionKind, _ body: () throws -> R) throws -> R {
+    if owesDurability, !isAhead { try makeDurable() }
     switch new {
     case .read: try storage.begin(.read)
-    case .write: try storage.beginWrite(durability)
+    case .write: try storage.beginWrite(isAhead ? .relaxed : durability)
     }
     kind = new
     let version = storage.version
@@ -156,7 +169,8 @@ public final class StoreContext {
       abandon()
       throw error
     }
-    let awaited = needsDurability
+    let awaited = needsDurability && !isAhead
+    if isAhead, changes != 0 { owesDurability = true }
     needsDurability = false
     do {
       // Wait before any listener learns of the commit.

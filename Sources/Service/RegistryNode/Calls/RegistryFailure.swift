@@ -63,7 +63,7 @@ extension RegistryFailure: CustomStringConvertible {
 }
 
 extension RegistryFailure {
-  init(_ error: any Error) {
+  package init(_ error: any Error) {
     switch error {
     case let failure as RegistryFailure: self = failure
     case let error as FormError: self = .refused("\(error)", code: "BAD_REQUEST")

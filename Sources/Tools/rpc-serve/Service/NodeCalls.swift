@@ -23,6 +23,7 @@ final class NodeCalls: @unchecked Sendable {
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
   private var signing: [LateCall] = []
+  private var pending: PendingWrites?
   /// Whether the node is stopping. It then hears no more votes.
   private var isStopping = false
   private var isRetrying = false
@@ -65,6 +66,10 @@ final class NodeCalls: @unchecked Sendable {
   /// Starts the service. Call this before the first connection.
   func start(on loop: TransportLoop) {
     alarm = Alarm(on: loop) { [unowned self] _ in retryWriting() }
+    pending = PendingWrites(host, on: loop) { [unowned self] batch in
+      for (late, result) in batch { reply(late, result) }
+      log?.flush()
+    }
     host.onTurn = { [unowned self] in
       // Another stage has probably just ended its turn.
       if host.node.base.isPassive, !writing.isEmpty, !host.isWrittenByOthers { answer([LateCall]()) }
@@ -77,8 +82,12 @@ final class NodeCalls: @unchecked Sendable {
 
   func answer(_ calls: [RPCCall]) -> [RPCOutcome] {
     guard !calls.isEmpty else { return [] }
-    let isReadingOnly = host.isWrittenByOthers
     let asked = calls.map { RegistryService.Call($0) }
+    if pending?.takes(asked) == true {
+      answer(zip(calls, asked).map { LateCall($0, $1) })
+      return calls.map { _ in .deferred }
+    }
+    let isReadingOnly = host.isWrittenByOthers
     defer { log?.flush() }
     let earlier = isReadingOnly ? [] : takeWrites(before: asked)
     let results = ask(earlier.map(\.call) + asked, isReadingOnly)
@@ -94,11 +103,19 @@ final class NodeCalls: @unchecked Sendable {
   }
 
   /// Answers calls that came over another protocol, in one batch like those above.
-  func answer(_ calls: [LateCall]) {
+  func answer(_ calls: [LateCall], isHalf: Bool = false) {
     defer { log?.flush() }
     let isReadingOnly = host.isWrittenByOthers
     let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
     guard !all.isEmpty else { return }
+    if !isReadingOnly, let pending, pending.takes(all.lazy.map(\.call)) {
+      if pending.halves(all.count), !isHalf {
+        for half in [all[..<(all.count / 2)], all[(all.count / 2)...]] { answer(Array(half), isHalf: true) }
+        return
+      }
+      let results = host.node.store.context.aheadOfDisk { respond(to: all.map(\.call), false) }
+      return pending.add(zip(all, results).filter { !postpone($0, $1) }, of: results)
+    }
     for (late, result) in zip(all, ask(all.map(\.call), isReadingOnly)) { settle(late, result) }
   }
 
@@ -111,13 +128,25 @@ final class NodeCalls: @unchecked Sendable {
   }
 
   private func ask(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Result<[UInt8], RegistryFailure>] {
-    current.withLock { $0 = Batch(count: calls.count) }
-    defer { current.withLock { $0 = nil } }
-    let results = host.node.store.context.turn {
-      host.service.respond(to: calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
+    let results = zip(calls, respond(to: calls, isReadingOnly)).map { call, result in
+      call.method == RegistryMethod.waitSigned || call.method == "outcome" ? onDisk(result) : result
     }
     host.answered(zip(calls, results).map { ($0.writes, $1) })
     return results
+  }
+
+  private func respond(to calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Result<[UInt8], RegistryFailure>] {
+    current.withLock { $0 = Batch(count: calls.count) }
+    defer { current.withLock { $0 = nil } }
+    return host.node.store.context.turn {
+      host.service.respond(to: calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
+    }
+  }
+
+  /// The commit that has stored the signatures of the quorum may not have waited for the disk.
+  private func onDisk(_ result: Result<[UInt8], RegistryFailure>) -> Result<[UInt8], RegistryFailure> {
+    guard case .success = result, host.node.store.waitsForDisk else { return result }
+    return Result { try host.node.store.makeDurable() }.mapError { RegistryFailure($0) }.flatMap { result }
   }
 
   private func count(_ call: RegistryService.Call, _ result: Result<[UInt8], RegistryFailure>) {
@@ -147,8 +176,8 @@ final class NodeCalls: @unchecked Sendable {
 
   // MARK: Waiting
 
-  /// Number of calls that wait for another process, for blocks or for signatures.
-  var waitingCount: Int { writing.count + fetching.count + signing.count }
+  /// Number of calls that wait for another process, for the disk, for blocks or for signatures.
+  var waitingCount: Int { writing.count + fetching.count + signing.count + (pending?.callCount ?? 0) }
 
   /// How long the event loop has been busy with a batch of calls, if that is more than 100 ms. Can be read from any
   /// thread.
@@ -216,7 +245,7 @@ final class NodeCalls: @unchecked Sendable {
   private func answerSigned() {
     for late in take(&signing) {
       switch try? host.node.base.reading({ try late.call.progress?.isSigned(by: host.node) }) {
-      case true where late.call.method == RegistryMethod.waitSigned: reply(late, .success([]))
+      case true where late.call.method == RegistryMethod.waitSigned: reply(late, onDisk(.success([])))
       case false where late.start + Self.patience > .now && !late.call.isAbandoned(): signing.append(late)
       case false: reply(late, .failure(.notSigned))
       // The call itself finds out what is wrong, or what became of a write.
