@@ -82,6 +82,7 @@ public final class NodeDriver {
   /// The last needs that the stage for peers has heard of.
   private var needs: Needs?
   private var retryTime: UInt64?
+  private var fileCheckTime: UInt64 = 0
   /// The store's generation when ``follow(at:)`` last took it in. Commits of other processes increase it.
   private var followedGeneration: UInt64?
   /// Whether blocks of other writers were stored since the base was last brought up to date.
@@ -121,7 +122,7 @@ public final class NodeDriver {
   /// Settings for the replicator of a node: peers send new log entries at once.
   public static var replicationSettings: StoreReplicationSettings {
     var settings = StoreReplicationSettings()
-    settings.core.pushesNewBlocks = true
+    (settings.core.pushesNewBlocks, settings.core.asksForSections) = (true, true)
     return settings
   }
 
@@ -247,7 +248,10 @@ public final class NodeDriver {
     do {
       if let perform { try perform(step) } else { try step() }
       // A node with nothing to write would not notice otherwise that the store's files are gone.
-      note(displacement)
+      if problem != nil || now >= fileCheckTime {
+        fileCheckTime = now + 100
+        note(displacement)
+      }
       (retryTime, lockedOutTime) = (nil, nil)
     } catch LogError.blockNotAvailable {
       // The base has listed the blocks, and the node is fetching them.

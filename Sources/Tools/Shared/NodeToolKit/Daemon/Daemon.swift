@@ -44,8 +44,9 @@ package struct Daemon {
   package let reporter: Reporter
   private let termination: Int32
   private let statusRequests: Int32
-  /// A whole node handles the commits of others within this time together. They are rare, and its own wake it, too.
-  private static let pauseMilliseconds: Int32 = 5
+  /// A whole node handles the commits of others within this time together. They are rare, and its own wake it, too: after one of
+  /// those, it pauses longer.
+  private static let pauseMilliseconds: (others: Int32, own: Int32) = (5, 50)
 
   /// Begins to catch signals. Do this before the store is opened.
   package init(_ reporter: Reporter) throws {
@@ -218,7 +219,8 @@ package struct Daemon {
         pollfd(fd: isPaused ? -1 : watcher?.fileDescriptor ?? -1, events: Int16(POLLIN), revents: 0),
         pollfd(fd: isFull ? -1 : socket?.descriptor ?? -1, events: Int16(POLLIN), revents: 0),
       ]
-      let patience = watcher == nil ? -1 : isPaused ? Self.pauseMilliseconds : Int32(StoreWatcher.pollMilliseconds)
+      let pause = host?.hasFollowedOthers == true ? Self.pauseMilliseconds.others : Self.pauseMilliseconds.own
+      let patience = watcher == nil ? -1 : isPaused ? pause : Int32(StoreWatcher.pollMilliseconds)
       poll(&items, nfds_t(items.count), patience)
       if items[0].revents != 0 { return }
       if items[1].revents != 0 {

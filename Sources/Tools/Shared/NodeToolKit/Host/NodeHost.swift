@@ -45,6 +45,7 @@ package final class NodeHost: @unchecked Sendable {
   private var alarm: Alarm?
   private var isTurnScheduled = false
   private let isFollowScheduled = Atomic(false)
+  private let wasLastCommitOwn = Atomic(false)
   /// Whether the stage for peers has left the last question unanswered.
   private var arePeersSilent = false
   package private(set) var signing = SigningClock()
@@ -89,7 +90,7 @@ package final class NodeHost: @unchecked Sendable {
     }
     driver = NodeDriver(
       node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
-      generator: SystemRandomNumberGenerator(), notes: notes)
+      generator: DelayGenerator(), notes: notes)
     service = RegistryService(node, rights: self.rights.last.rights, software: settings.software)
     service.presentRights = { [rights = self.rights] in rights.current.rights }
     driver.cards.contact.tools = try store.keyPair(named: "replicate").publicKey
@@ -309,9 +310,13 @@ package final class NodeHost: @unchecked Sendable {
       isFollowScheduled.store(false, ordering: .sequentiallyConsistent)
       let generation = node.store.context.generation
       turn { driver.follow(at: loop.now) }
+      wasLastCommitOwn.store(generation == node.store.context.generation, ordering: .relaxed)
       if stage == nil, generation != node.store.context.generation { gate.followStore() }
     }
   }
+
+  /// Whether the last of those calls has found such a commit. From any thread.
+  var hasFollowedOthers: Bool { !wasLastCommitOwn.load(ordering: .relaxed) }
 
   /// Reports that calls have waited too long for another process to finish writing.
   ///
@@ -322,5 +327,17 @@ package final class NodeHost: @unchecked Sendable {
         path: directory + "/" + SQLiteStorage.fileName, timeoutMilliseconds: Int(time / .milliseconds(1))))
     driver.callsWrote(failure)
     return failure
+  }
+}
+
+/// SplitMix64, for delays, which need no secret. The system's generator makes a call for each number.
+private struct DelayGenerator: RandomNumberGenerator {
+  private var state = UInt64.random(in: 0...UInt64.max)
+
+  mutating func next() -> UInt64 {
+    state &+= 0x9e37_79b9_7f4a_7c15
+    var mixed = (state ^ state >> 30) &* 0xbf58_476d_1ce4_e5b9
+    mixed = (mixed ^ mixed >> 27) &* 0x94d0_49bb_1331_11eb
+    return mixed ^ mixed >> 31
   }
 }
