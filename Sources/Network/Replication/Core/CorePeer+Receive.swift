@@ -34,7 +34,7 @@ extension CorePeer {
     case .unwant: remoteWants.remove(try WantMessage(from: &reader))
     case .bitfield: receive(try BitfieldMessage(from: &reader))
     case .range: receive(try RangeMessage(from: &reader))
-    case .extension: 
+    case .extension:
       let name = try reader.string()
       try receiveExtension(name, payload.dropFirst(reader.position))
     }

@@ -75,7 +75,9 @@ struct Signatures {
     hasNews = false
     for (i, source) in sources.enumerated() {
       // A message can overtake the votes that lead there, and must not hide what the log offers meanwhile.
-      let useful = { (told: CheckpointState) in source.logged.signedLength < told.signedLength && told.signedLength <= indexedLength }
+      let useful = { (told: CheckpointState) in
+        source.logged.signedLength < told.signedLength && told.signedLength <= indexedLength
+      }
       sources[i].state = source.told.flatMap { useful($0) ? $0 : nil } ?? source.logged
     }
   }

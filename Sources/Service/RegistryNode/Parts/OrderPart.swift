@@ -142,6 +142,8 @@ final class OrderPart {
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
     let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) }
-    return Needs(cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount, signatures: base.toldSignatures)
+    return Needs(
+      cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
+      signatures: base.toldSignatures)
   }
 }
