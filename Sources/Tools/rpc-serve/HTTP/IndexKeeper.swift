@@ -33,6 +33,7 @@ final class IndexKeeper: @unchecked Sendable {
   /// What the thread has not taken yet.
   private let goal = Monitor(Goal?.none)
   private let stored = Mutex(ReadIndex())
+  private let wasAsked = Atomic(false)
   private var lastGoal: Goal?
   private var tip = IndexTip()
 
@@ -54,11 +55,21 @@ final class IndexKeeper: @unchecked Sendable {
   func index(at length: UInt64) -> ReadIndex? {
     guard let view = try? host.node.base.view(RegistryView.name) else { return nil }
     let index = stored.withLock { $0 }
+    wasAsked.store(true, ordering: .relaxed)
     if index.isDamaged { goal.change { [lastGoal] in $0 = lastGoal } }
     return try? tip.complete(index, to: length, of: host.node.records, treeHash: view.treeHash)
   }
 
   // MARK: On its thread
+
+  /// While writes go on and nobody reads, it rests longer: larger runs need fewer merges.
+  private func rest() {
+    for _ in 0..<20 {
+      let before = goal.change { $0 }
+      usleep(Self.pauseMicroseconds)
+      if wasAsked.exchange(false, ordering: .relaxed) || goal.change({ $0 }) == before { return }
+    }
+  }
 
   private func fill() {
     // On Linux this concerns the calling thread alone.
@@ -81,7 +92,7 @@ final class IndexKeeper: @unchecked Sendable {
         } while try indexer.step(log, to: goal.length, goal.definition, treeHash: { try log.treeHash(at: $0) })
         StoreOwner.handOver(host.directory + "/index")
         hasFailed = false
-        usleep(Self.pauseMicroseconds)
+        rest()
       } catch {
         // A new node has the head of the view before its blocks.
         let isWaiting = error is LogError || error is MerkleError
