@@ -42,7 +42,8 @@ import Testing
     let base = try await a.status().baseKey
     let b = try ClusterNode(bootstrap: base, peers: [a])
     try await Cluster.add(b, at: a)
-    for index in 0..<20 { try await (index % 2 == 0 ? a : b).put("early \(index)") }
+    // A late node still gets some 25 log entries from before its state, and the number of votes varies.
+    for index in 0..<60 { try await (index % 2 == 0 ? a : b).put("early \(index)") }
     try await Cluster.expectEqualViews([a, b])
     let c = try ClusterNode(bootstrap: base, peers: [a])
     try await c.waitForMessage("fast-forward from system length")
