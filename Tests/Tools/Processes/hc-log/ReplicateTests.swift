@@ -62,7 +62,8 @@ import Testing
     let (near, key) = try Self.store("log", lines: count)
     let far = Store()
     let (server, peer) = try Self.listen(near, ["--live"])
-    let link = try StallingLink(to: peer, after: 200_000)
+    // Fewer bytes than the blocks alone have.
+    let link = try StallingLink(to: peer, after: 60_000)
     let client = try far.command("hc-log", ["replicate", "--live", "--connect", link.peer, key]).start()
     func stored() throws -> UInt64 {
       try JSON(parsing: far.log("info", "--json", key).output).number("contiguousLength")
@@ -75,7 +76,8 @@ import Testing
     #expect(try far.log("verify").status == 0)
     let result = try Self.connect(far, peer, key, "--json")
     #expect(result.status == 0, "\(result.messages)")
-    #expect(try JSON(parsing: Array(result.lines[0].utf8)).number("received") == UInt64(count) - held)
+    // Single blocks may have overtaken a section.
+    #expect((1...UInt64(count) - held).contains(try JSON(parsing: Array(result.lines[0].utf8)).number("received")))
     #expect(try cat(far, key) == cat(near, "log"))
     server.signal(SIGTERM)
     #expect(try server.finish().status == 0)

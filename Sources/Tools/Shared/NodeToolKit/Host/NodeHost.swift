@@ -83,7 +83,8 @@ package final class NodeHost: @unchecked Sendable {
     var replication = NodeDriver.replicationSettings
     // The stages take turns all the time, each for about a millisecond.
     if stage != nil { replication.core.turnMilliseconds = 1 }
-    replication.core.yieldMilliseconds = 50
+    // Longer than it takes to store the sections that are in flight.
+    replication.core.yieldMilliseconds = 250
     if settings.sharesDrives {
       (replication.core.maximumBytesInFlight, replication.core.gatheringMilliseconds) = (16 << 20, 50)
       Heap.reusesLargeBuffers()
