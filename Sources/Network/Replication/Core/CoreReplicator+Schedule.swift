@@ -114,7 +114,12 @@ extension CoreReplicator {
     var rest: [UInt64] = []
     let able = peers.filter { $0.canBeAsked && $0.remote.fork == state.fork }
     for index in asks.open {
-      if asks.gets[index] == nil || inFlight.contains(index) { continue }
+      if asks.gets[index] == nil { continue }
+      if inFlight.contains(index) {
+        // The download policy was first, but the reader will want another block next.
+        rightOfWay.claim(at: now, for: settings.yieldMilliseconds)
+        continue
+      }
       if try local.contains(index) {
         rest.append(index)
         continue
