@@ -37,7 +37,7 @@ extension Autobase {
   /// Most calls to ``advance()`` come because something might have changed. This check keeps them from blocking
   /// writers.
   private var hasNews: Bool {
-    lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || signatures.hasNews || isStale
+    lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || isStale
       || readers.all.contains { !$0.isIdle && !$0.isFrozen || $0.hasMissingBlock }
   }
 

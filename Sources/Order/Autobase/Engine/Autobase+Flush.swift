@@ -39,9 +39,7 @@ extension Autobase {
     // Only the last block carries new signatures; the blocks before it point to the previous ones.
     let before = signatures.own
     // A fork rewrites blocks of the old system core, which must not get a second signature for the same length.
-    if isSigner, !isForking, indexedLength > signatures.signedLength {
-      signatures.own = try signedState(at: last.length)
-    }
+    if isSigner, !isForking, indexedLength > signatures.signedLength { try sign(at: last.length) }
     var blocks: [[UInt8]] = []
     blocks.reserveCapacity(nodes.count)
     for node in nodes {

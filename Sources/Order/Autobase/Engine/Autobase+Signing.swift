@@ -1,4 +1,4 @@
-package import ByteCoding
+import ByteCoding
 import Hypercore
 import HypercoreCrypto
 
@@ -11,37 +11,15 @@ extension Autobase {
   }
 
   /// Signs the indexed part of all views. The local block at `length` will carry the signatures.
-  func signedState(at length: UInt64) throws -> CheckpointState {
-    var state = signatures.own
-    guard let keyPair = local?.keyPair else { return state }
-    state.system = try signatures.sign(system.view, indexedLength, keyPair, at: length)
-    state.encryption = try signatures.sign(encryption, indexedInfo.encryptionLength, keyPair, at: length)
-    state.user = []
+  func sign(at length: UInt64) throws {
+    guard let keyPair = local?.keyPair else { return }
+    signatures.own.system = try signatures.sign(system.view, indexedLength, keyPair, at: length)
+    signatures.own.encryption = try signatures.sign(encryption, indexedInfo.encryptionLength, keyPair, at: length)
+    signatures.own.user = []
     for (index, checkout) in indexedInfo.views.enumerated() {
       guard let view = userViews.first(where: { $0.mappedIndex == index }) else { break }
-      state.user.append(try signatures.sign(view, checkout.length, keyPair, at: length))
+      signatures.own.user.append(try signatures.sign(view, checkout.length, keyPair, at: length))
     }
-    return state
-  }
-
-  // MARK: Ahead of the logs
-
-  /// What the local writer has signed and not yet written to its log, for the other members; empty if nothing. While all are up,
-  /// only as many signers tell theirs as the quorum needs, in the turns of the votes.
-  package var toldSignatures: [UInt8] {
-    guard let ahead = signatures.ahead, ahead.signedLength > signatures.signedLength else { return [] }
-    let needed = Int(clamping: system.view.manifest.quorum) - signatures.sources.count { $0.logged.covers(indexedInfo) }
-    let isOneAbsent = signatures.sources.contains { whereabouts.company.absent.contains($0.key) }
-    return answerTurn < needed || isOneAbsent ? ahead.message : []
-  }
-
-  /// Takes the ``toldSignatures`` of another writer. They must come from that writer: wrong ones hold up the quorum, as they
-  /// would in its log.
-  package func hear(signatures message: [UInt8], from writer: Fixed32) {
-    guard let told = try? CheckpointState(message: message), told.digest?.value == systemKey,
-      told.signedLength > signedLength
-    else { return }
-    signatures.hear(told, from: writer)
   }
 
   // MARK: Collecting
@@ -67,15 +45,8 @@ extension Autobase {
     if encryption.length > 0, signatures.own.digest?.value != system.view.key { signatures.own.dropSignatures() }
   }
 
-  /// Reads the newest blocks of signers whose logs have grown, and signs what the local writer would sign with its next one.
-  func readSignatures() throws {
-    if signsAhead, mayAcknowledge, isIndexer, !isFastForwarding, signatures.own.digest?.value == systemKey,
-      lacksOwnSignature, !isIndexedStateSigned, signatures.ahead?.covers(indexedInfo) != true
-    {
-      signatures.ahead = try signedState(at: 1)
-    }
-    try signatures.read(readers, local: isRecovering ? nil : ownLog?.key, indexedLength: indexedLength)
-  }
+  /// Reads the newest blocks of signers whose logs have grown.
+  func readSignatures() throws { try signatures.read(readers, local: isRecovering ? nil : ownLog?.key) }
 
   /// Combines the signatures of a quorum, for the longest system length that a quorum has signed. The next flush
   /// stores the result (docs/formats/autobase.md §8.3).
