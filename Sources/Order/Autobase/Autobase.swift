@@ -181,6 +181,8 @@ public final class Autobase {
   var tip = AppliedTip()
   var round = AppliedRound()
   var signatures = Signatures()
+  /// Whether the owner passes ``toldSignatures`` on.
+  package var tellsSignatures = false
   /// Number of changes to views or signatures.
   public internal(set) var changeCount: UInt64 = 0
   /// `closed` is final: later assignments have no effect.

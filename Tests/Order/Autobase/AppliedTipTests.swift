@@ -6,6 +6,31 @@ import Testing
 @testable import AutobaseOrder
 
 @Suite struct AppliedTipTests {
+  /// A signature that is told at a later length could take one node further than the logs ever take the others.
+  @Test(arguments: 1...50 as ClosedRange<UInt64>)
+  func lastViewChangeIsTheFirstStateWithTheseViews(seed: UInt64) {
+    var generator = SeededGenerator(seed: seed)
+    var (tip, lengths, known) = (AppliedTip(), [0 as UInt64], 0)
+    for number in 1...200 as ClosedRange<UInt64> {
+      let kind = Int.random(in: 0..<10, using: &generator)
+      let length = lengths[lengths.count - 1] + (kind < 5 ? 0 : UInt64.random(in: 0...1, using: &generator))
+      lengths.append(length)
+      tip.append(
+        LinearizerUpdate(key: Fixed32(), length: number, batch: 1, systemLength: number, indexers: false),
+        kind < 5 ? .none : kind < 9 ? .blocks(lengths: [length]) : .other)
+      guard Int.random(in: 0..<4, using: &generator) == 0 else { continue }
+      tip.index(Int.random(in: 0...tip.count, using: &generator)) { at in
+        var info = SystemInfo()
+        info.views = lengths[Int(at)] == 0 ? [] : [Checkout(key: Fixed32(), length: lengths[Int(at)])]
+        return info
+      }
+      guard let change = tip.lastViewChange else { continue }
+      known += 1
+      #expect(Int(change) == lengths.firstIndex(of: lengths[Int(tip.indexedLength)]), "seed \(seed)")
+    }
+    #expect(known > 0, "seed \(seed)")
+  }
+
   /// After any changes, the stored records equal the tip, and only changed records were written.
   @Test(arguments: 1...50 as ClosedRange<UInt64>)
   func storedTipMatchesMemory(seed: UInt64) throws {

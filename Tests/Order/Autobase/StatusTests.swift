@@ -18,12 +18,12 @@ import Testing
     let base = cluster.bases[0]
     let system = base.system.view
     var signatures = base.signatures
-    try signatures.read(base.readers, local: nil)
+    try signatures.read(base.readers, local: nil, indexedLength: 0)
     let keys = signatures.sources.map(\.key)
     for (key, core, gain) in [(keys[0], system.key, 2), (keys[1], system.key, 2), (keys[2], Fixed32(), 4 as UInt64)] {
       signatures.own.digest?.value = core
       signatures.own.system?.value.length = system.signedLength + gain
-      try signatures.read(base.readers, local: key)
+      try signatures.read(base.readers, local: key, indexedLength: 0)
     }
     let wait = signatures.wait(for: system, indexedLength: system.signedLength + 4, isNeeded: true)
     #expect(wait == .signatures(from: [keys[2]], needed: 1))

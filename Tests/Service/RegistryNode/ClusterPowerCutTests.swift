@@ -39,12 +39,11 @@ import Testing
 
     /// The entries that were acknowledged as durable.
     var kept: Set<String> = []
-    var cuts = 0
     for round in 0..<(getenv("HYPERTOOLS_LONG") == nil ? 2 : 5) {
       disk.cutPower(after: Int.random(in: 1..<200, using: &random))
       /// Entries that the third node acknowledged, but that may not be durable yet.
       var acknowledged: Set<String> = []
-      for step in 0..<25 where !disk.isOff {
+      for step in 0..<200 where !disk.isOff {
         let number = Int.random(in: 0..<3, using: &random)
         let name = "entry \(round) \(step) of \(number)"
         do {
@@ -60,14 +59,14 @@ import Testing
         }
         try cluster.run(UInt64.random(in: 0..<40, using: &random))
       }
-      if disk.isOff { cuts += 1 } else { disk.cutPower(after: 0) }
+      try #require(disk.isOff, comment)
       try cluster.stop(2)
       try disk.restart(using: &random)
       try cluster.restart(2, open())
       // The node may have to continue before it has received everything.
       try cluster.run(UInt64.random(in: 0..<500, using: &random))
     }
-    #expect(cuts > 0 && kept.count > 3, comment)
+    #expect(kept.count > 3, comment)
 
     for member in cluster.members { try member.put("last of all \(member.node.localKey!)") }
     for member in cluster.members { member.driver.committed(at: cluster.now) }

@@ -128,14 +128,12 @@ final class MemoryCluster {
     let ends = (End(), End())
     wireCount += 1
     let hash = Blake2b.hash(Array("wire \(wireCount)".utf8)).bytes + [UInt8](repeating: 0, count: 32)
-    ends.0.stream = members[first].driver.replicator.attach(
-      ends.0, role: .initiator, handshakeHash: hash, now: now)
-    ends.1.stream = members[second].driver.replicator.attach(
-      ends.1, role: .responder, handshakeHash: hash, now: now)
-    for (end, number, other) in [(ends.0, first, second), (ends.1, second, first)] where members[number].hasCards {
-      end.cards = members[number].driver.cards.attach(
-        end, role: end === ends.0 ? .initiator : .responder, handshakeHash: hash,
-        remotePublicKey: members[other].node.serverKeyPair?.publicKey)
+    for (end, number, other) in [(ends.0, first, second), (ends.1, second, first)] {
+      let (driver, key) = (members[number].driver, members[other].node.serverKeyPair?.publicKey)
+      let role: StreamRole = end === ends.0 ? .initiator : .responder
+      end.stream = driver.replicator.attach(end, role: role, handshakeHash: hash, remotePublicKey: key, now: now)
+      guard members[number].hasCards else { continue }
+      end.cards = driver.cards.attach(end, role: role, handshakeHash: hash, remotePublicKey: key)
     }
     wires.append(Wire(members: (first, second), ends: ends))
   }

@@ -132,8 +132,13 @@ public final class Acknowledger {
         isAppended: length != seenLength, isBehind: base.isIndexerBehind, now: now, using: &generator)
     }
     (seenChanges, seenLength, seenIndexers) = (changes, length, indexers)
-    let need: AckTimer.Need =
-      base.needsAck() ? .own(turn: base.answerTurn) : base.hasOpenValues ? .others : .none
+    var need: AckTimer.Need = base.hasOpenValues ? .others : .none
+    if base.needsPromptAck() {
+      need = .own(turn: base.answerTurn)
+    } else if base.needsAck() {
+      // Nobody here waits for these signatures, and the next value or vote may take them along.
+      need = .own(turn: base.answerTurn + 4)
+    }
     timer.setNeed(need, now: now, using: &generator)
   }
 }

@@ -11,6 +11,8 @@ struct AppliedTip {
   /// Length of the system view that is final.
   private(set) var indexedLength: UInt64 = 0
   private(set) var indexedInfo = SystemInfo()
+  /// The shortest length of the system view at which the other views are as in `indexedInfo`; nil if that is not known.
+  private(set) var lastViewChange: UInt64?
   private var records: [LinearizerUpdate] = []
   /// What each of `records` did to the views. Not stored, so it is unknown after a restart.
   private var effects: [ViewEffect] = []
@@ -91,6 +93,12 @@ struct AppliedTip {
   /// Marks the first `count` nodes as final and drops their records.
   mutating func index(_ count: Int, info: (UInt64) throws -> SystemInfo) rethrows {
     let (records, length) = end(of: count)
+    if length != indexedLength {
+      let new = try info(length)
+      let change = new.views == indexedInfo.views ? lastViewChange : arrival(at: new, within: records)
+      begin(at: length, new)
+      lastViewChange = change
+    }
     dropped += records
     first += UInt64(records)
     if dropped >= 64, dropped * 2 >= self.records.count {
@@ -98,13 +106,27 @@ struct AppliedTip {
       effects.removeSubrange(..<dropped)
       dropped = 0
     }
-    if length != indexedLength { begin(at: length, try info(length)) }
+  }
+
+  /// The length of the system view after the record, among the first `count`, that brought the views to their lengths in `info`.
+  private func arrival(at info: SystemInfo, within count: Int) -> UInt64? {
+    // Views only grow, so the sum stands for all lengths.
+    let sum = info.views.reduce(0) { $0 + $1.length }
+    for index in dropped..<dropped + count {
+      switch effects[index] {
+      case .blocks(let lengths) where lengths.reduce(0, +) == sum: return records[index].systemLength
+      case .other: return nil
+      case .blocks, .none: continue
+      }
+    }
+    return nil
   }
 
   /// Sets the final state that comes before the records.
   mutating func begin(at length: UInt64, _ info: SystemInfo) {
     indexedLength = length
     indexedInfo = info
+    lastViewChange = nil
   }
 
   /// Removes all records, for example after a change of indexers.

@@ -8,24 +8,42 @@ extension Autobase {
   /// - Parameter isStalled: whether values stay open although nothing changes any more. Then every vote that the
   ///   others lack counts, not only votes for values, as it does while the set of indexers changes: see
   ///   ``Acknowledger``.
-  public func needsAck(isStalled: Bool = false) -> Bool {
-    guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil, !ownLog.hasConflict else {
-      return false
-    }
-    // After a fast-forward, the writer's own nodes may refer to others that have not arrived again.
-    guard readers[ownLog.key]?.missing == nil else { return false }
+  public func needsAck(isStalled: Bool = false) -> Bool { needsPromptAck(isStalled: isStalled) || owesSignatures }
+
+  /// The same without ``owesSignatures``.
+  func needsPromptAck(isStalled: Bool = false) -> Bool {
+    guard let ownLog, mayAcknowledge else { return false }
     // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
     if isPendingIndexer { return isWritable && !awaitsViews }
     if isMoveUntold { return isWritable }
     guard isIndexer, !isFastForwarding else { return false }
     let isChanging = info.indexers.count > linearizer.consensus.indexers.count
     let isPending = isChanging || isStalled && openValueCount > 0
-    return isIndexedSigner && !signatures.own.covers(indexedInfo) && !isIndexedStateSigned
+    let isTold = signsAhead && signatures.ahead?.covers(indexedInfo) == true
+    return lacksOwnSignature && !isIndexedStateSigned && !isTold
       || linearizer.shouldAcknowledge(ownLog.key, isPending: isPending)
   }
 
+  /// Whether the logs lack signatures that were only told. Members that hear no messages, or come later, look for them there.
+  private var owesSignatures: Bool {
+    guard tellsSignatures, mayAcknowledge, isIndexer, !isFastForwarding, lacksOwnSignature else { return false }
+    return signatures.wait(forLogsToCover: indexedInfo, of: system.view) != nil || !isIndexedStateSigned
+  }
+
+  var mayAcknowledge: Bool {
+    guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil else { return false }
+    // After a fast-forward, the writer's own nodes may refer to others that have not arrived again.
+    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil
+  }
+
+  var lacksOwnSignature: Bool { isIndexedSigner && !signatures.own.covers(indexedInfo) }
+
+  /// Whether the local writer signs a final state at once, and writes that to its log a little later. Every connected node must
+  /// hear of it otherwise.
+  var signsAhead: Bool { tellsSignatures && !whereabouts.company.hasPlainPeer }
+
   /// Whether a quorum has signed the indexed part of all views. One more signature would change nothing.
-  private var isIndexedStateSigned: Bool {
+  var isIndexedStateSigned: Bool {
     guard encryption.signedLength >= indexedInfo.encryptionLength else { return false }
     return indexedInfo.views.enumerated().allSatisfy { index, checkout in
       userViews.first { $0.mappedIndex == index }.map { $0.signedLength >= checkout.length } ?? false

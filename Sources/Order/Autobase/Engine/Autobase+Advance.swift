@@ -37,7 +37,7 @@ extension Autobase {
   /// Most calls to ``advance()`` come because something might have changed. This check keeps them from blocking
   /// writers.
   private var hasNews: Bool {
-    lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || isStale
+    lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || signatures.hasNews || isStale
       || readers.all.contains { !$0.isIdle && !$0.isFrozen || $0.hasMissingBlock }
   }
 
@@ -133,7 +133,7 @@ extension Autobase {
           break
         }
         if hasNewIndexers { continue }
-      } else if try needsFlush() {
+      } else if try assemble() {
         try flush([])
       }
       if taken > 0 || !wantedWriters.isEmpty { continue }

@@ -2,12 +2,6 @@ import AutobaseOrder
 import ByteCoding
 
 extension Autobase {
-  /// Whether there are new signatures to store although nothing was applied.
-  func needsFlush() throws -> Bool {
-    try readSignatures()
-    return try assemble()
-  }
-
   /// Stores the results of one round in the open transaction: the local nodes, the views, signatures, the boot
   /// record and the records of the tip (docs/formats/autobase.md §6.3).
   ///
@@ -17,10 +11,7 @@ extension Autobase {
   func flush(_ nodes: [Node], next: Fixed32? = nil, isForking: Bool = false) throws {
     changeCount += 1
     try appendLocal(nodes, systemKey: isForking ? system.view.key : next ?? system.view.key, isForking: isForking)
-    if next == nil {
-      try readSignatures()
-      _ = try assemble()
-    }
+    if next == nil { _ = try assemble() }
     for view in userViews { try view.flush() }
     try encryption.flush()
     try system.view.flush()
@@ -39,7 +30,9 @@ extension Autobase {
     // Only the last block carries new signatures; the blocks before it point to the previous ones.
     let before = signatures.own
     // A fork rewrites blocks of the old system core, which must not get a second signature for the same length.
-    if isSigner, !isForking, indexedLength > signatures.signedLength { try sign(at: last.length) }
+    if isSigner, !isForking, indexedLength > signatures.signedLength {
+      signatures.own = try signedState(at: last.length, systemLength: indexedLength)
+    }
     var blocks: [[UInt8]] = []
     blocks.reserveCapacity(nodes.count)
     for node in nodes {

@@ -1,4 +1,4 @@
-import ByteCoding
+package import ByteCoding
 import Hypercore
 import HypercoreCrypto
 
@@ -11,15 +11,49 @@ extension Autobase {
   }
 
   /// Signs the indexed part of all views. The local block at `length` will carry the signatures.
-  func sign(at length: UInt64) throws {
-    guard let keyPair = local?.keyPair else { return }
-    signatures.own.system = try signatures.sign(system.view, indexedLength, keyPair, at: length)
-    signatures.own.encryption = try signatures.sign(encryption, indexedInfo.encryptionLength, keyPair, at: length)
-    signatures.own.user = []
+  ///
+  /// - Parameter systemLength: a final length of the system view at which the other views are the same.
+  func signedState(at length: UInt64, systemLength: UInt64) throws -> CheckpointState {
+    var state = signatures.own
+    guard let keyPair = local?.keyPair else { return state }
+    state.system = try signatures.sign(system.view, systemLength, keyPair, at: length)
+    state.encryption = try signatures.sign(encryption, indexedInfo.encryptionLength, keyPair, at: length)
+    state.user = []
     for (index, checkout) in indexedInfo.views.enumerated() {
       guard let view = userViews.first(where: { $0.mappedIndex == index }) else { break }
-      signatures.own.user.append(try signatures.sign(view, checkout.length, keyPair, at: length))
+      state.user.append(try signatures.sign(view, checkout.length, keyPair, at: length))
     }
+    return state
+  }
+
+  // MARK: Ahead of the logs
+
+  /// Signs a new final state without writing to the log. The system view is signed only as far as the other views need it:
+  /// whatever the logs say of these views later then reaches at least as far, so no node stays ahead of the others.
+  private func signAhead() throws {
+    guard signsAhead, mayAcknowledge, isIndexer, !isFastForwarding, signatures.own.digest?.value == systemKey,
+      lacksOwnSignature, !isIndexedStateSigned, signatures.ahead?.covers(indexedInfo) != true,
+      let length = tip.lastViewChange
+    else { return }
+    signatures.ahead = try signedState(at: 1, systemLength: length)
+  }
+
+  /// What the local writer has signed and not yet written to its log, for the other members; empty if nothing. While all are up,
+  /// only as many signers tell theirs as the quorum needs, in the turns of the votes.
+  package var toldSignatures: [UInt8] {
+    guard let ahead = signatures.ahead, ahead.signedLength > signatures.signedLength else { return [] }
+    let needed = Int(clamping: system.view.manifest.quorum) - signatures.sources.count { $0.logged.covers(indexedInfo) }
+    let isOneAbsent = signatures.sources.contains { whereabouts.company.absent.contains($0.key) }
+    return answerTurn < needed || isOneAbsent ? ahead.message : []
+  }
+
+  /// Takes the ``toldSignatures`` of another writer. They must come from that writer: wrong ones hold up the quorum, as they
+  /// would in its log.
+  package func hear(signatures message: [UInt8], from writer: Fixed32) {
+    guard let told = try? CheckpointState(message: message), told.digest?.value == systemKey,
+      told.signedLength > signedLength
+    else { return }
+    signatures.hear(told, from: writer)
   }
 
   // MARK: Collecting
@@ -46,13 +80,18 @@ extension Autobase {
   }
 
   /// Reads the newest blocks of signers whose logs have grown.
-  func readSignatures() throws { try signatures.read(readers, local: isRecovering ? nil : ownLog?.key) }
+  func readSignatures() throws {
+    try signatures.read(readers, local: isRecovering ? nil : ownLog?.key, indexedLength: indexedLength)
+  }
 
   /// Combines the signatures of a quorum, for the longest system length that a quorum has signed. The next flush
   /// stores the result (docs/formats/autobase.md §8.3).
   ///
   /// - Returns: whether there are new signatures to store.
   func assemble() throws -> Bool {
+    try signAhead()
+    try readSignatures()
+    signatures.hasNews = false
     guard let (chosen, target) = signatures.quorum(of: system.view), target > signedLength, target <= indexedLength
     else { return false }
     for source in chosen where source.state.digest?.value != system.view.key || source.signedLength > indexedLength {

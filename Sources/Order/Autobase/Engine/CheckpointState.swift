@@ -56,6 +56,24 @@ struct CheckpointState {
     return key.map { Mark(value: $0, length: place) }
   }
 
+  /// Reads signatures that travel outside a log: `fixed32 system core ‖ checkpoint`.
+  init(message: [UInt8]) throws {
+    var reader = Reader(message.span.bytes)
+    let (digest, checkpoint) = (Digest(key: try reader.fixed32()), try reader.value(Checkpoint.self))
+    try self.init(at: 1) { _ in OplogMessage(heads: [], value: nil, checkpoint: checkpoint, digest: digest) }
+  }
+
+  /// The reverse of that, for signatures whose marks are all at length 1.
+  var message: [UInt8] {
+    Writer.bytes {
+      $0.fixed32(digest?.value ?? Fixed32())
+      $0.value(checkpoint(at: 1))
+    }
+  }
+
+  /// Number of system blocks that are signed.
+  var signedLength: UInt64 { system?.value.length ?? 0 }
+
   /// Whether the signatures cover all views of a state.
   func covers(_ info: SystemInfo) -> Bool {
     user.count >= info.views.count && info.encryptionLength <= encryption?.value.length ?? 0
@@ -92,10 +110,15 @@ struct CheckpointSource {
   let key: Fixed32
   /// Position in the manifest's list of signers.
   let signer: Int
-  /// Length of the signer's log when `state` was read.
+  /// Length of the signer's log when `logged` was read.
   var readLength: UInt64 = 0
+  /// What the signer's log says.
+  var logged = CheckpointState()
+  /// What the signer has told ahead of its log.
+  var told: CheckpointState?
+  /// The one of the two that is of most use here.
   var state = CheckpointState()
 
   /// Number of system blocks that the writer has signed.
-  var signedLength: UInt64 { state.system?.value.length ?? 0 }
+  var signedLength: UInt64 { state.signedLength }
 }

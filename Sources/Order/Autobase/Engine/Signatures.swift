@@ -7,6 +7,10 @@ import HypercoreCrypto
 struct Signatures {
   /// The signatures that the local writer's newest block names.
   var own = CheckpointState()
+  /// Newer signatures of the local writer, which no block names yet.
+  var ahead: CheckpointState?
+  /// Whether a signer has told signatures that were not tried yet.
+  var hasNews = false
   private(set) var sources: [CheckpointSource] = []
   /// The newest signature of each view by name, with its core: an unchanged view is not signed again.
   private var newest: [ExactText: (key: Fixed32, value: IndexCheckpoint)] = [:]
@@ -14,11 +18,11 @@ struct Signatures {
   private var accepted: [Fixed32: [Int: IndexCheckpoint]] = [:]
 
   /// Number of system blocks that the local writer has signed.
-  var signedLength: UInt64 { own.system?.value.length ?? 0 }
+  var signedLength: UInt64 { own.signedLength }
 
   /// Forgets the local writer's signatures: after a rollback, they may cover blocks that were never stored.
   mutating func dropOwn() {
-    own = CheckpointState()
+    (own, ahead) = (CheckpointState(), nil)
     newest.removeAll()
   }
 
@@ -26,6 +30,15 @@ struct Signatures {
   mutating func open(_ signers: [Fixed32]) {
     sources = signers.enumerated().map { CheckpointSource(key: $1, signer: $0) }
     accepted.removeAll()
+    ahead = nil
+  }
+
+  /// Takes what a signer has told ahead of its log.
+  mutating func hear(_ told: CheckpointState, from signer: Fixed32) {
+    guard let i = sources.firstIndex(where: { $0.key == signer }),
+      told.signedLength > max(sources[i].signedLength, sources[i].told?.signedLength ?? 0)
+    else { return }
+    (sources[i].told, hasNews) = (told, true)
   }
 
   /// Whether another signer's signature of a view is valid for `tree`, which is made of the blocks stored here.
@@ -57,15 +70,26 @@ struct Signatures {
   /// Reads the newest blocks of signers whose logs have grown.
   ///
   /// - Parameter local: the local writer, whose signatures are in memory; nil to read its log like any other.
-  mutating func read(_ readers: ReaderSet, local: Fixed32?) throws {
+  mutating func read(_ readers: ReaderSet, local: Fixed32?, indexedLength: UInt64) throws {
+    try readLogs(readers, local: local)
+    for (i, source) in sources.enumerated() {
+      // A message can overtake the votes that lead there, and must not hide what the log offers meanwhile.
+      let useful = { (told: CheckpointState) in
+        source.logged.signedLength < told.signedLength && told.signedLength <= indexedLength
+      }
+      sources[i].state = source.told.flatMap { useful($0) ? $0 : nil } ?? source.logged
+    }
+  }
+
+  private mutating func readLogs(_ readers: ReaderSet, local: Fixed32?) throws {
     for i in sources.indices {
       if sources[i].key == local {
-        sources[i].state = own
+        (sources[i].logged, sources[i].told) = (own, ahead)
         continue
       }
       guard let reader = readers[sources[i].key], reader.source.length > sources[i].readLength else { continue }
       do {
-        sources[i].state = try CheckpointState(at: reader.source.length) { try reader.source.message($0) }
+        sources[i].logged = try CheckpointState(at: reader.source.length) { try reader.source.message($0) }
         sources[i].readLength = reader.source.length
         reader.missingBlock = nil
       } catch is DecodingError {
@@ -86,6 +110,14 @@ struct Signatures {
     }
     let chosen = sorted.suffix(quorum).map { $0.element }
     return (chosen, chosen[0].signedLength)
+  }
+
+  /// The signatures of a state that were only told so far; nil if the logs have those of a quorum, or the core needed none.
+  func wait(forLogsToCover info: SystemInfo, of system: View) -> AutobaseStatus.Wait? {
+    guard system.signedLength > system.manifest.prologue?.length ?? 0 else { return nil }
+    let late = sources.filter { !$0.logged.covers(info) }
+    let needed = Int(clamping: system.manifest.quorum) - (sources.count - late.count)
+    return needed > 0 && !late.isEmpty ? .signatures(from: late.map(\.key), needed: needed) : nil
   }
 
   /// What is missing before a quorum has signed more than it has so far.

@@ -103,8 +103,9 @@ extension Autobase {
     if linearizer.tip.valueCount > 0 || info.indexers.map({ $0.key }) != active {
       return linearizer.nextDecision()
     }
-    return signatures.wait(
-      for: system.view, indexedLength: indexedLength, isNeeded: userViews.contains { $0.signedLength < $0.length })
+    let isNeeded = userViews.contains { $0.signedLength < $0.length }
+    return (isNeeded ? nil : signatures.wait(forLogsToCover: indexedInfo, of: system.view))
+      ?? signatures.wait(for: system.view, indexedLength: indexedLength, isNeeded: isNeeded)
   }
 }
 

@@ -14,7 +14,8 @@ public import Protomux
 /// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
 /// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
-/// do type 3: a private node says with it that the other one is not let in, and sends nothing else.
+/// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
+/// that the node has made ahead of its log.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -215,6 +216,21 @@ public final class CardExchange {
     for index in new.offers.indices { new.offers[index].links.removeAll { !links.insert($0).inserted } }
     new.absent = table.writers.filter { presence(of: $0, now: now) != .up }
     if exchange(&company, with: new) != new { onCompany() }
+  }
+
+  // MARK: Signatures
+
+  func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(signatures: signatures) } }
+
+  /// The last signatures that each connected writer has told. Only its card says which connection is a writer's.
+  var signatures: [Fixed32: [UInt8]] {
+    var all: [Fixed32: [UInt8]] = [:]
+    for peer in peers where !peer.signatures.isEmpty {
+      for (writer, entry) in table.entries where entry.card.server == peer.remotePublicKey {
+        all[writer] = peer.signatures
+      }
+    }
+    return all
   }
 
   // MARK: Asking

@@ -32,6 +32,7 @@ public final class CardPeer {
   /// The newest offer of the other side; nil if it makes none.
   private(set) var offer: Offer?
   private var sentOffer: Offer?
+  private(set) var signatures: [UInt8] = []
 
   init(
     _ exchange: CardExchange, carrier: any MuxCarrier, channel: MuxChannel, remotePublicKey: Fixed32?, expected: Fixed32
@@ -88,6 +89,12 @@ public final class CardPeer {
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
     guard type != .barred else { return standing = standing == .equal ? .barred : standing }
+    guard type != .signatures else {
+      // A signature has 64 bytes, and a registry three views.
+      guard standing == .equal, payload.count <= 4_096 else { return }
+      signatures = Array(payload)
+      return exchange.onCompany()
+    }
     guard type != .offer else {
       guard standing == .equal, var new = try? Offer(decoding: Array(payload)) else { return }
       if new.links.isEmpty { new.links = offer?.links ?? [] }
@@ -117,6 +124,12 @@ public final class CardPeer {
     if offer.links == before?.links { message.links = [] }
     // Peers would not take a chain that does not fit into a frame either.
     try? carrier.mux.send(type: CardMessage.offer.rawValue, on: channel) { $0.value(message) }
+    carrier.setNeedsFlush()
+  }
+
+  func send(signatures: [UInt8]) {
+    guard isOpen, !isClosed, standing == .equal else { return }
+    try? carrier.mux.send(type: CardMessage.signatures.rawValue, on: channel) { $0.raw(signatures) }
     carrier.setNeedsFlush()
   }
 
@@ -151,4 +164,6 @@ enum CardMessage: UInt64 {
   case offer = 2
   /// Has no content.
   case barred = 3
+  /// `Autobase.toldSignatures`.
+  case signatures = 4
 }

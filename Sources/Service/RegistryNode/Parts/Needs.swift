@@ -11,6 +11,8 @@ struct Needs: Equatable {
   var lookupCount: UInt64 = 0
   /// Increases when the members have changed.
   var changeCount: UInt64 = 0
+  /// For the peers: what this node has signed ahead of its log.
+  var signatures: [UInt8] = []
 }
 
 struct FetchedBlock: Hashable {
@@ -29,6 +31,7 @@ extension Needs: CompactCodable {
     }
     writer.uint(lookupCount)
     writer.uint(changeCount)
+    writer.buffer(signatures)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -38,6 +41,7 @@ extension Needs: CompactCodable {
     }
     lookupCount = try reader.uint()
     changeCount = try reader.uint()
+    signatures = try reader.buffer()
   }
 
   private static func encode(_ core: WantedCore, into writer: inout Writer) {

@@ -44,6 +44,7 @@ final class OrderPart {
     self.settings = settings
     acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     seen = SeenMembers(node)
+    node.base.tellsSignatures = true
   }
 
   // MARK: Time
@@ -108,6 +109,7 @@ final class OrderPart {
     let news = news()
     let hints = news.announcementCount == hinted.count ? news.hints.filter { !hinted.hints.contains($0) } : news.hints
     if !hints.isEmpty { try node.base.hint(hints) }
+    for (writer, message) in news.signatures { node.base.hear(signatures: message, from: writer) }
     try node.base.advance()
     if !hints.isEmpty { hinted = (Set(news.hints), news.announcementCount) }
   }
@@ -140,6 +142,8 @@ final class OrderPart {
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
     let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) }
-    return Needs(cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount)
+    return Needs(
+      cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
+      signatures: base.toldSignatures)
   }
 }

@@ -13,6 +13,8 @@ struct PeerNews: Equatable {
   /// Increases with each announcement, since the base may have dropped an equal one.
   var announcementCount: UInt64 = 0
   var company = Company()
+  /// What connected writers have signed ahead of their logs.
+  var signatures: [Fixed32: [UInt8]] = [:]
 }
 
 extension PeerNews: CompactCodable {
@@ -32,6 +34,11 @@ extension PeerNews: CompactCodable {
     }
     writer.uint(announcementCount)
     writer.value(company)
+    writer.uint(UInt64(signatures.count))
+    for (key, message) in signatures {
+      writer.fixed32(key)
+      writer.buffer(message)
+    }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -46,5 +53,9 @@ extension PeerNews: CompactCodable {
     }
     announcementCount = try reader.uint()
     company = try reader.value()
+    for _ in 0..<(try reader.count()) {
+      let key = try reader.fixed32()
+      signatures[key] = try reader.buffer()
+    }
   }
 }

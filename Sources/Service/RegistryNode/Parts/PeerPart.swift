@@ -87,6 +87,7 @@ final class PeerPart {
   /// - Parameter withOwnLog: whether that part may want to know where the node's own log ends.
   func news(withOwnLog: Bool) -> PeerNews {
     var news = PeerNews(hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
+    news.signatures = cards.exchange.signatures
     news.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
     if let key = key(ofView: "_system"), let length = replicator.core(discoveryKey(of: key))?.claimedLength {
       news.system = Checkout(key: key, length: length)
@@ -113,6 +114,7 @@ final class PeerPart {
     // Nodes of other programs open the log of a new writer only after it is offered to them.
     defer { if needs.changeCount != before.changeCount { replicator.offerAgain() } }
     try replicator.logsChanged()
+    if needs.signatures != before.signatures, !needs.signatures.isEmpty { cards.exchange.tell(needs.signatures) }
     return isDone
   }
 
