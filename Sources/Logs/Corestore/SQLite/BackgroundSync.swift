@@ -49,10 +49,7 @@ package final class BackgroundSync {
 
   /// Returns only if the commits before the start are on disk.
   package func finish(_ outcome: Outcome) throws {
-    if outcome.hasFailed {
-      storage.database.hasLostPages = true
-      LostPages.note(storage.database.fullPath)
-    }
+    if outcome.hasFailed { storage.database.noteLostPages() }
     if storage.database.hasLostPages { return try context.makeDurable() }
     if outcome.stamp == storage.database.walIndex?.stamp { storage.durable = outcome.stamp }
   }

@@ -44,6 +44,11 @@ final class Database {
   /// Whether a sync has failed since all pages were last known to be on disk; see ``LostPages``.
   var hasLostPages = false
 
+  func noteLostPages() {
+    hasLostPages = true
+    LostPages.note(fullPath)
+  }
+
   init(
     path: String, mode: Mode, busyTimeoutMilliseconds: Int, fileSystem: String? = nil
   ) throws(StoreError) {
@@ -200,10 +205,7 @@ final class Database {
     let detail =
       handle.flatMap { String(validatingCString: sqlite3_errmsg($0)) } ?? String(cString: sqlite3_errstr(code))
     let system = handle.map { sqlite3_system_errno($0) } ?? 0
-    if code == Self.failedSync, canWrite {
-      hasLostPages = true
-      LostPages.note(fullPath)
-    }
+    if code == Self.failedSync, canWrite { noteLostPages() }
     switch code & 0xff {
     case SQLITE_CORRUPT, SQLITE_NOTADB: return .corrupt(path: path, detail: detail)
     case SQLITE_FULL: return .diskFull(path: path)

@@ -1,16 +1,3 @@
-/// Consecutive blocks in their stored form, at least one, and their ``RangeProof``.
-package struct Section {
-  package let first: UInt64
-  package let blocks: [ArraySlice<UInt8>]
-  package let proof: [TreeNode]
-
-  package init(first: UInt64, blocks: [ArraySlice<UInt8>], proof: [TreeNode]) {
-    (self.first, self.blocks, self.proof) = (first, blocks, proof)
-  }
-
-  package var range: Range<UInt64> { first..<first + UInt64(blocks.count) }
-}
-
 /// Proves that consecutive blocks belong to a tree whose roots are known, by the nodes beside them.
 ///
 /// A node without any block of the range below it is part of the proof. The reader computes all other nodes, from their

@@ -20,10 +20,7 @@ public struct BlockSection: Sendable {
       writer.uint8(HypercoreArchive.Kind.blocks)
       writer.uint(UInt64(log))
       writer.uint(first)
-      writer.uint(UInt64(blocks.count))
-      writer.array(proof)
-      for block in blocks { writer.uint(UInt64(block.count)) }
-      for block in blocks { writer.raw(block) }
+      Section.encode(blocks.map { $0[...] }, proof: proof, into: &writer)
     }
   }
 
@@ -33,28 +30,7 @@ public struct BlockSection: Sendable {
     guard try reader.uint8() == HypercoreArchive.Kind.blocks else { throw .invalid("it holds no blocks") }
     log = Int(truncatingIfNeeded: try reader.uint())
     first = try reader.uint()
-    let count = try reader.count()
-    guard count > 0, first <= maximumSafeInteger - UInt64(count) else { throw .invalid("it holds no blocks") }
-    proof = try reader.array(of: TreeNode.self, minimumSize: 34)
-    var sizes: [Int] = []
-    sizes.reserveCapacity(count)
-    var total = 0
-    for _ in 0..<count {
-      let size = try reader.uint()
-      guard size <= UInt64(Hypercore.maximumBlockSize) else { throw .numberTooLarge(size) }
-      sizes.append(Int(size))
-      total += Int(size)
-    }
-    guard total == reader.remaining else {
-      throw .invalid("its blocks have \(total) bytes, and \(reader.remaining) follow")
-    }
-    var position = reader.position
-    var blocks: [ArraySlice<UInt8>] = []
-    blocks.reserveCapacity(count)
-    for size in sizes {
-      blocks.append(content[position..<position + size])
-      position += size
-    }
-    self.blocks = blocks
+    (blocks, proof) = try Section.decode(content[reader.position...])
+    guard first <= maximumSafeInteger - UInt64(blocks.count) else { throw .numberTooLarge(first) }
   }
 }

@@ -36,10 +36,8 @@ enum SectionMessage {
         writer.uint(number)
       }
     case .section(let id, let blocks, let proof):
-      for number in [2, id, UInt64(blocks.count)] { writer.uint(number) }
-      writer.array(proof)
-      for block in blocks { writer.uint(UInt64(block.count)) }
-      for block in blocks { writer.raw(Array(block)) }
+      for number in [2, id] { writer.uint(number) }
+      Section.encode(blocks, proof: proof, into: &writer)
     }
   }
 
@@ -50,28 +48,15 @@ enum SectionMessage {
     case 0: self = .offer
     case 1:
       let (id, fork, first) = (try reader.uint(), try reader.uint(), try reader.uint())
-      let (count, length) = (try Self.count(&reader), try reader.uint())
+      let (count, length) = (try reader.uint(), try reader.uint())
+      guard (1...Self.maximumCount).contains(count) else { throw .invalid("a section has \(count) blocks") }
       guard first < length, count <= length - first else { throw .invalid("a section ends after its log") }
       self = .request(Request(id: id, fork: fork, blocks: first..<first + count, length: length))
     case 2:
-      let (id, count) = (try reader.uint(), try Self.count(&reader))
-      let proof = try reader.array(of: TreeNode.self, minimumSize: 34)
-      var sizes: [Int] = []
-      for _ in 0..<count { sizes.append(Int(min(try reader.uint(), UInt64(payload.count)))) }
-      guard sizes.reduce(0, +) == reader.remaining else { throw .invalid("the sizes of a section do not add up") }
-      var start = payload.startIndex + reader.position
-      let blocks = sizes.map { size in
-        defer { start += size }
-        return payload[start..<start + size]
-      }
+      let id = try reader.uint()
+      let (blocks, proof) = try Section.decode(payload.dropFirst(reader.position))
       self = .section(id: id, blocks: blocks, proof: proof)
     default: return nil
     }
-  }
-
-  private static func count(_ reader: inout Reader) throws(DecodingError) -> UInt64 {
-    let count = try reader.uint()
-    guard (1...maximumCount).contains(count) else { throw .invalid("a section has \(count) blocks") }
-    return count
   }
 }

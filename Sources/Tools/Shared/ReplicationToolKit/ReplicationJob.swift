@@ -91,8 +91,8 @@ package final class ReplicationJob: @unchecked Sendable {
     self.isLive = isLive
     self.timeoutMilliseconds = timeoutMilliseconds
     var settings = StoreReplicationSettings()
-    // The peer must not run out of requests while this side stores what several large reads have brought.
     settings.core.asksForSections = true
+    // The peer must not run out of requests while this side stores what several large reads have brought.
     if !isLive { (settings.core.maximumBytesInFlight, settings.core.gatheringMilliseconds) = (16 << 20, 50) }
     replicator = StoreReplicator(store: store, settings: settings)
     if !isWhole {

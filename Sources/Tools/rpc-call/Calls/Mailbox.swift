@@ -1,3 +1,4 @@
+import DequeModule
 import Glibc
 import Transport
 
@@ -10,7 +11,7 @@ final class Mailbox<Event: Sendable>: @unchecked Sendable {
   private let arrival = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
   private let room = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
   private let limit: Int
-  private var events: [Event] = []
+  private var events: Deque<Event> = []
   private var weight = 0
   private var isWaiting = false
 

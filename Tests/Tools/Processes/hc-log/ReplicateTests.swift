@@ -71,13 +71,12 @@ import Testing
     try eventually("the first blocks arrive") { (try? stored()) ?? 0 > 0 }
     client.signal(SIGKILL)
     _ = try withExtendedLifetime(link) { try client.finish() }
-    let held = try stored()
-    #expect(held > 0 && held < count)
-    #expect(try far.log("verify").status == 0)
+    let verified = try far.log("verify", "--json", key)
+    let held = try JSON(parsing: verified.output).number("blocks")
+    #expect(verified.status == 0 && held > 0 && held < count)
     let result = try Self.connect(far, peer, key, "--json")
     #expect(result.status == 0, "\(result.messages)")
-    // Single blocks may have overtaken a section.
-    #expect((1...UInt64(count) - held).contains(try JSON(parsing: Array(result.lines[0].utf8)).number("received")))
+    #expect(try JSON(parsing: Array(result.lines[0].utf8)).number("received") == UInt64(count) - held)
     #expect(try cat(far, key) == cat(near, "log"))
     server.signal(SIGTERM)
     #expect(try server.finish().status == 0)
