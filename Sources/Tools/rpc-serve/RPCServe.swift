@@ -197,7 +197,8 @@ struct RPCServe: ToolCommand {
     for address in addresses { try address.checkPlace() }
     let rights = try Rights(fixedRights, file: member.rightsFile, tokenFile: http.tokenFile)
     let web = try http.setup(rights, hasRights: member.rightsFile != nil)
-    if web != nil { Heap.sharesBetweenThreads() }
+    // Only files need large blocks, and threads that share their memory wait for each other.
+    if web != nil, sharesDrives { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket, and a file.
     let connectionCount = maximumConnections + (web == nil ? 0 : 3 * HTTPServerSettings().connectionCount)
     try Descriptors.prepare(connections: connectionCount, withStore: keyFile == nil)

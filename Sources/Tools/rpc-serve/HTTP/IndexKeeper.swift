@@ -72,8 +72,9 @@ final class IndexKeeper: @unchecked Sendable {
   }
 
   private func fill() {
-    // On Linux this concerns the calling thread alone.
-    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 19)
+    // On Linux this concerns the calling thread alone. At a lower priority, a busy machine would keep it waiting while it holds
+    // a lock of the allocator or of SQLite, and with it the event loop.
+    setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
     let indexer = Indexer(folder: host.directory + "/index")
     var (store, hasFailed) = (Corestore?.none, false)
     while let goal = goal.change(when: { $0 != nil }, { $0.take() }) {
