@@ -8,10 +8,10 @@ import Testing
 @Suite struct AppliedTipTests {
   /// A signature that is told at a later length could take one node further than the logs ever take the others.
   @Test(arguments: 1...50 as ClosedRange<UInt64>)
-  func lastViewChangeIsTheFirstStateWithTheseViews(seed: UInt64) {
+  func viewChangeIsTheFirstStateWithTheseViews(seed: UInt64) {
     var generator = SeededGenerator(seed: seed)
     var (tip, lengths, known) = (AppliedTip(), [0 as UInt64], 0)
-    for number in 1...200 as ClosedRange<UInt64> {
+    for number in 1...1_000 as ClosedRange<UInt64> {
       let kind = Int.random(in: 0..<10, using: &generator)
       let length = lengths[lengths.count - 1] + (kind < 5 ? 0 : UInt64.random(in: 0...1, using: &generator))
       lengths.append(length)
@@ -24,9 +24,9 @@ import Testing
         info.views = lengths[Int(at)] == 0 ? [] : [Checkout(key: Fixed32(), length: lengths[Int(at)])]
         return info
       }
-      guard let change = tip.lastViewChange else { continue }
+      guard tip.endsWithViewChange else { continue }
       known += 1
-      #expect(Int(change) == lengths.firstIndex(of: lengths[Int(tip.indexedLength)]), "seed \(seed)")
+      #expect(Int(tip.indexedLength) == lengths.firstIndex(of: lengths[Int(tip.indexedLength)]), "seed \(seed)")
     }
     #expect(known > 0, "seed \(seed)")
   }

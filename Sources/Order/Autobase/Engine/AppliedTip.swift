@@ -11,8 +11,8 @@ struct AppliedTip {
   /// Length of the system view that is final.
   private(set) var indexedLength: UInt64 = 0
   private(set) var indexedInfo = SystemInfo()
-  /// The shortest length of the system view at which the other views are as in `indexedInfo`; nil if that is not known.
-  private(set) var lastViewChange: UInt64?
+  /// Whether the last final node is known to have changed a view other than the system view.
+  private(set) var endsWithViewChange = false
   private var records: [LinearizerUpdate] = []
   /// What each of `records` did to the views. Not stored, so it is unknown after a restart.
   private var effects: [ViewEffect] = []
@@ -95,9 +95,9 @@ struct AppliedTip {
     let (records, length) = end(of: count)
     if length != indexedLength {
       let new = try info(length)
-      let change = new.views == indexedInfo.views ? lastViewChange : arrival(at: new, within: records)
+      let isChange = new.views != indexedInfo.views && arrival(at: new, within: records) == length
       begin(at: length, new)
-      lastViewChange = change
+      endsWithViewChange = isChange
     }
     dropped += records
     first += UInt64(records)
@@ -126,7 +126,7 @@ struct AppliedTip {
   mutating func begin(at length: UInt64, _ info: SystemInfo) {
     indexedLength = length
     indexedInfo = info
-    lastViewChange = nil
+    endsWithViewChange = false
   }
 
   /// Removes all records, for example after a change of indexers.

@@ -31,7 +31,7 @@ extension Autobase {
     let before = signatures.own
     // A fork rewrites blocks of the old system core, which must not get a second signature for the same length.
     if isSigner, !isForking, indexedLength > signatures.signedLength {
-      signatures.own = try signedState(at: last.length, systemLength: indexedLength)
+      signatures.own = try signedState(at: last.length)
     }
     var blocks: [[UInt8]] = []
     blocks.reserveCapacity(nodes.count)

@@ -11,12 +11,10 @@ extension Autobase {
   }
 
   /// Signs the indexed part of all views. The local block at `length` will carry the signatures.
-  ///
-  /// - Parameter systemLength: a final length of the system view at which the other views are the same.
-  func signedState(at length: UInt64, systemLength: UInt64) throws -> CheckpointState {
+  func signedState(at length: UInt64) throws -> CheckpointState {
     var state = signatures.own
     guard let keyPair = local?.keyPair else { return state }
-    state.system = try signatures.sign(system.view, systemLength, keyPair, at: length)
+    state.system = try signatures.sign(system.view, indexedLength, keyPair, at: length)
     state.encryption = try signatures.sign(encryption, indexedInfo.encryptionLength, keyPair, at: length)
     state.user = []
     for (index, checkout) in indexedInfo.views.enumerated() {
@@ -28,14 +26,15 @@ extension Autobase {
 
   // MARK: Ahead of the logs
 
-  /// Signs a new final state without writing to the log. The system view is signed only as far as the other views need it:
-  /// whatever the logs say of these views later then reaches at least as far, so no node stays ahead of the others.
+  /// Signs a new final state without writing to the log. It must end with a change of the views: whatever the logs say
+  /// of these views later then reaches at least as far, so no node stays ahead of the others. To sign less than the final state
+  /// is no way out, since a node that starts in the middle of a decision may order its rest differently.
   private func signAhead() throws {
     guard signsAhead, mayAcknowledge, isIndexer, !isFastForwarding, signatures.own.digest?.value == systemKey,
       lacksOwnSignature, !isIndexedStateSigned, signatures.ahead?.covers(indexedInfo) != true,
-      let length = tip.lastViewChange
+      tip.endsWithViewChange
     else { return }
-    signatures.ahead = try signedState(at: 1, systemLength: length)
+    signatures.ahead = try signedState(at: 1)
   }
 
   /// What the local writer has signed and not yet written to its log, for the other members; empty if nothing. While all are up,
