@@ -1,3 +1,4 @@
+import ByteCoding
 import Hypercore
 import HypercoreCrypto
 import Testing
@@ -21,6 +22,15 @@ import Testing
 
   private func hasSection(_ line: TestLine) -> Bool {
     line.peer?.requests.entries.contains { $0.kind == .section } == true
+  }
+
+  @Test func sectionOfTooManyBlocksIsRefused() throws {
+    func payload(_ count: Int) -> ArraySlice<UInt8> {
+      let message = SectionMessage.section(id: 1, blocks: Array(repeating: [], count: count), proof: [])
+      return Writer.bytes { message.encode(into: &$0) }[...]
+    }
+    #expect(try SectionMessage(payload(4_096)) != nil)
+    #expect(throws: (any Error).self) { try SectionMessage(payload(4_097)) }
   }
 
   /// The blocks that follow a large one do not fit into its section.

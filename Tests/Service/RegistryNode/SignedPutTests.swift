@@ -82,6 +82,17 @@ import Testing
     #expect(try areSignaturesLogged())
   }
 
+  @Test func lonePutIsCheapAlsoWithItsLateSignatures() throws {
+    let disks = try start(3)
+    for number in 0..<48 {
+      let (commits, waits) = (disks.reduce(0) { $0 + $1.commits }, disks.reduce(0) { $0 + $1.waits })
+      try putUntilSigned("entry \(number)")
+      try cluster.run(1_000)
+      #expect(disks.reduce(0) { $0 + $1.commits } - commits <= 11)
+      #expect(disks.reduce(0) { $0 + $1.waits } - waits <= 5)
+    }
+  }
+
   @Test func nodesOfOtherProgramsGetTheSignaturesAtOnce() throws {
     _ = try start(3, isLastPlain: true)
     try cluster.members[0].put("entry")

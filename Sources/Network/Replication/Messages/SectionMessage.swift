@@ -48,15 +48,23 @@ enum SectionMessage {
     case 0: self = .offer
     case 1:
       let (id, fork, first) = (try reader.uint(), try reader.uint(), try reader.uint())
-      let (count, length) = (try reader.uint(), try reader.uint())
-      guard (1...Self.maximumCount).contains(count) else { throw .invalid("a section has \(count) blocks") }
+      let (count, length) = (try Self.count(&reader), try reader.uint())
       guard first < length, count <= length - first else { throw .invalid("a section ends after its log") }
       self = .request(Request(id: id, fork: fork, blocks: first..<first + count, length: length))
     case 2:
       let id = try reader.uint()
-      let (blocks, proof) = try Section.decode(payload.dropFirst(reader.position))
+      let section = payload.dropFirst(reader.position)
+      // Before decoding, since a byte of the payload can stand for a whole block.
+      _ = try Self.count(&reader)
+      let (blocks, proof) = try Section.decode(section)
       self = .section(id: id, blocks: blocks, proof: proof)
     default: return nil
     }
+  }
+
+  private static func count(_ reader: inout Reader) throws(DecodingError) -> UInt64 {
+    let count = try reader.uint()
+    guard (1...maximumCount).contains(count) else { throw .invalid("a section has \(count) blocks") }
+    return count
   }
 }

@@ -135,7 +135,7 @@ public final class Acknowledger {
     var need: AckTimer.Need = base.hasOpenValues ? .others : .none
     if base.needsPromptAck() {
       need = .own(turn: base.answerTurn)
-    } else if base.needsAck() {
+    } else if base.owesSignatures {
       // Nobody here waits for these signatures, and the next value or vote may take them along.
       need = .own(turn: base.answerTurn + 4)
     }

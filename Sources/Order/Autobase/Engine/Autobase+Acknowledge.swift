@@ -25,7 +25,7 @@ extension Autobase {
   }
 
   /// Whether the logs lack signatures that were only told. Members that hear no messages, or come later, look for them there.
-  private var owesSignatures: Bool {
+  var owesSignatures: Bool {
     guard tellsSignatures, mayAcknowledge, isIndexer, !isFastForwarding, lacksOwnSignature else { return false }
     return signatures.wait(forLogsToCover: indexedInfo, of: system.view) != nil || !isIndexedStateSigned
   }

@@ -103,24 +103,20 @@ final class NodeCalls: @unchecked Sendable {
   }
 
   /// Answers calls that came over another protocol, in one batch like those above.
-  func answer(_ calls: [LateCall]) {
+  func answer(_ calls: [LateCall], isHalf: Bool = false) {
     defer { log?.flush() }
     let isReadingOnly = host.isWrittenByOthers
     let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
     guard !all.isEmpty else { return }
     if !isReadingOnly, let pending, pending.takes(all.lazy.map(\.call)) {
-      let middle = pending.halves(all.count) ? all.count / 2 : 0
-      if middle > 0 { answerAhead(Array(all[..<middle]), pending) }
-      // Writes of the first half that have to wait go ahead of the second.
-      let rest = Array(all[middle...])
-      return answerAhead(takeWrites(before: rest.map(\.call)) + rest, pending)
+      if pending.halves(all.count), !isHalf {
+        for half in [all[..<(all.count / 2)], all[(all.count / 2)...]] { answer(Array(half), isHalf: true) }
+        return
+      }
+      let results = host.node.store.context.aheadOfDisk { respond(to: all.map(\.call), false) }
+      return pending.add(zip(all, results).filter { !postpone($0, $1) }, of: results)
     }
     for (late, result) in zip(all, ask(all.map(\.call), isReadingOnly)) { settle(late, result) }
-  }
-
-  private func answerAhead(_ calls: [LateCall], _ pending: PendingWrites) {
-    let results = host.node.store.context.aheadOfDisk { respond(to: calls.map(\.call), false) }
-    pending.add(zip(calls, results).filter { !postpone($0, $1) }, of: results)
   }
 
   /// The writes that have waited, oldest first. They go ahead of new ones, or an old value would replace a newer one.

@@ -71,7 +71,7 @@ import Testing
     try eventually("the first blocks arrive") { (try? stored()) ?? 0 > 0 }
     client.signal(SIGKILL)
     _ = try withExtendedLifetime(link) { try client.finish() }
-    let verified = try far.log("verify", "--json", key)
+    let verified = try far.log("verify", "--json")
     let held = try JSON(parsing: verified.output).number("blocks")
     #expect(verified.status == 0 && held > 0 && held < count)
     let result = try Self.connect(far, peer, key, "--json")
