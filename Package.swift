@@ -469,7 +469,8 @@ let package = Package(
         "HypercoreArchive", "HypercoreCrypto", "Hyperdispatch", "Hyperdrive", "Hyperschema", "IndexEncoder", "JSON",
         "Pipelines", "Protomux", "ProtomuxRPC", "Registry", "RegistryClient", "RegistryNode", "Replication",
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
-      ], path: "Tests/Released", exclude: ["5c7c3a2", "e2594789", "README.md", "functions", "list", "record"],
+      ], path: "Tests/Released",
+      exclude: ["5c7c3a2", "e2594789", "3169d0c4", "README.md", "functions", "list", "record"],
       packageAccess: false, swiftSettings: settings),
   ],
   swiftLanguageModes: [.v6]

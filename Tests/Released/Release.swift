@@ -6,7 +6,7 @@ struct Release: CustomTestStringConvertible, Sendable {
   /// The commit.
   let name: String
 
-  static let all = [Release(name: "5c7c3a2"), Release(name: "e2594789")]
+  static let all = [Release(name: "5c7c3a2"), Release(name: "e2594789"), Release(name: "3169d0c4")]
 
   var testDescription: String { name }
 
