@@ -237,7 +237,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "ProtomuxRPC",
         "Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "StoreToolKit", "RegistryToolKit",
-        "TransportToolKit", logging, argumentParser,
+        "TransportToolKit", "Pipelines", logging, argumentParser,
       ]),
     tool(
       "hc-log",

@@ -121,6 +121,7 @@ import HypercoreCrypto
 /// | local log, local records | ``LinearizerUpdate`` for each applied node of the tip, keys `01 ‖ number` |
 /// | local log, user data `autobase/wakeup` | ``WakeupList``: writers with new nodes that are not final |
 /// | local log, user data `autobase/recovering` | present while peers must confirm the end of the log |
+/// | local log, user data `hypertools/abstains` | present while the local writer signs nothing, and takes no new vote |
 /// | local and bootstrap log, user data `autobase/encryption` | the encryption key |
 /// | bootstrap log, user data `autobase/local` | the local writer's key |
 /// | bootstrap log, user data `hypertools/chain`, `/state`, `/checkpoint` | the proof of where the base is, and where it must go |
@@ -139,6 +140,7 @@ import HypercoreCrypto
 /// * After a change of indexers that follows a fork, the system core names the new encryption core, as in version 7.18;
 ///   ``Options/linksOldEncryption`` does as later versions do.
 /// * A new peer finds the system core for its first fast-forward by itself; the reference must be given it.
+/// * Signatures are checked before a quorum is chosen, so a signer with other views holds up nobody. The reference takes the longest.
 /// * An error in `apply` undoes the call that led to it, and the base continues from the previous state. The
 ///   reference closes the base; ``Options/closesOnError`` does the same here.
 ///
@@ -183,6 +185,8 @@ public final class Autobase {
   var signatures = Signatures()
   /// Whether the owner passes ``toldSignatures`` on.
   package var tellsSignatures = false
+  /// See ``setAbstains(_:)``.
+  package internal(set) var abstains = false
   /// Number of changes to views or signatures.
   public internal(set) var changeCount: UInt64 = 0
   /// `closed` is final: later assignments have no effect.
@@ -194,6 +198,12 @@ public final class Autobase {
   /// Whether another process orders what other writers append. ``advance()`` then only reads its results, unless it is
   /// part of a transaction that writes.
   package var isPassive = false
+  /// Whether the owner sees the base keep up with the others. A fast-forward pauses its logs and votes for some round trips,
+  /// after which a busy base would need the next one.
+  package var isInStep = false
+  /// The tip as ``LongWork`` has left it, with what the store does not hold.
+  var delegatedTip: AppliedTip?
+  package var delegation = Delegation.never
   /// Why the base is stuck: `apply` stopped it, or the last write to the store failed.
   var failure: AutobaseObstacle?
 
@@ -243,4 +253,5 @@ package enum UserDataKey {
   package static let encryption = "autobase/encryption"
   package static let view = "autobase/view"
   package static let recovering = "autobase/recovering"
+  static let abstains = "hypertools/abstains"
 }

@@ -65,6 +65,7 @@ package struct DatabaseRule {
     } catch let refusal as WriteRefusal {
       guard let origin else { throw CannotApply.schema("a refused write must be noted with its log entry") }
       try view.setRefusal(refusal, of: origin.ticket)
+      if case .program = operation, let cause = refusal.cause { try view.onProgramFailure?(origin.ticket, cause) }
     } catch  where error is EncodingError || error is IndexError {
       // A value can be read that cannot be written, such as too large a number in a key.
       return .undecodable

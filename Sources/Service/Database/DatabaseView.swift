@@ -17,6 +17,8 @@ package import Hypercore
 /// | `model/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
   package let bee: Hyperbee
+  /// Told why the operation of a program is refused, where that says more than the note.
+  package var onProgramFailure: ((Ticket, String) throws -> Void)?
   private let initial: Definition
   /// The database by the initial definition.
   package let initialDatabase: HyperDB

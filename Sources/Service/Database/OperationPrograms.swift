@@ -1,4 +1,4 @@
-import CompactEncoding
+package import CompactEncoding
 package import Definitions
 package import JSON
 import SchemaJSON
@@ -7,14 +7,24 @@ import SchemaJSON
 package protocol OperationPrograms: AnyObject {
   /// Sends a line to a program, and returns the line that it answers.
   ///
-  /// - Throws: ``CannotApply``.
+  /// - Throws: ``CannotApply`` if it cannot be started, and ``WriteRefusal/failure(_:)`` if it keeps failing on this operation.
   func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON
 
   /// Ends a program that is in the middle of an operation which will not be finished.
   func interrupt(_ program: Definition.Program)
+
+  /// Whether the program answers its last operation in the same way again.
+  ///
+  /// - Parameter again: runs the operation once more, and says whether the result is the same.
+  func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool
+
+  /// Changes when the program is replaced; nil while it is missing.
+  func fingerprint(of program: Definition.Program) -> Fixed32?
 }
 
 extension OperationPrograms {
+  package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool { try again() }
+
   /// The changes that a program makes of a request.
   ///
   /// - Throws: ``WriteRefusal``, ``CannotApply``, and errors of the log.

@@ -20,6 +20,8 @@ package final class Definition: Sendable {
     package let requestType: String
     /// `NAME@VERSION`. Another version is another file, so that a member with an old one waits instead of differing.
     package let fileName: String
+    /// The SHA-256 that the file must have; nil for any file.
+    package let pin: Fixed32?
   }
 
   package let text: [UInt8]
@@ -76,8 +78,14 @@ package final class Definition: Sendable {
       else {
         throw DispatchError("the program of \(short) has no valid name and version")
       }
-      return Program(operation: short, id: found.id, requestType: found.requestType, fileName: "\(program)@\(version)")
+      return Program(
+        operation: short, id: found.id, requestType: found.requestType, fileName: "\(program)@\(version)",
+        pin: Self.pin(in: item))
     }
+  }
+
+  static func pin(in program: JSON?) -> Fixed32? {
+    program?["sha256"]?.string.flatMap { Hex.decode($0) }.flatMap { Fixed32($0) }
   }
 
   /// Builds the first definition of a database, or the one after `previous`.

@@ -39,10 +39,15 @@ package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible 
   package let code: Code
   package let detail: String?
   /// What only the node knows that has found the refusal. It is not stored, since other programs have other words.
-  private let cause: String?
+  package let cause: String?
 
   package init(_ code: Code, _ detail: String? = nil, because cause: String? = nil) {
     (self.code, self.detail, self.cause) = (code, detail, cause)
+  }
+
+  /// Of a program that keeps failing on a request. What it prints then need not be the same on all members.
+  package static func failure(_ cause: String?) -> WriteRefusal {
+    WriteRefusal(.refused, "it fails on this request", because: cause)
   }
 
   package init(stored bytes: [UInt8]) {

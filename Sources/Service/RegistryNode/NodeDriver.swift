@@ -30,6 +30,8 @@ public final class NodeDriver {
   public struct Settings: Sendable {
     /// When an indexer acknowledges entries of other writers.
     public var acknowledging = AckTimer.Settings()
+    /// The longest time for which writes wait for the node's turn; 0 lets the node take no turns.
+    package var writeDelayMilliseconds: UInt64 = 1_000
     /// How long to wait after a failure of the store before the next attempt, in milliseconds.
     public var retryMilliseconds: UInt64 = 1_000
     /// How long to wait before the next attempt while another process writes to the store, in milliseconds.
@@ -58,6 +60,8 @@ public final class NodeDriver {
   package var reach: ReachStatus?
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
+  /// The same for those that have only a text, and a word for programs.
+  package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
   package var onRejection: ((Fixed32) -> Void)?
   /// Called when ``received(at:)`` has work to do.
@@ -81,7 +85,11 @@ public final class NodeDriver {
   private(set) var standstill = Standstill()
   /// The last needs that the stage for peers has heard of.
   private var needs: Needs?
+  /// Since when writes have waited for the node's turn.
+  private var holdTime: UInt64?
   private var retryTime: UInt64?
+  /// Why invited nodes were not added. Each reason is reported once.
+  private var refusals: Set<String> = []
   private var fileCheckTime: UInt64 = 0
   /// The store's generation when ``follow(at:)`` last took it in. Commits of other processes increase it.
   private var followedGeneration: UInt64?
@@ -128,6 +136,9 @@ public final class NodeDriver {
 
   public func start(at now: UInt64) {
     order?.onEvent = { [unowned self] in onEvent?($0) }
+    order?.watch.onNotice = { [unowned self] in onNotice($0, $1) }
+    copies?.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.news = { [unowned self] in
       peers?.news(withOwnLog: node.base.isRecovering) ?? notes?.read(.peers)?.news ?? PeerNews()
     }
@@ -151,7 +162,7 @@ public final class NodeDriver {
   public func received(at now: UInt64) {
     guard hasStored else { return }
     hasStored = false
-    order?.bump(at: now)
+    order?.voter.bump(at: now)
     advance(at: now) { [self] work in
       if replicator.hasArrivals, (try? replicator.storeArrivals(with: work)) != nil { return true }
       replicator.flush()
@@ -161,6 +172,19 @@ public final class NodeDriver {
 
   /// Tells peers about a commit that the node made itself.
   public func committed(at now: UInt64) { attempt(at: now) {} }
+
+  /// Whether calls that write must wait, because the indexers take turns (`Lockstep`). Ask only when there are such calls,
+  /// and again after each step and some milliseconds. Answer all that have waited in one batch: a turn is one append.
+  package func holdsWrites(at now: UInt64) -> Bool {
+    guard let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.needs?.permit,
+      node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
+    else {
+      holdTime = nil
+      return false
+    }
+    if exchange(&holdTime, with: holdTime ?? now) == nil, notes != nil { tell(at: now) }
+    return true
+  }
 
   /// Takes in what another process may have committed to the store. Does nothing when the commit was the node's own,
   /// as most are.
@@ -173,7 +197,7 @@ public final class NodeDriver {
     // Note the generation before advancing, so that a commit made meanwhile is left for the next call.
     try? context.read {}
     followedGeneration = context.generation
-    if notes != nil, !isKnown { order?.bump(at: now) }
+    if notes != nil, !isKnown { order?.voter.bump(at: now) }
     guard notes != nil, perform == nil else { return advance(at: now) }
     advance(at: now) { [node] work in
       (try? node.base.isBehind()) == true && (try? node.store.write(durability: .relaxed, work)) != nil
@@ -192,7 +216,7 @@ public final class NodeDriver {
   /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
   public var nextDeadline: UInt64? {
     // After a failure, the base does nothing before the retry.
-    let own = [order?.voteTime, order?.advanceTime].compactMap { $0 }.min()
+    let own = [order?.voter.nextDeadline, order?.advanceTime].compactMap { $0 }.min()
     // While the store fails, the keeper of copies takes its turns with the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
     return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping].compactMap { $0 }.min()
@@ -200,6 +224,7 @@ public final class NodeDriver {
 
   public func expire(at now: UInt64) {
     if let time = replicator.nextDeadline, time <= now { replicator.expire(at: now) }
+    if peers != nil, cards.nextDeadline ?? .max <= now, isOurTurn { addNewcomers(at: now) }
     for event in peers?.cards.expire(at: now) ?? [] {
       onEvent?(event)
       copies?.membersChanged()
@@ -208,7 +233,7 @@ public final class NodeDriver {
     if let time = retryTime, time <= now { return advance(at: now) }
     guard retryTime == nil, let order else { return }
     if order.advanceTime ?? .max <= now { advance(at: now) }
-    guard retryTime == nil, order.isVoteDue(now) else { return }
+    guard retryTime == nil, order.voter.isDue(now) else { return }
     attempt(at: now) {
       try awaitTurn()
       try order.vote(at: now)
@@ -217,7 +242,13 @@ public final class NodeDriver {
 
   // MARK: Steps
 
-  private func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) {
+  private func addNewcomers(at now: UInt64) {
+    let outcomes = Newcomers(node).add(by: OperationGate(node, card: card)) { cards.presence(of: $0, now: now) == .up }
+    for case let refusal? in outcomes where refusals.insert(refusal).inserted { onNotice(refusal, "not-added") }
+    if outcomes.contains(nil) { committed(at: now) }
+  }
+
+  package func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) {
     attempt(at: now) {
       if let order {
         try awaitTurn()
@@ -233,8 +264,10 @@ public final class NodeDriver {
   /// Another process is writing to the store.
   private struct NotOurTurn: Error {}
 
-  /// Whether no other process is writing to the store.
-  var isOurTurn: Bool { !node.store.isWrittenByOthers }
+  /// Whether no other process is writing to the store, and no other thread is about to.
+  package var isOurTurn: Bool {
+    if case .waiting = node.base.delegation { false } else { !node.store.isWrittenByOthers }
+  }
 
   /// Fails, instead of blocking, while another process is writing to the store.
   private func awaitTurn() throws(NotOurTurn) { if !isOurTurn { throw NotOurTurn() } }
@@ -258,7 +291,7 @@ public final class NodeDriver {
       note(nil)
       lockedOutTime = nil
       retryTime = now + settings.retryMilliseconds
-    } catch is NotOurTurn {
+    } catch  where error is NotOurTurn || error is LongWork {
       let since = lockedOutTime ?? now
       lockedOutTime = since
       // The stages take turns all the time, each for about a millisecond.
@@ -310,7 +343,7 @@ public final class NodeDriver {
       mine.news = peers.news(withOwnLog: (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
-      mine.waits = stageWaits(at: now)
+      (mine.waits, mine.holdsWrites) = (stageWaits(at: now), holdTime != nil)
       mine.needs = own ?? Needs(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
     }
     notes.write(mine)

@@ -86,13 +86,14 @@ public final class RegistryNode {
     }
     // One transaction, so that only one of several processes that open an empty store creates the registry.
     let base = try store.isReadOnly ? open() : store.write(open)
+    let view = try application.database(base)
+    view.records.onProgramFailure = FailureLog(log: base.local).add
     if case .stage = applier { base.isPassive = true }
     if !store.isReadOnly, case .rule = applier {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply {
         // The node must start to be able to fetch the missing data, and to say which program it lacks.
       }
     }
-    let view = try application.database(base)
     do { return (base, view, try store.keyPair(named: serverName)) } catch StoreError.secretsMissing
       where store.isReadOnly
     {

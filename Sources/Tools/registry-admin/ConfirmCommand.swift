@@ -33,12 +33,7 @@ struct ConfirmCommand: ParsableCommand {
 
   /// - Returns: the named members, or all members in doubt when the user named none.
   private func confirm(_ node: RegistryNode) throws -> [Fixed32] {
-    guard !writers.isEmpty else {
-      // A program that knows the newest operation knows all others.
-      let isRegistry = (try? node.records.definition().isRegistry) != false
-      let doubt = try isRegistry ? node.membersInDoubt(about: .noteCopies) : node.membersInDoubt(about: .reindex)
-      return doubt?.members.map(\.key) ?? []
-    }
+    guard !writers.isEmpty else { return try OperationGate(node).doubtAboutAll()?.members.map(\.key) ?? [] }
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key))
     guard let local = node.localKey, members.contains(local) else { throw AutobaseError.notWritable }
     let nodes = try KnownNodes(node, nil)

@@ -98,7 +98,9 @@ struct InviteCommand: ParsableCommand {
       throw ToolError(
         .negative, "this node has no such invitation", hint: "`registry-admin invite --list` shows those that it has")
     }
-    if let user = all.items[index].user {
+    if let user = all.items[index].user, try Newcomers(node).all().contains(user) {
+      try Newcomers(node).forget(user)
+    } else if let user = all.items[index].user {
       throw ToolError(
         .refused, "the invitation is used already",
         hint: "`registry-admin remove-writer \(options.text(user))` takes that node out")
@@ -110,13 +112,14 @@ struct InviteCommand: ParsableCommand {
 
   private func list(_ node: RegistryNode, to output: Output) throws {
     let (nodes, now) = (try KnownNodes(node, nil), SystemClock.milliseconds())
+    let awaited = try Newcomers(node).all()
     var table = Table(("ID", .left), ("STATE", .left), ("ROLE", .left), ("EXPIRES", .left), ("USED BY", .left))
     for item in try Invitations(of: node).items {
       let state = item.user != nil ? "used" : item.expiry <= now ? "expired" : "open"
       if options.json { try output.line(.object(object(item, state: state))) }
       table.add(
         item.id, state, item.isPlain ? "writer, no vote" : "indexer", LogTime.text(milliseconds: item.expiry),
-        item.user.map { nodes.beside(options.text($0)) } ?? "")
+        item.user.map { nodes.beside(options.text($0)) + (awaited.contains($0) ? ", added when it runs" : "") } ?? "")
     }
     if !options.json { try table.write(to: output) }
   }

@@ -11,7 +11,8 @@ struct RegistryAdmin: ToolCommand {
     subcommands: [
       InitCommand.self, RunCommand.self, StatusCommand.self, InviteCommand.self, AddWriterCommand.self,
       RemoveWriterCommand.self,
-      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, PrivacyCommand.self, MakeTokenCommand.self,
+      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, RecomputeCommand.self, PrivacyCommand.self,
+      MakeTokenCommand.self,
       BackupCommand.self,
       RestoreCommand.self,
       AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self,

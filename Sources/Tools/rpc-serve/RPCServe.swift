@@ -106,18 +106,7 @@ struct RPCServe: ToolCommand {
     help: ArgumentHelp("The name of this node, which all nodes see (default: the host's name).", valueName: "name"))
   var name: NodeName?
 
-  @Option(
-    name: .customLong("ack-interval"),
-    help: ArgumentHelp(
-      "About how long an indexer waits before it acknowledges what others wrote; 0 for never.",
-      valueName: "time"))
-  var acknowledgeInterval = DurationArgument(milliseconds: 10)
-
-  @Option(
-    name: .customLong("ack-threshold"),
-    help: ArgumentHelp(
-      "Acknowledge sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
-  var acknowledgeThreshold = 4
+  @OptionGroup var voting: VotingOptions
 
   @Option(
     name: .customLong("max-connections"),
@@ -155,9 +144,6 @@ struct RPCServe: ToolCommand {
     for method in (commands + lineCommands).map(\.method) where !methods.insert(ExactText(method)).inserted {
       throw ValidationError("two commands answer \(method)")
     }
-    if !(0...1_000_000 ~= acknowledgeThreshold) {
-      throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
-    }
     if keptSize != nil, !sharesDrives { throw ValidationError("--keep needs --drives") }
     if callsOnly { try validateStage() }
     if keyFile != nil {
@@ -180,8 +166,7 @@ struct RPCServe: ToolCommand {
       (!peers.isEmpty, "--peer", .peers), (dht.isOnCommandLine, "--dht", .peers), (name != nil, "--name", .peers),
       (!shared.isEmpty, "--share", .peers), (listen.contains { $0.address == .dht }, "--listen dht", .peers),
       (!member.advertised.isEmpty, "--advertise", .peers), (keptSize != nil, "--keep", .peers),
-      (acknowledgeInterval.milliseconds != 10, "--ack-interval", .order),
-      (acknowledgeThreshold != 4, "--ack-threshold", .order), (udp.port != nil, "--dht-port", .peers),
+      (voting.changed != nil, voting.changed ?? "", .order), (udp.port != nil, "--dht-port", .peers),
     ]
     guard let (_, option, stage) = foreign.first(where: \.isGiven) else { return }
     throw ValidationError("\(option) belongs to another stage than --calls-only: give it to `\(stage.command)`")
@@ -239,9 +224,7 @@ struct RPCServe: ToolCommand {
   }
 
   private var driverSettings: NodeDriver.Settings {
-    var settings = NodeDriver.Settings.forTool
-    settings.acknowledging.intervalMilliseconds = UInt64(acknowledgeInterval.milliseconds)
-    settings.acknowledging.threshold = UInt64(acknowledgeThreshold)
+    var settings = voting.driverSettings
     (settings.sharesDrives, settings.copies.limit) = (sharesDrives, keptSize.map { UInt64($0.bytes) })
     if let name { settings.name = name }
     return settings

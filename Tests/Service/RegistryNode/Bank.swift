@@ -58,6 +58,7 @@ enum Bank {
     var isInstalled = true
 
     func interrupt(_ program: Definition.Program) {}
+    func fingerprint(of program: Definition.Program) -> Fixed32? { nil }
 
     func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON {
       guard isInstalled else { throw CannotApply.program("\(program.fileName) is missing") }

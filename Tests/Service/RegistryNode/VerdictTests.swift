@@ -76,6 +76,21 @@ import Testing
     #expect(try cluster.run { try reasons(cluster) == [] })
   }
 
+  @Test func standstillWithoutAKnownCauseIsAProblem() throws {
+    let cluster = try indexers(seed: 4)
+    var live = try cluster.members[0].driver.status(at: cluster.now).object()
+    live["standstill"] = 60_000
+    #expect(
+      try NodeStatus(cluster.members[0].node, live: LiveStatus(.object(live))).problems.map(\.reason) == ["stalled"])
+  }
+
+  @Test func memberThatKnowsLessIsANamedWait() throws {
+    let cluster = try indexers(seed: 5, cards: [true, true, false])
+    let waits = try cluster.members[0].driver.status(at: cluster.now).waits
+    #expect(waits.map(\.reason) == ["member-in-doubt"] && waits.first?.keys.first == cluster.members[2].node.localKey)
+    #expect(try reasons(cluster) == [])
+  }
+
   /// The third node's cards do not pass the second one, so only its votes show that it is up.
   @Test func voteLastsNoLongerThanACard() throws {
     let cluster = try indexers(seed: 3, cards: [true, false, true])

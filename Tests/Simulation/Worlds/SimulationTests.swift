@@ -39,6 +39,13 @@ import Glibc
     run(WorldSettings(seed: 300 + UInt64(dhtNodeCount), minutes: 1, dhtNodeCount: dhtNodeCount))
   }
 
+  /// One world for each kind of trouble.
+  @Test(arguments: [16, 17, 18, 7] as [UInt64]) func signingAdvancesDuringTheLoad(seed: UInt64) {
+    #expect(throws: Never.self, "scripts/simulate --steady --seed \(seed) --minutes 0.08") {
+      try SteadyWorld(seed: seed, minutes: 0.08).run()
+    }
+  }
+
   /// Equal settings give the same events.
   @Test(arguments: [0, 10]) func runsAreReproducible(dhtNodeCount: Int) throws {
     let settings = WorldSettings(seed: 7, minutes: 0.3, dhtNodeCount: dhtNodeCount)

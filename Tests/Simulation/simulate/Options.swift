@@ -5,13 +5,20 @@ struct Options {
   var settings = WorldSettings(seed: 1, minutes: 60)
   var seeds: ClosedRange<UInt64> = 1...1
   var isTraced = false
+  var isSteady = false
 
   struct Wrong: Error {
     let text: String
   }
 
   mutating func parse(_ words: [String]) throws(Wrong) {
-    var rest = words[...]
+    if words.contains("--steady") {
+      (isSteady, settings.minutes) = (true, 0.15)
+      if let other = words.first(where: { ["--nodes", "--dht", "--faults", "--sync"].contains($0) }) {
+        throw Wrong(text: "with --steady, the seed decides instead of \(other)")
+      }
+    }
+    var rest = words.filter { $0 != "--steady" }[...]
     while let option = rest.popFirst() {
       if option == "--trace" {
         isTraced = true

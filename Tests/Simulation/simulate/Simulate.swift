@@ -21,10 +21,11 @@ import Glibc
   private static func run(_ seed: UInt64, _ options: Options) -> Bool {
     var settings = options.settings
     settings.seed = seed
-    let world = World(settings)
+    let steady = options.isSteady ? SteadyWorld(seed: seed, minutes: settings.minutes) : nil
+    let world = steady?.world ?? World(settings)
     if options.isTraced { world.onEvent = { say($0 + "\n") } }
     do {
-      let report = try world.run()
+      let report = try steady?.run() ?? world.run().description
       print("seed \(seed): \(report)")
       fflush(nil)
       return true
@@ -32,7 +33,8 @@ import Glibc
       print("seed \(seed): FAILED: \(error)")
       fflush(nil)
       say("The newest events:\n" + world.recentEvents.map { "  \($0)\n" }.joined())
-      say("Repeat it with: scripts/simulate \(settings.arguments) --trace\n")
+      let arguments = steady == nil ? settings.arguments : "--steady --seed \(seed) --minutes \(settings.minutes)"
+      say("Repeat it with: scripts/simulate \(arguments) --trace\n")
       return false
     }
   }

@@ -159,18 +159,25 @@ async function runProgram (operation, needed, bytes, { definition, view, host, p
   if (!program) return host.interrupt(`The operation ${operation.name} needs the program ${needed}`)
   let questions = 0
   let isBad = false
+  /** @type {unknown} A failure of the storage is not the program's. */
+  let unreadable
   /** @type {Parameters<Program>[2]} */
   const get = async (collection, key) => {
     isBad = isBad || ++questions > maximumQuestions || !attempt(() => definition.change({ delete: collection, key }))
     if (isBad) throw badQuestion
-    return view.get(collection, key)
+    return view.get(collection, key).catch((error) => {
+      unreadable = error
+      throw error
+    })
   }
   let answer
   try {
     answer = await program(operation.name, decoded.request, get)
   } catch (error) {
-    if (error !== badQuestion) throw error
+    if (error !== badQuestion && !unreadable) console.error(`The program ${needed} fails: ${error}`)
+    answer = { refuse: 'it fails on this request' }
   }
+  if (unreadable) throw unreadable
   const { refuse, changes: wishes } = (!isBad && answer) || {}
   if (refuse && b4a.byteLength(refuse) <= 1024) return `REFUSED ${refuse}`
   const steps = wishes && attempt(() => changes.decode(definition, wishes.map((wish) => definition.change(wish))))

@@ -112,7 +112,7 @@ public final class CoreReplicator {
   }
 
   /// Whether peers may send blocks of this log that were not requested.
-  var allowsPush: Bool { settings.allowsPush || settings.pushesNewBlocks && downloadPolicy == .everything }
+  var allowsPush: Bool { settings.allowsPush || settings.pushesNewBlocks && downloadPolicy.followsEnd }
 
   /// Identifies the channels of this log on both sides of a connection.
   public var pairKey: PairKey { PairKey(Replication.protocolName, log.discoveryKey.bytes) }

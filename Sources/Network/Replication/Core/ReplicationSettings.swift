@@ -35,7 +35,7 @@ public struct ReplicationSettings: Sendable {
   /// Whether to accept blocks that were not requested.
   public var allowsPush = false
   /// Whether new blocks travel without a request: this side sends those of its own logs to all peers that follow them
-  /// and accept it, and accepts those of the logs that it downloads completely.
+  /// and accept it, and accepts those of the logs of which it wants all future blocks.
   public var pushesNewBlocks = false
   /// Whether to ask peers about ranges of 4,096 blocks instead of 2,097,152, and about single blocks where one is
   /// enough.
@@ -54,6 +54,11 @@ public enum DownloadPolicy: Hashable, Sendable {
   case everything
   /// Newer heads and the blocks of these ranges, in order.
   case ranges([Range<UInt64>])
+
+  /// Whether all future blocks are wanted.
+  var followsEnd: Bool {
+    if case .ranges(let ranges) = self { ranges.contains { $0.upperBound >= 1 << 53 } } else { self == .everything }
+  }
 }
 
 /// Identifies a request to a ``CoreReplicator``, so that it can be cancelled.

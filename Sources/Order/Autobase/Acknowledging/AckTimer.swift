@@ -175,6 +175,12 @@ public struct AckTimer: Sendable {
     fruitless = hasProgress ? fruitless / 2 : min(fruitless + 1, Self.patience + 12)
   }
 
+  /// Returns to the interval of the settings.
+  mutating func forgetFruitless(now: UInt64, using generator: inout some RandomNumberGenerator) {
+    (fruitless, restUntil) = (0, 0)
+    if isRunning { schedule(now, &generator) }
+  }
+
   /// Shortest interval between checks while no value is open.
   private static let restMilliseconds: UInt64 = 1_000
 

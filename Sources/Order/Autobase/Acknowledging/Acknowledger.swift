@@ -65,6 +65,9 @@ public final class Acknowledger {
   /// Postpones the next check after blocks of other writers were stored: more will probably follow.
   public func bump(now: UInt64) { timer.bump(now: now, using: &generator) }
 
+  /// Starts anew after a ``Lockstep`` has taken the place of the checks.
+  package func resume(now: UInt64) { timer.forgetFruitless(now: now, using: &generator) }
+
   /// Takes note of changes in the base since the last call. A new indexer appends its first node at once, and so
   /// does one that has moved to another system core.
   ///

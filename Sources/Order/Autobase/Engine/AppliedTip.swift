@@ -41,6 +41,11 @@ struct AppliedTip {
     staleFrom = next
   }
 
+  /// Takes over what the nodes did to the views from a tip with the same records.
+  mutating func takeEffects(of other: AppliedTip) {
+    if boot == other.boot, all == other.all { effects[dropped...] = other.effects[other.dropped...] }
+  }
+
   private var next: UInt64 { first + UInt64(count) }
   var count: Int { records.count - dropped }
   var isEmpty: Bool { count == 0 }
@@ -95,7 +100,7 @@ struct AppliedTip {
     let (records, length) = end(of: count)
     if length != indexedLength {
       let new = try info(length)
-      let isChange = new.views != indexedInfo.views && arrival(at: new, within: records) == length
+      let isChange = new.views != indexedInfo.views && isReached(new, byLastOf: records)
       begin(at: length, new)
       endsWithViewChange = isChange
     }
@@ -108,18 +113,19 @@ struct AppliedTip {
     }
   }
 
-  /// The length of the system view after the record, among the first `count`, that brought the views to their lengths in `info`.
-  private func arrival(at info: SystemInfo, within count: Int) -> UInt64? {
+  /// Whether the views have got their lengths in `info` only with the last flush of the first `count` records.
+  private func isReached(_ info: SystemInfo, byLastOf count: Int) -> Bool {
     // Views only grow, so the sum stands for all lengths.
     let sum = info.views.reduce(0) { $0 + $1.length }
     for index in dropped..<dropped + count {
       switch effects[index] {
-      case .blocks(let lengths) where lengths.reduce(0, +) == sum: return records[index].systemLength
-      case .other: return nil
+      case .blocks(let lengths) where lengths.reduce(0, +) == sum:
+        return records[index].systemLength == self[count - 1].systemLength
+      case .other: return false
       case .blocks, .none: continue
       }
     }
-    return nil
+    return false
   }
 
   /// Sets the final state that comes before the records.

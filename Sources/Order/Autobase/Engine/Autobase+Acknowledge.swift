@@ -1,3 +1,4 @@
+package import AutobaseOrder
 import ByteCoding
 import Hypercore
 
@@ -14,9 +15,10 @@ extension Autobase {
   func needsPromptAck(isStalled: Bool = false) -> Bool {
     guard let ownLog, mayAcknowledge else { return false }
     // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
-    if isPendingIndexer { return isWritable && !awaitsViews }
+    if isPendingIndexer { return isWritable && !awaitsViews && !abstains && (try? dissent())?.isOutnumbered != true }
     if isMoveUntold { return isWritable }
     guard isIndexer, !isFastForwarding else { return false }
+    if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
     let isChanging = info.indexers.count > linearizer.consensus.indexers.count
     let isPending = isChanging || isStalled && openValueCount > 0
     let isTold = signsAhead && signatures.ahead?.covers(indexedInfo) == true
@@ -26,7 +28,7 @@ extension Autobase {
 
   /// Whether the logs lack signatures that were only told. Members that hear no messages, or come later, look for them there.
   var owesSignatures: Bool {
-    guard tellsSignatures, mayAcknowledge, isIndexer, !isFastForwarding, lacksOwnSignature else { return false }
+    guard tellsSignatures, mayVote, lacksOwnSignature else { return false }
     return signatures.wait(forLogsToCover: indexedInfo, of: system.view) != nil || !isIndexedStateSigned
   }
 
@@ -36,6 +38,14 @@ extension Autobase {
     return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil
   }
 
+  var mayVote: Bool { mayAcknowledge && isIndexer && !isFastForwarding }
+
+  /// For a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
+  package var sightings: Sightings? {
+    guard activeIndexerCount > 1, lifeCycle == .current, mayVote, let ownLog else { return nil }
+    return Sightings(of: ownLog.key, in: linearizer)
+  }
+
   var lacksOwnSignature: Bool { isIndexedSigner && !signatures.own.covers(indexedInfo) }
 
   /// Whether the local writer signs a final state at once, and writes that to its log a little later. Every connected node must
@@ -43,7 +53,7 @@ extension Autobase {
   var signsAhead: Bool { tellsSignatures && !whereabouts.company.hasPlainPeer }
 
   /// Whether a quorum has signed the indexed part of all views. One more signature would change nothing.
-  var isIndexedStateSigned: Bool {
+  package var isIndexedStateSigned: Bool {
     guard encryption.signedLength >= indexedInfo.encryptionLength else { return false }
     return indexedInfo.views.enumerated().allSatisfy { index, checkout in
       userViews.first { $0.mappedIndex == index }.map { $0.signedLength >= checkout.length } ?? false

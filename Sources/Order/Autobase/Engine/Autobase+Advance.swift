@@ -48,6 +48,7 @@ extension Autobase {
   func change<R>(isRelaxed: Bool = false, waits: Bool = false, _ body: () throws -> R) throws -> R {
     guard !isClosed else { throw AutobaseError.closed }
     if let interruption { throw AutobaseError.interrupted(interruption) }
+    try delegate(nodeCount: 0)
     for view in allViews { view.clearNeeded() }
     activity = .writing
     defer { activity = .none }
@@ -63,7 +64,7 @@ extension Autobase {
         currentStamp = storage.changeStamp
         return result
       }
-      failure = nil
+      (failure, delegatedTip) = (nil, nil)
       // The work succeeded, so it did not need the blocks that could not be read.
       for view in allViews { view.clearNeeded() }
       return result
@@ -154,8 +155,10 @@ extension Autobase {
     wantedWriters.removeAll()
     let keys = readers.keys
     if keys.count == 1, readers[keys[0]]?.isIdle == true { return 0 }
+    // Each round may apply the whole tip again, so short rounds beside a long tip would take quadratic time.
+    let limit = max(options.nodesPerRound, options.isStepwise || linearizer.tipCount < 4_096 ? 0 : linearizer.tipCount)
     return try ReaderSet.load(
-      keys, into: linearizer, limit: options.nodesPerRound, known: { readers.keys }, open: { try openReader($0) })
+      keys, into: linearizer, limit: limit, known: { readers.keys }, open: { try openReader($0) })
   }
 
   /// Turns queued values into nodes: one atomic batch, or separate nodes. An optimistic value always stands alone.

@@ -30,7 +30,7 @@ extension Autobase {
     try undo(update.undo)
     if info.members == 0 { try system.add(key, isIndexer: true) }
     fastForwardState.minimum = FastForward.defaultMinimum
-    try writing { try applyNodes(update) }
+    try writing { try applyNodes(update, localCount: localNodes.count) }
     if let fork = round.fork {
       try performFork(fork, localNodes)
       return true
@@ -66,7 +66,7 @@ extension Autobase {
     while window.offset < node.length { round.processed.append(window.take()) }
   }
 
-  private func applyNodes(_ update: Linearizer.Update) throws {
+  private func applyNodes(_ update: Linearizer.Update, localCount: Int) throws {
     var count: UInt64 = 0
     var batch: [AppliedNode] = []
     var k = update.shared
@@ -98,7 +98,13 @@ extension Autobase {
               isOptimistic: false))
         }
         if node.batch > 1 { continue }
-        if !batch.isEmpty { effect = try run(batch, node) }
+        if !batch.isEmpty, round.kept?.use(node) == true {
+          effect = .blocks(lengths: appliedLengths)
+        } else if !batch.isEmpty {
+          try delegate(
+            nodeCount: batch.count + update.length - k - localCount, LongWork(votes: localCount > 0 && isIndexer))
+          effect = try run(batch, node)
+        }
       }
       let indexers = system.isIndexerUpdate
       if indexers {
@@ -142,9 +148,8 @@ extension Autobase {
     application.willApply(batches)
   }
 
-  /// Applies the values of a batch that ends with `node`, unless the views still have the blocks of it.
+  /// Applies the values of a batch that ends with `node`.
   private func run(_ batch: [AppliedNode], _ node: Node) throws -> ViewEffect {
-    if round.kept?.use(node) == true { return .blocks(lengths: appliedLengths) }
     try dropKeptBlocks()
     let host = ApplyHost(self, node)
     do { try application.apply(batch, host) } catch  where options.closesOnError && !Self.isPause(error) {

@@ -27,6 +27,8 @@ extension Autobase {
     guard let local, let last = nodes.last else { return }
     let log = LoggedMessages(log: local, keys: keys)
     let isSigner = isIndexedSigner
+    if abstains { signatures.own.dropSignatures() }
+    signatures.isLoggedWrong = false
     // Only the last block carries new signatures; the blocks before it point to the previous ones.
     let before = signatures.own
     // A fork rewrites blocks of the old system core, which must not get a second signature for the same length.

@@ -46,6 +46,7 @@ extension Autobase {
   private func loadState() throws {
     let boot = try local?.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
     var tip = try AppliedTip(local?.records() ?? [], boot)
+    if let delegatedTip { tip.takeEffects(of: delegatedTip) }
     let cores: ViewSet
     if let boot {
       guard let core = try storage.view(key: boot.key) else {
@@ -74,6 +75,7 @@ extension Autobase {
     }
     system.reservedViews = cores.reservedViews
     recovery = try local?.userData(UserDataKey.recovering) == nil ? nil : recovery ?? RecoveryWatch()
+    abstains = try local?.userData(UserDataKey.abstains) != nil
     signatures.dropOwn()
     wakeups = try storedWakeups()
     try restart()

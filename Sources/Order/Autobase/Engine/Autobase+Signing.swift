@@ -6,7 +6,7 @@ extension Autobase {
   /// Whether the local writer signs: it must be an indexer in the indexed state, and the system core must take
   /// signatures.
   var isIndexedSigner: Bool {
-    guard let ownLog, system.view.manifest.quorum > 0 else { return false }
+    guard let ownLog, !abstains, system.view.manifest.quorum > 0 else { return false }
     return indexedInfo.indexers.contains { $0.key == ownLog.key }
   }
 
@@ -30,7 +30,7 @@ extension Autobase {
   /// of these views later then reaches at least as far, so no node stays ahead of the others. To sign less than the final state
   /// is no way out, since a node that starts in the middle of a decision may order its rest differently.
   private func signAhead() throws {
-    guard signsAhead, mayAcknowledge, isIndexer, !isFastForwarding, signatures.own.digest?.value == systemKey,
+    guard signsAhead, mayVote, signatures.own.digest?.value == systemKey,
       lacksOwnSignature, !isIndexedStateSigned, signatures.ahead?.covers(indexedInfo) != true,
       tip.endsWithViewChange
     else { return }
@@ -41,13 +41,12 @@ extension Autobase {
   /// only as many signers tell theirs as the quorum needs, in the turns of the votes.
   package var toldSignatures: [UInt8] {
     guard let ahead = signatures.ahead, ahead.signedLength > signatures.signedLength else { return [] }
-    let needed = Int(clamping: system.view.manifest.quorum) - signatures.sources.count { $0.logged.covers(indexedInfo) }
-    let isOneAbsent = signatures.sources.contains { whereabouts.company.absent.contains($0.key) }
+    let needed = Int(clamping: system.view.manifest.quorum) - signatures.sources.count { $0.hasLogged(indexedInfo) }
+    let isOneAbsent = signatures.sources.contains { $0.differs || whereabouts.company.absent.contains($0.key) }
     return answerTurn < needed || isOneAbsent ? ahead.message : []
   }
 
-  /// Takes the ``toldSignatures`` of another writer. They must come from that writer: wrong ones hold up the quorum, as they
-  /// would in its log.
+  /// Takes the ``toldSignatures`` of another writer. They must come from that writer, since they replace its earlier ones.
   package func hear(signatures message: [UInt8], from writer: Fixed32) {
     guard let told = try? CheckpointState(message: message), told.digest?.value == systemKey,
       told.signedLength > signedLength
@@ -73,14 +72,16 @@ extension Autobase {
     guard let ownLog else { return }
     let messages = try messages(of: ownLog.key)
     signatures.own = try CheckpointState(at: ownLog.length) { try messages.message($0) }
-    // After a forced replacement of the indexers, the newest node may belong to another history, and so do its
-    // signatures.
-    if encryption.length > 0, signatures.own.digest?.value != system.view.key { signatures.own.dropSignatures() }
+    // After a forced replacement of the indexers, or a move away from views that differed, the newest node may belong to
+    // another history, and so do its signatures.
+    if encryption.length > 0 && signatures.own.digest?.value != systemKey || isOnTwinCore(signatures.own) {
+      signatures.own.dropSignatures()
+    }
   }
 
   /// Reads the newest blocks of signers whose logs have grown.
   func readSignatures() throws {
-    try signatures.read(readers, local: isRecovering ? nil : ownLog?.key, indexedLength: indexedLength)
+    try signatures.read(readers, local: isRecovering ? nil : ownLog?.key)
   }
 
   /// Combines the signatures of a quorum, for the longest system length that a quorum has signed. The next flush
@@ -88,52 +89,63 @@ extension Autobase {
   ///
   /// - Returns: whether there are new signatures to store.
   func assemble() throws -> Bool {
+    try checkOwnSignatures()
     try signAhead()
     try readSignatures()
     signatures.hasNews = false
-    guard let (chosen, target) = signatures.quorum(of: system.view), target > signedLength, target <= indexedLength
-    else { return false }
-    for source in chosen where source.state.digest?.value != system.view.key || source.signedLength > indexedLength {
-      return false
-    }
-    // A length inside a flush is no state that can be checked, so its signature is of no use.
-    guard let info = target == indexedLength ? indexedInfo : try? system.info(at: target) else { return false }
-    var signed: [(View, MerkleTree, [UInt8])] = []
-    func add(_ view: View, _ length: UInt64, _ checkpoint: (CheckpointState) -> IndexCheckpoint?) throws -> Bool {
-      guard length > view.signedLength else { return true }
-      guard let result = try signature(of: view, at: length, chosen, checkpoint) else { return false }
-      signed.append((view, result.tree, result.signature))
-      return true
-    }
-    guard try add(system.view, target, { $0.system?.value }) else { return false }
-    guard try add(encryption, info.encryptionLength, { $0.encryption?.value }) else { return false }
-    for (index, checkout) in info.views.enumerated() {
-      guard let view = userViews.first(where: { $0.mappedIndex == index }) else { continue }
-      guard try add(view, checkout.length, { index < $0.user.count ? $0.user[index].value : nil }) else { return false }
+    guard let chosen = try quorum(), let lengths = viewLengths(at: chosen[0].state.signedLength) else { return false }
+    // The store copies the blocks of a tip when they are signed. Four of them take about as long as applying a node.
+    let copied = lengths.reduce(0) { $0 + Int(min($1.length, $1.view.storedLength)) - Int($1.view.signedLength) }
+    try delegate(nodeCount: copied / 4, LongWork(votes: mayVote, sources: signatures.sources))
+    let signed = try lengths.filter { $0.length > $0.view.signedLength }.map { view, length in
+      (view: view, tree: try view.tree(at: length), signature: try combine(chosen, for: view, at: length))
     }
     for (view, tree, signature) in signed { view.commit(tree, signature: signature) }
     return true
   }
 
-  private func signature(
-    of view: View, at length: UInt64, _ chosen: [CheckpointSource], _ checkpoint: (CheckpointState) -> IndexCheckpoint?
-  ) throws -> (tree: MerkleTree, signature: [UInt8])? {
-    let tree = try view.tree(at: length)
-    var partials: [PartialSignature] = []
-    for source in chosen {
-      guard let own = checkpoint(source.state), own.length >= length, own.length <= view.length,
-        try source.key == ownLog?.key
-          || signatures.accepts(own, of: view, own.length == length ? tree : view.tree(at: own.length), by: source)
-      else { return nil }
-      let signer = UInt64(source.signer)
-      if own.length == length {
-        partials.append(PartialSignature(signer: signer, signature: own.signature))
-      } else if let partial = try PartialSignature(
-        signer: signer, from: length, to: own.length, signature: own.signature, nodes: view.nodeReader())
+  /// The local writer signs again if the views were computed anew, or taken from others, and are not what it has signed.
+  func checkOwnSignatures() throws {
+    guard let source = signatures.sources.first(where: { $0.key == ownLog?.key }),
+      try agrees(with: signatures.own, of: source) == false
+    else { return }
+    signatures.own.dropSignatures()
+    signatures.isLoggedWrong = true
+  }
+
+  private typealias Signed = (source: CheckpointSource, state: CheckpointState)
+
+  /// Of the signers that agree with this base, the quorum that has signed most, the shortest state first. Nil unless that
+  /// is more than is signed already.
+  private func quorum() throws -> [Signed]? {
+    let count = Int(clamping: system.view.manifest.quorum)
+    var offered: [Signed] = []
+    for source in signatures.sources {
+      for case let state? in [source.logged, source.told] where state.signedLength > signedLength && isCheckable(state)
       {
-        partials.append(partial)
+        offered.append((source, state))
       }
     }
-    return (tree, MultiSignature(assembling: partials).encoded())
+    guard count > 0, offered.count >= count else { return nil }
+    offered.sort { ($0.state.signedLength, $0.source.signer) > ($1.state.signedLength, $1.source.signer) }
+    var chosen: [Signed] = []
+    for offer in offered where chosen.count < count && !chosen.contains(where: { $0.source.key == offer.source.key }) {
+      if try agrees(with: offer.state, of: offer.source) == true { chosen.append(offer) }
+    }
+    // Whether the local writer must publish its signatures depends on how many of those in the logs count.
+    for source in signatures.sources where lacksOwnSignature && source.hasLogged(indexedInfo) {
+      signatures.note(source.signer, differs: try agrees(with: source.logged, of: source) == false)
+    }
+    return chosen.count == count ? chosen.reversed() : nil
+  }
+
+  private func combine(_ chosen: [Signed], for view: View, at length: UInt64) throws -> [UInt8] {
+    let partials = try chosen.compactMap { source, state -> PartialSignature? in
+      guard let own = signature(of: view, in: state), case let signer = UInt64(source.signer) else { return nil }
+      if own.length == length { return PartialSignature(signer: signer, signature: own.signature) }
+      return try PartialSignature(
+        signer: signer, from: length, to: own.length, signature: own.signature, nodes: view.nodeReader())
+    }
+    return MultiSignature(assembling: partials).encoded()
   }
 }

@@ -116,9 +116,12 @@ struct CheckpointSource {
   var logged = CheckpointState()
   /// What the signer has told ahead of its log.
   var told: CheckpointState?
-  /// The one of the two that is of most use here.
-  var state = CheckpointState()
+  /// Whether `logged` has turned out to be about other views than those computed here.
+  var differs = false
 
-  /// Number of system blocks that the writer has signed.
-  var signedLength: UInt64 { state.signedLength }
+  /// The newer of the two.
+  var newest: CheckpointState { told.flatMap { $0.signedLength > logged.signedLength ? $0 : nil } ?? logged }
+
+  /// Whether the log has signatures that count for all views of a state.
+  func hasLogged(_ info: SystemInfo) -> Bool { !differs && logged.covers(info) }
 }

@@ -123,11 +123,15 @@ extension Autobase {
       if outcome == .waits { fastForwardState.running = running }
       if outcome == .failed { drop(running, now) }
       guard outcome == .ready else { return false }
+      // The tip is applied again after the move, and readers must not miss it meanwhile.
+      if fastForwardState.checkpoint == nil { try delegate(nodeCount: linearizer.tipCount, LongWork(move: running)) }
       try move(to: running)
-    } catch {
+    } catch  where !(error is LongWork) {
       drop(running, now)
       throw error
     }
+    let before = exchange(&delegation, with: .never)
+    defer { delegation = before }
     try advance()
     return true
   }
@@ -155,7 +159,7 @@ extension Autobase {
   private func choose(_ now: UInt64) throws -> FastForward? {
     var state = fastForwardState
     defer { fastForwardState = state }
-    let (own, prompt) = (Survey.Lead.ID(core: systemKey, isOffered: false), length + state.minimum)
+    let (own, prompt) = (Survey.Lead.ID(core: systemKey, isOffered: false), length + (isInStep ? 2_048 : state.minimum))
     if exchange(&state.isForced, with: false) { return FastForward(own, nil, awaited: 1, self, now: now) }
     if exchange(&state.isTargetNew, with: false), let target = state.target {
       return FastForward(.init(core: target, isOffered: false), nil, awaited: 1, worthwhile: prompt, self, now: now)
@@ -185,7 +189,7 @@ extension Autobase {
   }
 
   /// Moves the base to the collected state, in one transaction.
-  private func move(to target: FastForward) throws {
+  func move(to target: FastForward) throws {
     let (old, key) = (allViews.map { $0.storage }, target.id.core)
     try change {
       guard let core = try storage.view(key: key), let length = target.length else { return }
@@ -218,6 +222,10 @@ extension Autobase {
       try whereabouts.keep(target.state)
       try whereabouts.setCheckpoint(nil)
     }
+    didMove()
+  }
+
+  func didMove() {
     (fastForwardState, needsLookup) = (FastForwardState(), true)
     changeCount += 1
     fastForwardCount += 1

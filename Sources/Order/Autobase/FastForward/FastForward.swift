@@ -11,7 +11,7 @@ import Hypercore
 ///   but never by way of a core that it has left. A new base trusts the founder. A checkpoint replaces both.
 /// * **Choice** (``Standing``). On one line of cores, the longer signed state wins. Between lines that a forced replacement
 ///   has parted, the greater one wins, unless none of its signers is active and a majority of the other's is.
-/// * **When.** The base moves at once to gain 16 blocks on its line. It moves to any better state after five seconds in which
+/// * **When.** The base moves at once to gain 16 blocks on its line, or 2,048 while it keeps up by ordering. It moves to any better state after five seconds in which
 ///   its own ordering has not brought it closer.
 /// * **How.** It is either following, or fetching one state, to which it then moves in one transaction. A state of which
 ///   nothing arrives for five seconds rests for a while, and the next best has its turn.

@@ -21,7 +21,7 @@ public final class View: AppendableLog {
   public private(set) var fork: UInt64 = 0
 
   /// Lengths of the stored core when this object last read or wrote it.
-  private var storedLength: UInt64
+  private(set) var storedLength: UInt64
   private var storedSignedLength: UInt64
   /// Blocks that could not be read because they are not stored.
   private var unread: Set<UInt64> = []
@@ -134,6 +134,9 @@ extension View {
 
   /// Whether a block that the engine needs is still missing.
   var isWaiting: Bool { needed.contains { (try? storage.block(at: $0)) == nil } }
+
+  /// Whether a block can be read. Unlike an attempt, the question does not make anybody fetch it.
+  func has(_ index: UInt64) -> Bool { index < kept ? (try? storage.block(at: index)) != nil : index < length }
 
   /// Forgets the needed blocks, because the engine tries again or continues without them.
   func clearNeeded() { needed.removeAll() }

@@ -63,6 +63,8 @@ package final class Linearizer {
     return list
   }
 
+  package var tipCount: Int { tip.count }
+
   package var tipNodes: ArraySlice<Node> {
     settle()
     return tip.nodes

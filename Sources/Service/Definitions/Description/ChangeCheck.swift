@@ -33,6 +33,15 @@ struct ChangeCheck {
     where !description.whole[.operations].contains(where: { $0.name == program.operation }) {
       throw missing("operation", program.operation)
     }
+    // A member that is behind would need two files under one name.
+    for item in description.whole[.operations] {
+      guard let program = item.json["program"], let pin = Definition.pin(in: program),
+        case let file = "\(program["name"]?.string ?? "")@\(program["version"]?.unsigned ?? 0)",
+        previous.programs.contains(where: { $0.fileName == file && $0.pin ?? pin != pin })
+      else { continue }
+      throw description.wrong(
+        "\(file) has another sha256 already; give the new file a new version", item, at: ["program"])
+    }
   }
 
   private func compareEntries(_ old: [DatabaseEntry], _ new: [DatabaseEntry]) throws(DescriptionError) {

@@ -37,7 +37,9 @@ struct DefinitionBuilder {
     try JavaScriptCheck(whole, of: description).require()
     let programs = stage[.operations].compactMap { item -> JSON? in
       guard let name = item.json["program"]?["name"], let version = item.json["program"]?["version"] else { return nil }
-      return ["operation": .string(item.name), "program": name, "version": version]
+      var program = JSONObject([("operation", .string(item.name)), ("program", name), ("version", version)])
+      program["sha256"] = item.json["program"]?["sha256"]
+      return .object(program)
     }
     return Definition.text(
       whole, name: namespace, version: (previous?.version ?? 0) + 1, description: description.json, programs: programs)

@@ -83,9 +83,19 @@ struct DescriptionCheck {
   private func checkProgram(_ item: Description.Item) throws(DescriptionError) {
     let program = item.json["program"]
     guard program?["name"]?.string.map(Self.isName) == true, program?["version"]?.unsigned != nil,
-      program?.object?.count == 2
+      program?.object?.count == (program?["sha256"] == nil ? 2 : 3)
     else {
       throw description.wrong("program must be like {\"name\": \"counter\", \"version\": 1}", item, at: ["program"])
+    }
+    guard program?["sha256"] == nil || Definition.pin(in: program) != nil else {
+      throw description.wrong(
+        "sha256 must be the 64 hex digits that `sha256sum` prints", item, at: ["program", "sha256"])
+    }
+    let sharers = description.whole[.operations].map { $0.json["program"] }.filter {
+      $0?["name"] == program?["name"] && $0?["version"] == program?["version"]
+    }
+    guard Set(sharers.compactMap(Definition.pin)).count < 2 else {
+      throw description.wrong("another operation gives the same program another sha256", item, at: ["program"])
     }
     guard !Self.ownNames.union(Self.membership).contains(item.name),
       !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)

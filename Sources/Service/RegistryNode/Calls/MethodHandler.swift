@@ -1,3 +1,4 @@
+import Autobase
 import CompactEncoding
 import JSON
 import Registry
@@ -114,7 +115,9 @@ enum MethodHandler: Sendable {
         let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallProgress())
         progress.follow(ticket)
         guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
-        try service.node.records.refusal(of: ticket).map { throw $0 }
+        try service.node.records.refusal(of: ticket).map {
+          throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
+        }
         return Array("{}".utf8)
       }
     }

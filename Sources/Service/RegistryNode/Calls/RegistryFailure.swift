@@ -68,6 +68,11 @@ extension RegistryFailure {
     case let failure as RegistryFailure: self = failure
     case let error as FormError: self = .refused("\(error)", code: "BAD_REQUEST")
     case let refusal as WriteRefusal: self = .refused("\(refusal)", code: refusal.code.rawValue)
+    case let doubt as MembersInDoubt:
+      self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", code: "MEMBER_IN_DOUBT")
+    case let excess as TooManyIndexers:
+      self = .refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
+    case is LongWork: self = .busy("The node is ordering many log entries")
     case is CannotApply: self = .refused("\(error)", code: FailureCode.cannotApply)
     case AutobaseError.notWritable: self = .refused("\(error)", code: "NOT_WRITABLE")
     case is AutobaseError: self = .refused("\(error)", code: "AUTOBASE_ERROR")

@@ -139,7 +139,10 @@ public final class RegistryService {
           if let condition = calls[index].condition { try condition.check(batch.entry(condition.name)) }
           try operations(&batch, calls[index].value)
           if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
-        } catch  where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply {
+        } catch
+          where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
+          || error is MembersInDoubt
+        {
           results[index] = .failure(RegistryFailure(error))
         }
       }

@@ -16,14 +16,13 @@ package struct WriteBatch {
   /// Whether another process is writing. The records are then unknown until it has finished.
   private let isReadingOnly: Bool
   /// The operations that are not in the log yet.
-  private var waiting: [DatabaseOperation] = []
+  private var waiting: [OperationGate.Admitted] = []
   /// The records that the first `seenCount` of them change.
   private var targets: Set<[UInt8]> = []
   private var seenCount = 0
   /// The changes of members in this transaction.
   private var membership: [RegistryOperation] = []
-  /// The members that may not know an operation, by its id.
-  private var doubts: [UInt64: MembersInDoubt?] = [:]
+  private let gate: OperationGate
   /// Set by a write that another order of the log entries can still refuse.
   var ticket: Ticket?
   /// Of the call that has its turn.
@@ -36,6 +35,8 @@ package struct WriteBatch {
   init(_ service: RegistryService, isReadingOnly: Bool) {
     self.service = service
     self.isReadingOnly = isReadingOnly
+    gate = OperationGate(service.node, card: service.card)
+    (gate.isOpen, gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt)
   }
 
   mutating func begin(_ grant: Grant, notes: CallProgress?) {
@@ -59,10 +60,10 @@ package struct WriteBatch {
   /// Appends and applies the operations that wait, as one atomic batch.
   mutating func flush() throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
-    let messages = try waiting.map { try $0.encoded() }
+    let operations = waiting
     (waiting, targets, seenCount) = ([], [], 0)
     do {
-      if messages.isEmpty { try node.base.advance() } else { try node.base.append(messages) }
+      if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
     } catch {
       throw Failed(cause: error)
     }
@@ -83,8 +84,8 @@ package struct WriteBatch {
   /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
   private mutating func applyOperations(on changes: [Change]) throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
-    for operation in waiting[seenCount...] {
-      switch operation {
+    for admitted in waiting[seenCount...] {
+      switch admitted.operation {
       case .change(let change): targets.insert(try change.target())
       case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
       case .program, .model: return try flush()
@@ -102,7 +103,7 @@ package struct WriteBatch {
     guard let first = changes.first else { return }
     let isPlain = changes.count == 1 && first.condition == nil && !asOne
     try checkKeys(changes)
-    if !isPlain { try requireKnown(.write) }
+    let write = isPlain ? nil : try gate.admit(.write(changes))
     let mayBeRefused = changes.contains(where: \.mayBeRefused)
     if mayBeRefused {
       // Any record may have taken the key of a unique index.
@@ -110,17 +111,14 @@ package struct WriteBatch {
       try applyOperations(on: changes)
       try rule.check(changes, in: node.records)
     }
-    if isPlain { try appendEach(changes) } else { waiting.append(.write(changes)) }
+    if let write { waiting.append(write) } else { try appendEach(changes) }
     if mayBeRefused { issueTicket() }
   }
 
   /// Adds an operation for each change, which all versions of the registry know.
   mutating func appendEach(_ changes: [Change]) throws {
     try checkKeys(changes)
-    if changes.contains(where: { $0.kind == .delete && $0.collection === RecordCollection.entries }) {
-      try requireKnown(.deleteEntry(EntryName("")))
-    }
-    waiting += changes.map { .change($0) }
+    waiting += try changes.map { try gate.admit(.change($0)) }
   }
 
   /// Adds the operation of a program, which must accept it as the records are now.
@@ -131,15 +129,32 @@ package struct WriteBatch {
     let changes = try rule.changes(of: program, request, in: node.records)
     try checkKeys(changes)
     try rule.check(changes, in: node.records)
-    waiting.append(.program(program, request: request))
+    try requireRepeatable(program, request, changes)
+    waiting.append(try gate.admit(.program(program, request: request)))
     issueTicket()
+  }
+
+  /// Once in the log, an answer that depends on the time or on chance would give each member a view of its own.
+  private func requireRepeatable(_ program: Definition.Program, _ request: [UInt8], _ changes: [Change]) throws {
+    let first = try DatabaseOperation.write(changes).encoded()
+    let isRepeatable = try rule.programs?.isRepeatable(program) {
+      do {
+        return try DatabaseOperation.write(rule.changes(of: program, request, in: node.records)).encoded() == first
+      } catch is WriteRefusal {
+        return false
+      }
+    }
+    guard isRepeatable == false else { return }
+    throw RegistryFailure.refused(
+      "The program \(program.fileName) is not deterministic: it has answered one request in two ways; put the time or a "
+        + "random value into the request instead", code: "NOT_DETERMINISTIC")
   }
 
   /// Adds an operation about versions, which must hold as the view is now.
   mutating func append(_ operation: ModelOperation) throws {
     notes?.operation = operation.kind.name
     for name in operation.names { try claim(.string(name)) }
-    try doubt(about: operation.kind).map { throw RegistryFailure($0) }
+    let admitted = try gate.admit(.model(operation))
     // A publisher asks like this whether it may write, before it reads its files.
     if case .moveRefs(_, []) = operation {
       notes?.isTrial = true
@@ -147,7 +162,7 @@ package struct WriteBatch {
     }
     try flush()
     try ModelRule(node.records).check(operation)
-    waiting.append(.model(operation))
+    waiting.append(admitted)
     issueTicket()
   }
 
@@ -155,11 +170,7 @@ package struct WriteBatch {
   /// first one, so that is used for all entries once the registry has versions.
   mutating func renamesAsModel(_ name: String) throws -> Bool {
     let notes = ModelNotes(node.records.bee)
-    return try !notes.isEmpty() && (notes.has(name) || doubt(about: .renameModel) == nil)
-  }
-
-  private func doubt(about operation: ModelOperation.Kind) throws -> MembersInDoubt? {
-    service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation, card: service.card)
+    return try !notes.isEmpty() && (notes.has(name) || gate.doubtAboutAll() == nil)
   }
 
   private mutating func issueTicket() {
@@ -177,28 +188,11 @@ package struct WriteBatch {
   // MARK: What members know
 
   /// Whether writes with conditions can be decided in the common order.
-  package mutating func allKnowConditions() throws -> Bool { try doubt(about: .write) == nil }
-
-  private mutating func doubt(about operation: DatabaseOperation.Common) throws -> MembersInDoubt? {
-    if let known = doubts[operation.rawValue] { return known }
-    let doubt = service.membersInDoubt == nil ? nil : try node.membersInDoubt(about: operation, card: service.card)
-    doubts[operation.rawValue] = .some(doubt)
-    return doubt
-  }
-
-  private mutating func requireKnown(_ operation: DatabaseOperation.Common) throws {
-    try doubt(about: operation).map { throw RegistryFailure($0) }
-  }
-
-  private mutating func requireKnown(_ operation: RegistryOperation) throws {
-    let doubt = try doubts[operation.id] ?? service.membersInDoubt?(operation)
-    doubts[operation.id] = .some(doubt)
-    try doubt.map { throw RegistryFailure($0) }
-  }
+  package mutating func allKnowConditions() throws -> Bool { try gate.doubt(about: .write([])) == nil }
 
   // MARK: Members
 
-  /// Adds the writer that comes with an invitation. A member stays what it is: the bearer has not proved that it has that log.
+  /// Notes the writer that comes with an invitation among the ``Newcomers``. A member stays what it is: the bearer has not proved that it has that log.
   mutating func useInvitation(_ request: [UInt8]) throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
     guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
@@ -209,18 +203,20 @@ package struct WriteBatch {
     }
     guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", code: "NOT_WRITABLE") }
     if try node.base.member(key)?.isRemoved != false {
-      if item.isPlain { try addPlainWriter(WriterKey(key)) } else { try addWriter(WriterKey(key)) }
+      try Newcomers(node).expect(key, isPlain: item.isPlain, gate)
     }
     try invitations.save()
   }
 
   mutating func addWriter(_ writer: WriterKey) throws {
-    _ = try key(writer)
-    if let excess = try TooManyIndexers(after: membership + [.addWriter(writer)], in: node) {
-      throw RegistryFailure.refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
+    let key = try key(writer)
+    if try (service.card?(key) ?? node.card(of: key))?.parting != nil {
+      throw RegistryFailure.refused(
+        "The node gets no vote: it computes another view than the majority", code: "VIEW_DIFFERS")
     }
+    try TooManyIndexers(after: membership + [.addWriter(writer)], in: node).map { throw RegistryFailure($0) }
     membership.append(.addWriter(writer))
-    waiting.append(.addWriter(writer.bytes))
+    waiting.append(try gate.admit(.addWriter(writer.bytes)))
   }
 
   mutating func addPlainWriter(_ writer: WriterKey) throws {
@@ -232,16 +228,14 @@ package struct WriteBatch {
     // For the quorum, an indexer that loses its vote is one that leaves.
     let isIndexer = node.base.info.indexers.contains { $0.key == key }
     if isIndexer { try checkRemoval(key) }
-    try requireKnown(.addPlainWriter)
+    waiting.append(try gate.admit(.addPlainWriter(writer.bytes)))
     if isIndexer { membership.append(.removeWriter(writer)) }
-    waiting.append(.addPlainWriter(writer.bytes))
   }
 
   mutating func removeWriter(_ writer: WriterKey) throws {
     try checkRemoval(key(writer))
-    try service.membersInDoubt?(.removeWriter(writer)).map { throw RegistryFailure($0) }
+    waiting.append(try gate.admit(.removeWriter(writer.bytes)))
     membership.append(.removeWriter(writer))
-    waiting.append(.removeWriter(writer.bytes))
   }
 
   private func key(_ writer: WriterKey) throws(RegistryFailure) -> Fixed32 {
@@ -275,8 +269,4 @@ package struct WriteBatch {
 
 extension RegistryFailure {
   static let writtenByOthers = RegistryFailure.busy("Another process is writing to the store")
-
-  fileprivate init(_ doubt: MembersInDoubt) {
-    self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", code: "MEMBER_IN_DOUBT")
-  }
 }

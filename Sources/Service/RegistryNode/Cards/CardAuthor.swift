@@ -29,9 +29,10 @@ struct CardAuthor {
   }
 
   /// A card with a higher sequence than every card seen so far.
-  mutating func write(_ contact: Contact = Contact()) -> NodeCard? {
+  mutating func write(_ contact: Contact = Contact(), parting: Checkout? = nil) -> NodeCard? {
     sequence += 1
-    let statement = statement + confirmations.forCard.encoded() + contact.encoded()
+    let end: [UInt8] = parting.map { [1] + $0.encoded() } ?? []
+    let statement = statement + confirmations.forCard.encoded() + contact.encoded() + end
     let signature = keyPair.sign(
       SealedCard.signable(registry: registry, sequence: sequence, statement: statement))
     return NodeCard(

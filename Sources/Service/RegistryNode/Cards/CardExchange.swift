@@ -59,6 +59,8 @@ public final class CardExchange {
   var onCompany: () -> Void = {}
   /// What the next card of this node says about its addresses and its privacy.
   package var contact = Contact()
+  /// The same for ``NodeCard/parting``.
+  var parting: Checkout?
   /// Since when nodes are up without a connection to this one, by their logs.
   private var detourTimes: [Fixed32: UInt64] = [:]
 
@@ -171,7 +173,7 @@ public final class CardExchange {
 
   private func renew(_ now: UInt64) {
     lastRenewalTime = now
-    if let card = author?.write(contact) { table.put(card, isNews: true, now: now) }
+    if let card = author?.write(contact, parting: parting) { table.put(card, isNews: true, now: now) }
   }
 
   /// Returns the cards with a statement that has not been reported yet.

@@ -1,12 +1,12 @@
 public import ByteCoding
 import Hypercore
-import HypercoreCrypto
+package import HypercoreCrypto
 public import Registry
 
 /// What a node says about itself to the other nodes of its registry, signed with the key of the log that it writes.
 ///
 /// The statement is `manifest of that log ‖ server(32) ‖ string name ‖ string software ‖ uint count ‖ uint operation…
-/// ‖ confirmations ‖ contact` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
+/// ‖ confirmations ‖ contact ‖ [parting]` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
 /// any node can check the signature, even before the log has arrived.
 public struct NodeCard: Sendable, Hashable {
   /// The core key of the log that the node writes, its local key.
@@ -22,6 +22,8 @@ public struct NodeCard: Sendable, Hashable {
   public let confirmations: Confirmations
   /// Nil from a node of an earlier release.
   package let contact: Contact?
+  /// The log entry of which the node has made something else than the majority; nil while it agrees.
+  package let parting: Checkout?
 
   let sealed: SealedCard
 
@@ -45,6 +47,7 @@ public struct NodeCard: Sendable, Hashable {
       self.operations = operations
       confirmations = (try? reader.value()) ?? Confirmations()
       contact = try? reader.value()
+      parting = (try? reader.bool()) == true ? try? reader.value() : nil
       let signable = SealedCard.signable(
         registry: registry, sequence: sealed.sequence, statement: sealed.statement)
       guard manifest.quorum == 1, manifest.signers.count == 1, manifest.key == sealed.writer,

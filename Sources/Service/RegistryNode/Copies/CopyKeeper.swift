@@ -136,7 +136,7 @@ package final class CopyKeeper {
       wake(at: now)
     } catch {
       // Blocks of the view come by themselves after a fast-forward.
-      if !(error is LogError || error is RegistryNodeError) { failure = "\(error)" }
+      if !(error is LogError || error is RegistryNodeError || error is LongWork) { failure = "\(error)" }
       wake(at: now + 1_000)
     }
     return false
@@ -173,12 +173,16 @@ package final class CopyKeeper {
     if stock.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time] { wake(at: time) }
     if stock.queue.isBusy || !isCurrent { wake(at: now) }
-    guard !corrections.isEmpty else { return false }
-    try node.store.write {
+    // The first log entry of a new indexer is not the keeper's to write.
+    guard !corrections.isEmpty, !(node.base.isPendingIndexer && node.base.abstains) else { return false }
+    return try node.store.write {
       try node.base.advance()
-      try node.base.append(ModelOperation.noteCopies(corrections).encoded())
+      // While a member may not know the operation, the status names it, and the next plan tries again.
+      do { try node.append([OperationGate(node).admit(.model(.noteCopies(corrections)))]) } catch is MembersInDoubt {
+        return false
+      }
+      return true
     }
-    return true
   }
 
   private func openStock() throws -> Stock? {

@@ -30,6 +30,7 @@ final class CardKeeper {
         sequence: (try? node.card(of: local.key))?.sealed.sequence ?? 0)
     }
     exchange = CardExchange(registry: node.base.key, author: author, settings: settings.cards)
+    exchange.parting = try? node.viewRecord().parting
     for card in stored { exchange.remember(card) }
     exchange.members = { [unowned node] in
       Set(((try? node.base.reading { try node.members() }) ?? []).filter { !$0.member.isRemoved }.map(\.key))
@@ -95,6 +96,7 @@ final class CardKeeper {
     guard let time = exchange.nextDeadline, time <= now else { return [] }
     noteWrites(at: now)
     exchangeConfirmations()
+    exchange.parting = try? node.viewRecord().parting
     exchange.expire(at: now)
     keep()
     let introduced = exchange.introduce().map { NodeEvent.introduced($0) }

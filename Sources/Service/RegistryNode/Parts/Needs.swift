@@ -13,6 +13,8 @@ struct Needs: Equatable {
   var changeCount: UInt64 = 0
   /// For the peers: what this node has signed ahead of its log.
   var signatures: [UInt8] = []
+  /// For the calls. A ``StageNote`` encodes it.
+  var permit: Voter.Permit?
 }
 
 struct FetchedBlock: Hashable {

@@ -11,11 +11,15 @@ final class OrderPart {
   /// The latest news of peers.
   var news: () -> PeerNews = { PeerNews() }
   var counter = EntryCounter()
+  let voter: Voter
+  let watch: ViewWatch
 
   private let node: RegistryNode
   private let settings: NodeDriver.Settings
-  private let acknowledger: Acknowledger
-  private var catchingUp = CatchingUp()
+  /// The number of fast-forwards, and the length of the system view, at the last report.
+  private var moves: (count: UInt64, length: UInt64)
+  /// The indexed length, and until when its last change shows that the node keeps up.
+  private var progress: (length: UInt64, end: UInt64)
   private var countTime: UInt64?
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
@@ -42,7 +46,10 @@ final class OrderPart {
   init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
     self.node = node
     self.settings = settings
-    acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
+    voter = Voter(node.base, settings: settings, generator: generator)
+    watch = ViewWatch(node)
+    moves = (node.base.fastForwardCount, node.base.length)
+    progress = (node.base.indexedLength, 0)
     seen = SeenMembers(node)
     node.base.tellsSignatures = true
   }
@@ -51,18 +58,8 @@ final class OrderPart {
 
   /// When ``advance(at:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
-    [node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime].compactMap(\.self).min()
+    [node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, watch.nextDeadline].compactMap(\.self).min()
   }
-
-  var voteTime: UInt64? { acknowledger.nextDeadline.map { max($0, catchingUp.nextLook) } }
-
-  func isVoteDue(_ now: UInt64) -> Bool {
-    guard let voteTime, voteTime <= now else { return false }
-    return !catchingUp.postpones(missing: node.base.missingNodeCount, now: now)
-  }
-
-  /// Postpones the next vote, since more blocks will probably follow those that have just arrived.
-  func bump(at now: UInt64) { acknowledger.bump(now: now) }
 
   // MARK: Steps
 
@@ -75,8 +72,8 @@ final class OrderPart {
     node.base.hear(news().company)
     let isDone = together {
       try take()
-      try acknowledger.update(now: now)
-      if isVoteDue(now) { try acknowledger.run(now: now) }
+      try voter.update(at: now)
+      if voter.isDue(now) { try voter.vote(at: now) }
     }
     do {
       if !isDone {
@@ -87,6 +84,7 @@ final class OrderPart {
       // What ordering lacks may be nowhere any more. A signed state needs none of it.
       guard try fastForward(now) else { throw error }
     }
+    try watch.step(at: now) { news().system }
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
     if node.base.isRecovering { try node.base.confirmLocalLength(news().ownLog, now: now) }
@@ -94,12 +92,14 @@ final class OrderPart {
 
   func vote(at now: UInt64) throws {
     try take()
-    try acknowledger.run(now: now)
+    try voter.update(at: now)
+    try voter.vote(at: now)
   }
 
   /// Draws the consequences of a step, or of a commit that calls have made.
   func settle(at now: UInt64) throws {
-    try acknowledger.update(now: now)
+    try watch.follow(at: now)
+    try voter.update(at: now)
     try counter.step(node)
     countTime = counter.isCounting ? now + settings.turnMilliseconds : nil
   }
@@ -121,9 +121,8 @@ final class OrderPart {
   private func fastForward(_ now: UInt64) throws -> Bool {
     let base = node.base
     if let system = news().system, system.length > base.length { base.noteRemoteLength(of: system.key, system.length) }
-    let (length, count) = (base.length, base.fastForwardCount)
-    // The jump is stored even if ordering the entries after it fails.
-    defer { if base.fastForwardCount != count { onEvent(.fastForward(from: length, to: base.length)) } }
+    if progress.length != base.indexedLength { progress = (base.indexedLength, now + 3_000) }
+    base.isInStep = now < progress.end && base.local?.length ?? 0 > 0 && base.missingNodeCount <= CatchingUp.usualCount
     return try base.fastForward(now: now)
   }
 
@@ -135,15 +134,17 @@ final class OrderPart {
   func report() -> Needs {
     let (before, base) = (seen, node.base)
     seen = SeenMembers(node)
+    if moves.count != base.fastForwardCount { onEvent(.fastForward(from: moves.length, to: base.length)) }
+    moves = (base.fastForwardCount, base.length)
     if seen.isWriter != before.isWriter || seen.count != before.count { changeCount += 1 }
     if seen.isWriter != before.isWriter { onEvent(seen.isWriter ? .becameWriter : .ceasedToBeWriter) }
     if seen.viewKey != before.viewKey { onEvent(.viewMoved) }
     if seen.isIndexer != before.isIndexer { onEvent(seen.isIndexer ? .becameIndexer : .ceasedToBeIndexer) }
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
-    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) }
+    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) } + watch.wantedBlocks
     return Needs(
       cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
-      signatures: base.toldSignatures)
+      signatures: base.toldSignatures, permit: voter.permit)
   }
 }

@@ -10,6 +10,8 @@ struct StageNote: Equatable {
   /// What keeps the stage from its work.
   var waits: [NodeWait] = []
   var survey = StageNotes.Survey(time: 0, answer: [])
+  /// Of the stage for calls: whether writes wait for the node's turn, which a vote should then not use up.
+  var holdsWrites = false
 }
 
 extension StageNote: CompactCodable {
@@ -25,6 +27,11 @@ extension StageNote: CompactCodable {
     }
     writer.uint64(survey.time)
     writer.buffer(survey.answer)
+    // At the end, so that stages can be upgraded one by one.
+    writer.bool(holdsWrites)
+    guard let permit = needs?.permit else { return }
+    writer.uint(permit.length)
+    writer.uint(permit.delayMilliseconds)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -36,5 +43,9 @@ extension StageNote: CompactCodable {
       waits.append(NodeWait(reason, text))
     }
     survey = StageNotes.Survey(time: try reader.uint64(), answer: try reader.buffer())
+    holdsWrites = (try? reader.bool()) ?? false
+    if let length = try? reader.uint() {
+      needs?.permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
+    }
   }
 }

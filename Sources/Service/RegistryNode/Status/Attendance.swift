@@ -31,8 +31,7 @@ struct Attendance {
   }
 
   private func leaks(_ name: (Fixed32) -> String) -> [NodeWait] {
-    let present = Set(status.members.filter { !$0.member.isRemoved }.map(\.key))
-    let open = (status.live?.nodes ?? []).filter { present.contains($0.key) && $0.server != nil && $0.isPrivate == nil }
+    let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
     return (status.isPrivate ? open : []).map {
       NodeWait(.openMember, "\(name($0.key)) does not keep the registry private: upgrade it", from: [$0.key])
     }
@@ -49,11 +48,15 @@ struct Attendance {
   }
 
   /// Indexers without cards are never known to be silent, and one that is up may be unable to vote. Only the result
-  /// shows it.
+  /// shows it, so the result counts whether or not a cause is known.
   private var standstill: NodeWait? {
     let awaited: [NodeStatus.Reason?] = [.votes, .signatures, .indexerNode]
-    guard let time = status.live?.standstill, let wait = status.waits.first(where: { awaited.contains($0.knownReason) })
-    else { return nil }
+    guard let time = status.live?.standstill else { return nil }
+    guard let wait = status.waits.first(where: { awaited.contains($0.knownReason) }) else {
+      let cause = status.waits.first.map { "the node waits for \($0.text)" } ?? "the cause is not known"
+      return NodeWait(
+        .stalled, "nothing more has been signed for \(time / 1_000) s, although there are changes: \(cause)")
+    }
     return NodeWait(
       .quorum, "nothing becomes final: for \(time / 1_000) s, changes have waited for \(wait.text)", from: wait.keys,
       needed: wait.needed)

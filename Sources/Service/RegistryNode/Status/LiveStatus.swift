@@ -1,4 +1,5 @@
 public import ByteCoding
+package import HypercoreCrypto
 
 /// What only a running node knows: its connections, what its peers have, and which nodes are up. The node sends it as
 /// JSON.
@@ -29,6 +30,8 @@ public struct LiveStatus: Sendable {
     package var route: Route?
     /// Nil when it is of another program or an earlier release, which cannot be private.
     package var isPrivate: Bool?
+    /// See ``NodeCard/parting``.
+    package var parting: Checkout?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -38,6 +41,7 @@ public struct LiveStatus: Sendable {
       software = card?.software
       operations = card?.operations
       isPrivate = card?.contact?.privacy.isPrivate
+      parting = card?.parting
     }
   }
 

@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import HypercoreCrypto
 public import JSON
+import Registry
 
 /// The status as JSON: a running node sends it, and commands read it.
 extension NodeStatus {
@@ -87,6 +88,7 @@ extension LiveStatus.Node {
       "operations": operations.map { .array($0.map { .integer(Int64(clamping: $0)) }) } ?? .null,
       "presence": .string(presence.rawValue), "silence": silence.map { .integer(Int64(clamping: $0)) } ?? .null,
       "route": route.map { .string($0.rawValue) } ?? .null, "private": isPrivate.map { .bool($0) } ?? .null,
+      "differsAt": parting.map { Ticket(writer: $0.key, length: $0.length).json } ?? .null,
     ]
   }
 
@@ -100,6 +102,7 @@ extension LiveStatus.Node {
     presence = json["presence"]?.string.flatMap { NodePresence(rawValue: $0) } ?? .unknown
     silence = json["silence"]?.unsigned
     (route, isPrivate) = (json["route"]?.string.flatMap { Route(rawValue: $0) }, json["private"]?.bool)
+    parting = (try? Ticket(json["differsAt"] ?? .null)).map { Checkout(key: $0.writer, length: $0.length) }
   }
 }
 

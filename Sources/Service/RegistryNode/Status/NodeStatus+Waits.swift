@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import Registry
 
 /// Derives from the state why a node waits, and says so in words.
 extension NodeStatus {
@@ -29,6 +30,28 @@ extension NodeStatus {
     guard let member = own?.member else { return [NodeWait(.membership, "to be added as a writer: \(command)")] }
     return member.isRemoved
       ? [NodeWait(.membership, "to be added again after it was removed as a writer: \(command)")] : []
+  }
+
+  /// The members because of which the node refuses operations. A node of another program may be meant to know less.
+  func doubtWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) throws -> [NodeWait] {
+    let newest = ModelOperation.Kind.noteCopies.rawValue
+    let unsure = otherMembers.filter { $0.operations?.contains(newest) != true }.map(\.key)
+    guard base.isWritable, !unsure.isEmpty, let doubt = try OperationGate(node).doubtAboutAll() else { return [] }
+    return doubt.members.map(\.key).filter(unsure.contains).map { key in
+      let effect = "deleting, publishing or other newer operations are refused because of it"
+      let hasRun =
+        otherMembers.contains { $0.key == key && $0.server != nil }
+        || members.contains { $0.key == key && $0.member.length > 0 }
+      let confirmation = "if it knows all operations, `registry-admin confirm \(name(key))`"
+      return hasRun
+        ? NodeWait(
+          .memberInDoubt, "\(name(key)) to know all operations: \(effect); upgrade it, or run, \(confirmation)",
+          from: [key])
+        : NodeWait(
+          .absentMember,
+          "a sign that the member \(name(key)) runs: \(effect); start it, or run `registry-admin remove-writer \(name(key))` or, "
+            + confirmation, from: [key])
+    }
   }
 
   /// Whether any part of the bootstrap writer's log has arrived.

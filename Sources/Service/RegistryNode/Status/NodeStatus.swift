@@ -1,5 +1,6 @@
 public import Autobase
 public import ByteCoding
+import Corestore
 import Hypercore
 public import HypercoreCrypto
 import Registry
@@ -30,6 +31,11 @@ public struct NodeStatus: Sendable {
     _ node: RegistryNode, live: LiveStatus?, others: [NodeWait] = [],
     name: (Fixed32) -> String = { KeyIdentifier.encode($0) }
   ) throws {
+    // First, since the base's status counts only the signatures that agree.
+    let disagreement = try? node.store.read {
+      try node.base.refresh()
+      return try Disagreement(node)
+    }
     base = try node.base.status()
     logs = try Log.all(node, base, live)
     (self.live, isPrivate) = (live, try node.privacy().isPrivate)
@@ -38,10 +44,13 @@ public struct NodeStatus: Sendable {
     }
     waits = (live?.obstacles ?? []) + others
     let admission = try node.admission(name)
-    waits += doorWaits(admission, name) + membershipWaits(admission, name) + baseWaits(name) + replicationWaits(name)
+    waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
+    if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
+    waits += baseWaits(name) + replicationWaits(name)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += live?.copies?.waits ?? []
+    waits += try doubtWaits(node, name)
     memberProblems = Attendance(self).problems(name)
   }
 
@@ -52,13 +61,19 @@ public struct NodeStatus: Sendable {
   package var candidates: [LiveStatus.Node] {
     let known = Set(
       members.filter { !$0.member.isRemoved }.map(\.key) + base.indexers + [base.localKey].compactMap(\.self))
-    return base.info.members == 0 ? [] : (live?.nodes ?? []).filter { $0.presence == .up && !known.contains($0.key) }
+    return base.info.members == 0
+      ? [] : (live?.nodes ?? []).filter { $0.presence == .up && $0.parting == nil && !known.contains($0.key) }
+  }
+
+  /// The present members besides this one, as the running node knows them.
+  var otherMembers: [LiveStatus.Node] {
+    let present = Set(members.filter { !$0.member.isRemoved }.map(\.key))
+    return (live?.nodes ?? []).filter { present.contains($0.key) && $0.key != base.localKey }
   }
 
   /// The members of which the node hears only through others.
   package var indirectMembers: [LiveStatus.Node] {
-    let present = Set(members.filter { !$0.member.isRemoved }.map(\.key))
-    return (live?.nodes ?? []).filter { present.contains($0.key) && ($0.route == .indirect || $0.route == .cutOff) }
+    otherMembers.filter { $0.route == .indirect || $0.route == .cutOff }
   }
 
   public var view: AutobaseStatus.View? { base.views.first { $0.name == RegistryView.name } }

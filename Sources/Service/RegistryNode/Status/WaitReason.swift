@@ -16,6 +16,11 @@ extension NodeStatus {
     case indirect
     case notAdmitted = "not-admitted"
     case openMember = "open-member"
+    case diverged, replay, stalled
+    case noAgreement = "no-agreement"
+    case oddMember = "odd-member"
+    case absentMember = "absent-member"
+    case memberInDoubt = "member-in-doubt"
 
     /// What a reason means for the operator and for callers.
     package enum Gravity: Comparable, Sendable {
@@ -32,11 +37,12 @@ extension NodeStatus {
     /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
     package var gravity: Gravity {
       switch self {
-      case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull: .stopsService
-      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember:
+      case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
+      case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
+        .stalled, .noAgreement, .oddMember, .absentMember:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers, .files:
+        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt:
         .harmless
       }
     }

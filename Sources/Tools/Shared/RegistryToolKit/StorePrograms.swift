@@ -1,4 +1,3 @@
-import ApplyProgram
 package import ByteCoding
 package import Corestore
 import Glibc
@@ -13,11 +12,11 @@ import ToolKit
 /// Only the operator puts files there. A definition comes from any writer, so it can name nothing else on the machine.
 package final class StorePrograms: OperationPrograms {
   private let folder: String
-  /// The running programs, with the files that they were started from.
-  private var running: [String: (exchange: ProgramExchange, file: [Int])] = [:]
+  private var files: [String: ProgramFile] = [:]
 
-  /// How long a program may take for a line. The node answers nobody meanwhile.
-  private static let timeoutMilliseconds: Int64 = 10_000
+  /// A file with this ending takes the place of a program, whatever its hash. Operations that are in the logs name the old pin
+  /// for good, so a new description cannot help them.
+  private static let mendedEnding = ".mended"
 
   package init(folder: String) { self.folder = folder }
 
@@ -27,53 +26,51 @@ package final class StorePrograms: OperationPrograms {
   }
 
   package func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON {
-    let path = folder + "/" + program.fileName
-    do {
-      // A program that has ended since its last answer gets a second start.
-      let isKept = line["operation"] != nil && running[program.fileName] != nil
-      do { return try ask(line, program, path) } catch is ApplyProgramError where isKept {
-        interrupt(program)
-        return try ask(line, program, path)
-      }
-    } catch let error as ApplyProgramError {
-      let words = error.lastLines.last.map { "; it wrote: \($0)" } ?? ""
-      let flaw = WindowsText.flaw(ofScriptIn: path).map { "; \($0)" } ?? ""
-      throw CannotApply.program("the program \(path)\(error.problem)\(words)\(flaw)")
-    }
+    try ((line["operation"] == nil ? files[program.fileName] : nil) ?? file(of: program)).exchange(line)
   }
 
-  package func interrupt(_ program: Definition.Program) { running[program.fileName] = nil }
+  package func interrupt(_ program: Definition.Program) { files[program.fileName]?.interrupt() }
 
-  private func ask(_ line: JSON, _ program: Definition.Program, _ path: String) throws -> JSON {
-    let exchange = try (line["operation"] == nil ? running[program.fileName]?.exchange : nil) ?? start(program, path)
-    try exchange.send(line.utf8() + [10], wait: "its answer")
-    let answer = try exchange.next(wait: "its answer")
-    // Not a refusal: what a program prints by mistake need not be the same on all members.
-    guard let json = try? JSON(parsingExactly: answer), json.object != nil, !exchange.hasMore else {
-      let text = String(decoding: answer.prefix(100), as: UTF8.self)
-      throw CannotApply.program(
-        "the program \(path) must answer with one line that is a JSON object, but wrote: \(text)")
-    }
-    return json
+  package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool {
+    try file(of: program).isRepeatable(program.operation, again: again)
   }
 
-  /// The running program, which is started again when its file has changed.
-  private func start(_ program: Definition.Program, _ path: String) throws -> ProgramExchange {
+  package func fingerprint(of program: Definition.Program) -> Fixed32? { try? file(of: program).hash }
+
+  /// Why an executable that is there will not be run.
+  package func flaw(of program: Definition.Program) -> String? {
+    (try? anyFile(of: program)).flatMap { flaw(of: $0, as: program) }
+  }
+
+  private func flaw(of file: ProgramFile, as program: Definition.Program) -> String? {
+    guard let pin = program.pin, !file.path.hasSuffix(Self.mendedEnding), file.hash != pin else { return nil }
+    let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
+    return "the program \(file.path) \(found), but the description pins \(Hex.encode(pin.bytes)); copy the pinned file "
+      + "there, or give every member its replacement as \(program.fileName)\(Self.mendedEnding)"
+  }
+
+  private func file(of program: Definition.Program) throws -> ProgramFile {
+    let file = try anyFile(of: program)
+    try flaw(of: file, as: program).map { throw CannotApply.program($0) }
+    return file
+  }
+
+  private func anyFile(of program: Definition.Program) throws -> ProgramFile {
+    var path = folder + "/" + program.fileName
+    if access(path + Self.mendedEnding, F_OK) == 0 { path += Self.mendedEnding }
     var (file, owner) = (stat(), stat())
     guard stat(path, &file) == 0, access(path, X_OK) == 0 else {
       throw CannotApply.program(
         "the operation \(program.operation) needs the executable \(path): \(String(cString: strerror(errno)))")
     }
     let identity = [Int(truncatingIfNeeded: file.st_ino), file.st_ctim.tv_sec, file.st_ctim.tv_nsec]
-    if let known = running[program.fileName], known.file == identity { return known.exchange }
+    if let known = files[program.fileName], known.identity == identity, known.path == path { return known }
     // Otherwise the owner of a store could make root run anything.
     let isForeign = geteuid() == 0 && stat(folder + "/..", &owner) == 0 && owner.st_uid != 0
     let user = isForeign ? ["setpriv", "--reuid=\(owner.st_uid)", "--regid=\(owner.st_gid)", "--clear-groups"] : []
-    let word = "'" + path.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
-    let exchange = try ProgramExchange(
-      (["exec"] + user + [word]).joined(separator: " "), timeoutMilliseconds: Self.timeoutMilliseconds)
-    running[program.fileName] = (exchange, identity)
-    return exchange
+    let new = ProgramFile(path: path, identity: identity, user: user)
+    files[program.fileName] = new
+    return new
   }
 }
 

@@ -3,6 +3,7 @@ import ArgumentParser
 import Autobase
 import Corestore
 import Glibc
+import NodeToolKit
 import StoreToolKit
 import ToolKit
 
@@ -46,28 +47,9 @@ struct FollowCommand: ParsableCommand {
   @Flag(name: .customLong("optimistic"), help: "Let non-writers append log entries if the program accepts them.")
   var optimistic = false
 
-  @Option(
-    name: .customLong("ack-interval"),
-    help: ArgumentHelp(
-      "About how long an indexer waits before it acknowledges what others wrote; 0 for never.",
-      valueName: "time"))
-  var acknowledgeInterval = DurationArgument(milliseconds: 10)
-
-  @Option(
-    name: .customLong("ack-threshold"),
-    help: ArgumentHelp(
-      "Acknowledge sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
-  var acknowledgeThreshold = 4
-
-  var acknowledging: AckTimer.Settings {
-    AckTimer.Settings(
-      intervalMilliseconds: UInt64(acknowledgeInterval.milliseconds), threshold: UInt64(acknowledgeThreshold))
-  }
+  @OptionGroup var voting: VotingOptions
 
   func validate() throws {
-    if !(0...1_000_000 ~= acknowledgeThreshold) {
-      throw ValidationError("--ack-threshold takes a number from 0 to 1000000")
-    }
     if founds, base != nil { throw ValidationError("--init creates a base, --base joins one") }
     if batch, !append { throw ValidationError("--batch needs --append") }
   }
@@ -84,7 +66,7 @@ struct FollowCommand: ParsableCommand {
     let followed = try FollowedBase(
       namespace.isEmpty ? store : store.namespace(namespace), key: base?.key,
       encryptionKey: encryption.key(), isFounding: founds, program: application.program(.base),
-      view: application.view.first, acknowledging: acknowledging, isOptimistic: optimistic)
+      view: application.view.first, acknowledging: voting.acknowledging, isOptimistic: optimistic)
     let report = FollowReport(followed, options)
     var run = FollowRun(
       followed: followed, report: report, watcher: watcher, termination: termination, isAtomic: batch)

@@ -35,10 +35,9 @@ struct OrderStage {
     let daemon = try command.once ? nil : Daemon(reporter)
     let store = try command.location.openNode()
     let program = try program()
-    var settings = NodeDriver.Settings.forTool
-    settings.acknowledging = command.acknowledging
     let host = try NodeHost(
-      store, directory: command.location.resolve().path, stage: .order, program: program, settings: settings,
+      store, directory: command.location.resolve().path, stage: .order, program: program,
+      settings: command.voting.driverSettings,
       reporter: reporter)
     let base = host.node.base
     guard let daemon else { return try once(base, program) }

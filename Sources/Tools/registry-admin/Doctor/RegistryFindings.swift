@@ -12,7 +12,10 @@ struct RegistryFindings {
 
   private var database: [Finding] {
     guard let definition = report.schema.own else { return [] }
-    return [.ok("database", definition.title)]
+    let wrong = definition.wrongPrograms(in: report.storage).map {
+      Finding.warn("database", $0, hint: "see hdb-program(5)")
+    }
+    return [.ok("database", definition.title)] + wrong
       + report.schema.gaps.map { .warn("database", $0, hint: KnownSchema.completion) }
       + definition.missingPrograms(in: report.storage).map {
         .warn("database", "the executable \($0) is missing", hint: Definition.programAdvice)

@@ -10,7 +10,7 @@ import ToolKit
 import Transport
 import TransportToolKit
 
-/// Has a node added by the one that has invited it. A service does this at each start, so it does nothing the second time.
+/// Presents an invitation to the node that has made it, which adds this one when it runs. A service does this at each start, so it does nothing the second time.
 struct Joining {
   let invitation: Invitation
 

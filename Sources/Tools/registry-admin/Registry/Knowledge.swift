@@ -44,23 +44,13 @@ extension RegistryNode {
       ])
   }
 
-  /// Refuses an operation that could crash the programs of other members.
-  ///
   /// - Parameters:
   ///   - lost: a member that does not run any more.
   ///   - directory: the store's folder. If no node has ever run on it, no other member has the registry's logs, and
   ///     nothing is refused.
-  func requireKnown(_ change: Membership.Change, of key: Fixed32, except lost: Fixed32? = nil, directory: String) throws
-  {
-    guard NodeLock.wasTaken(directory: directory) else { return }
-    let found: MembersInDoubt? =
-      switch change {
-      case .add: nil
-      case .addPlain: try membersInDoubt(about: DatabaseOperation.Common.addPlainWriter)
-      case .remove: try membersInDoubt(about: RegistryOperation.removeWriter(WriterKey(key)))
-      }
-    guard var doubt = found else { return }
-    doubt.members.removeAll { $0.key == lost }
-    if !doubt.members.isEmpty { throw doubt }
+  func gate(except lost: Fixed32? = nil, directory: String) -> OperationGate {
+    let gate = OperationGate(self, except: lost.map { [$0] } ?? [])
+    gate.isOpen = !NodeLock.wasTaken(directory: directory)
+    return gate
   }
 }

@@ -33,6 +33,14 @@ struct KnownNodes {
   /// The name of a node; nil when it sent none.
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }
 
+  /// Why a node should get no vote; nil if nothing is known against it.
+  func refusalOfVote(for key: Fixed32, _ options: OutputOptions) -> ToolError? {
+    guard nodes[key]?.parting != nil else { return nil }
+    return ToolError(
+      .refused, "\(beside(options.text(key))) gets no vote: it computes another view than the majority",
+      hint: "`registry-admin status` on that node names the operation; give it the same programs first")
+  }
+
   /// Whether a node is up; nil when no running node has measured it.
   func presence(_ key: Fixed32) -> NodePresence? {
     guard isMeasured else { return nil }

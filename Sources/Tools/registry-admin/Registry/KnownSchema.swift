@@ -4,6 +4,7 @@ import Hypercore
 import JSON
 import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -56,7 +57,13 @@ extension Definition {
     programFiles.map { "\(directory)/programs/\($0)" }.filter { access($0, X_OK) != 0 }
   }
 
+  /// A line for each file that is not the pinned one.
+  func wrongPrograms(in directory: String) -> [String] {
+    Set(programs.compactMap(StorePrograms(folder: directory + "/programs").flaw)).sorted()
+  }
+
   func warnOfMissingPrograms(in directory: String) {
+    for line in wrongPrograms(in: directory) { Messages.warning(line) }
     let missing = missingPrograms(in: directory)
     for path in missing { Messages.warning("the database needs the executable \(path)") }
     if !missing.isEmpty { Messages.hint(Self.programAdvice) }

@@ -18,11 +18,11 @@ struct Membership {
     case addPlain = "add-plain-writer"
     case remove = "remove-writer"
 
-    func message(_ key: Fixed32) throws -> [UInt8] {
+    func operation(_ key: Fixed32) -> DatabaseOperation {
       switch self {
-      case .add: try DatabaseOperation.addWriter(key.bytes).encoded()
-      case .addPlain: try DatabaseOperation.addPlainWriter(key.bytes).encoded()
-      case .remove: try DatabaseOperation.removeWriter(key.bytes).encoded()
+      case .add: .addWriter(key.bytes)
+      case .addPlain: .addPlainWriter(key.bytes)
+      case .remove: .removeWriter(key.bytes)
       }
     }
   }
@@ -45,6 +45,7 @@ struct Membership {
     let member: Member?
     /// Whether it was added as an indexer, and has no log entry yet.
     let isPending: Bool
+    var operations: [OperationGate.Admitted] = []
   }
 
   func perform() throws {
@@ -57,7 +58,7 @@ struct Membership {
     let (node, plan) = try store.write {
       let node = try RegistryNode.forTool(store)
       let plan = try decide(node, live)
-      try node.base.append(plan.changes.map { try $0.message(plan.key) })
+      try node.append(plan.operations)
       return (node, plan)
     }
     try report(
@@ -93,6 +94,7 @@ struct Membership {
     switch change {
     case .add where plan.member?.isIndexer == true: plan.changes = []
     case .add:
+      if !isForced, let refusal = nodes.refusalOfVote(for: key, options) { throw refusal }
       if let excess = try TooManyIndexers(after: [.addWriter(WriterKey(key))], in: node) { throw excess }
       // The vote of a plain writer that has written counts at once.
       if try node.isPlainWriter(key), plan.member?.length ?? 0 > 0 { try requireQuorum(indexers + [key], nodes) }
@@ -110,7 +112,8 @@ struct Membership {
       if try !node.isPlainWriter(key) { try requireRemovable(key, node, nodes) }
       if !isForced, let refusal = try node.lastCopyRefusal(of: key, nodes, options) { throw refusal }
     }
-    if !plan.changes.isEmpty { try node.requireKnown(change, of: key, directory: location.resolve().path) }
+    let gate = node.gate(directory: try location.resolve().path)
+    plan.operations = try plan.changes.map { try gate.admit($0.operation(key)) }
     return plan
   }
 

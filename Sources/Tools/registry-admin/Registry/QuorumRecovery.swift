@@ -18,6 +18,7 @@ extension RecoverQuorumCommand {
     var stages: [Quorum]
     /// Nil when the change was made before.
     var replacement: IndexerReplacement?
+    var operations: [OperationGate.Admitted] = []
     var status: AutobaseStatus
     var viewKey: Fixed32
     /// What messages call the database.
@@ -37,7 +38,7 @@ extension RecoverQuorumCommand {
       if let replacement = plan.replacement, isCarriedOut(plan) {
         // Only a member that has written can become an indexer, and a plain writer need never have.
         if node.base.local?.length == 0 { try node.base.appendAck() }
-        try node.base.append(replacement.encoded())
+        try node.append(plan.operations)
         // The operation had no effect. The error undoes it with the transaction, so that no other node ever sees it.
         guard node.base.replacementStart?.key != replacement.system.key else { throw Self.unready }
       }
@@ -100,7 +101,11 @@ extension RecoverQuorumCommand {
           : "`registry-admin status` lists the indexers")
     }
     guard let replacement = try node.replacement(without: lost) else { throw Self.unready }
-    if let doubt = try node.membersInDoubt(aboutReplacementOf: lost) { throw doubt }
+    plan.operations = [
+      try OperationGate(node, except: lost).admit(
+        .replaceIndexers(
+          replacement.indexers, systemKey: replacement.system.key, systemLength: replacement.system.length))
+    ]
     plan.replacement = replacement
     plan.stages = [
       Quorum(phase: .before, indexers: status.indexers, up: status.indexers.filter(evidence.isUp)),

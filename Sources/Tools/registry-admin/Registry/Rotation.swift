@@ -29,6 +29,8 @@ extension RotateCommand {
     var isFinal = false
     var stages: [Quorum] = []
     var refusal: ToolError?
+    /// What to append; empty if nothing.
+    var operations: [OperationGate.Admitted] = []
   }
 
   func run() throws {
@@ -44,10 +46,7 @@ extension RotateCommand {
       (node, plan) = try store.write {
         let node = try RegistryNode.forTool(store)
         let plan = try decide(node, live)
-        if !plan.isDone, plan.refusal == nil || isForced {
-          let addition: Membership.Change = plan.isPlain ? .addPlain : .add
-          try node.base.append([Membership.Change.remove.message(plan.lost), addition.message(plan.new)])
-        }
+        try node.append(plan.operations)
         return (node, plan)
       }
       if !plan.isDone, plan.refusal == nil || isForced {
@@ -122,12 +121,12 @@ extension RotateCommand {
       isUp: { $0 == new && !nodes.isMeasured || plan.evidence.isUp($0) })
     plan.refusal =
       try refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
-      ?? node.lastCopyRefusal(of: lost, nodes, options)
+      ?? node.lastCopyRefusal(of: lost, nodes, options) ?? (plan.isPlain ? nil : nodes.refusalOfVote(for: new, options))
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
-    try node.requireKnown(
-      plan.isPlain ? .addPlain : .remove, of: lost, except: plan.evidence.isUp(lost) ? nil : lost,
-      directory: location.resolve().path)
+    let gate = node.gate(except: plan.evidence.isUp(lost) ? nil : lost, directory: try location.resolve().path)
+    let addition = try gate.admit(plan.isPlain ? .addPlainWriter(new.bytes) : .addWriter(new.bytes))
+    plan.operations = [try gate.admit(.removeWriter(lost.bytes)), addition]
     return plan
   }
 }

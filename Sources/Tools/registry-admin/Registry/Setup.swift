@@ -57,7 +57,8 @@ struct Setup {
       try output.line("Using storage: \(path)")
       if let own = schema.own { try output.line("Schema: \(own.title)") }
       try output.line(
-        isInvited ? "I am added to the registry, and fetch it from its members." : Self.role(of: node, isPlain: isPlain)
+        isInvited
+          ? "My invitation is accepted. I am added to the registry when I run." : Self.role(of: node, isPlain: isPlain)
       )
       try keys.write(to: output, options)
     }

@@ -37,6 +37,7 @@ struct Addition: Hashable {
     for program in definition.programs {
       add("operation", program.operation)
       add("program", "\(program.fileName) for \(program.operation)")
+      if program.pin != nil { add("pin", "of \(program.fileName) for \(program.operation)") }
     }
     return parts
   }

@@ -60,12 +60,11 @@ struct SchemaChange {
     var plan = Plan(definition: present)
     if !next.meansTheSame(as: present) {
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
-      if let doubt = try node.membersInDoubt(about: .setSchema) { throw doubt }
+      let operation = try OperationGate(node).admit(.setSchema(parent: present.hash, text: next.text))
       plan = Plan(definition: next, additions: Addition.all(in: next, after: present), isNew: true)
-    }
-    if plan.isNew, !command.isDryRun {
-      let length = try node.base.append(DatabaseOperation.setSchema(parent: present.hash, text: next.text).encoded())
-      plan.ticket = node.localKey.map { Ticket(writer: $0, length: length) }
+      if !command.isDryRun {
+        plan.ticket = try node.localKey.map { Ticket(writer: $0, length: try node.append([operation])) }
+      }
     }
     plan.incomplete = try node.records.incompleteCollections().map(\.name)
     return plan
@@ -108,7 +107,7 @@ struct SchemaChange {
       }
       if isComplete { return steps }
       guard node.base.isWritable else { throw Recovery.unwritable(node) }
-      try node.base.append(DatabaseOperation.reindex.encoded())
+      try node.append([OperationGate(node).admit(.reindex)])
       steps += 1
       progress.advance()
     }

@@ -11,7 +11,7 @@ import Transport
 
 /// The calls that the registry answers, either at once or after what they need has arrived.
 ///
-/// While another process writes to the store, calls that write wait, and all others are answered. A call that needs
+/// While another process writes to the store, or another indexer has its turn, calls that write wait, and all others are answered. A call that needs
 /// missing blocks of the view waits until they have arrived, and `wait-signed` until the indexers have signed. Writes
 /// keep their order, whatever they wait for.
 ///
@@ -19,7 +19,7 @@ import Transport
 final class NodeCalls: @unchecked Sendable {
   let host: NodeHost
   private let log: WriteLog?
-  /// Calls that wait until no other process is writing, in the order in which they arrived.
+  /// Calls that wait until the node may write, in the order in which they arrived.
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
   private var signing: [LateCall] = []
@@ -71,8 +71,8 @@ final class NodeCalls: @unchecked Sendable {
       log?.flush()
     }
     host.onTurn = { [unowned self] in
-      // Another stage has probably just ended its turn.
-      if host.node.base.isPassive, !writing.isEmpty, !host.isWrittenByOthers { answer([LateCall]()) }
+      // Another stage or indexer may have just ended its turn.
+      if !writing.isEmpty { answer([LateCall]()) }
       retryFetching()
       answerSigned()
       onTurn?()
@@ -87,7 +87,7 @@ final class NodeCalls: @unchecked Sendable {
       answer(zip(calls, asked).map { LateCall($0, $1) })
       return calls.map { _ in .deferred }
     }
-    let isReadingOnly = host.isWrittenByOthers
+    let isReadingOnly = mustWait(asked)
     defer { log?.flush() }
     let earlier = isReadingOnly ? [] : takeWrites(before: asked)
     let results = ask(earlier.map(\.call) + asked, isReadingOnly)
@@ -105,7 +105,7 @@ final class NodeCalls: @unchecked Sendable {
   /// Answers calls that came over another protocol, in one batch like those above.
   func answer(_ calls: [LateCall], isHalf: Bool = false) {
     defer { log?.flush() }
-    let isReadingOnly = host.isWrittenByOthers
+    let isReadingOnly = mustWait(calls.lazy.map(\.call))
     let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
     guard !all.isEmpty else { return }
     if !isReadingOnly, let pending, pending.takes(all.lazy.map(\.call)) {
@@ -117,6 +117,12 @@ final class NodeCalls: @unchecked Sendable {
       return pending.add(zip(all, results).filter { !postpone($0, $1) }, of: results)
     }
     for (late, result) in zip(all, ask(all.map(\.call), isReadingOnly)) { settle(late, result) }
+  }
+
+  /// Whether those of the calls that write, and the writes that wait already, cannot be answered now.
+  private func mustWait(_ calls: some Sequence<RegistryService.Call>) -> Bool {
+    host.isWrittenByOthers
+      || (!writing.isEmpty || calls.contains(where: \.writes)) && host.driver.holdsWrites(at: TransportLoop.now)
   }
 
   /// The writes that have waited, oldest first. They go ahead of new ones, or an old value would replace a newer one.

@@ -130,6 +130,8 @@ final class Checker {
     guard let process = node.process, seen[node.index]?.version != node.disk.storage.version else { return }
     seen[node.index]?.version = node.disk.storage.version
     for record in node.disk.storage.cores() { try check(record, node) }
+    // Members with other programs index other content. That no two views are signed follows from the heads.
+    guard world.definition == nil else { return }
     try checkIndexed(process.node.base, node)
     try world.versions.checkClaims(of: node)
   }

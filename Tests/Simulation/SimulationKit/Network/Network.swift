@@ -11,6 +11,8 @@ final class Network {
   private var generator: SeededGenerator
   /// The usual delay of a frame in microseconds.
   var delay: ClosedRange<UInt64> = 200...3_000
+  /// What frames between two machines take on top of that.
+  var distances: [Set<Int>: UInt64] = [:]
   /// The partition of each machine. Machines in different partitions cannot reach each other.
   private(set) var parts: [Int: Int] = [:]
   private(set) var links: [Link] = []
@@ -68,7 +70,8 @@ final class Network {
   func send(_ frames: [[UInt8]], from end: SimulatedConnection, at departure: UInt64) {
     let (owner, incarnation) = (end.owner, end.incarnation)
     for frame in frames {
-      end.lastArrival = max(end.lastArrival + 1, departure + someDelay())
+      end.lastArrival = max(
+        end.lastArrival + 1, departure + someDelay() + distances[[owner.index, end.remote.index], default: 0])
       let arrival = end.lastArrival
       scheduler.at(departure) { [self] in
         // Frames that were still waiting when the machine stopped are never sent.

@@ -21,26 +21,30 @@ final class NodeProcess {
   private(set) lazy var wiring: any Wiring =
     owner.world.datagrams.map { TopicWiring(self, $0, generator) } ?? AddressWiring(self, generator)
   private let generator: SeededGenerator
+  /// The writes that wait for the node's turn.
+  private var held: [(call: RegistryService.Call, answered: (UInt64?) -> Void)] = []
   private var answers: [() -> Void] = []
 
   init(_ owner: SimulatedNode) throws {
     self.owner = owner
     store = try Corestore(storage: owner.disk.storage, secrets: owner.secrets)
     store.context.clock = { [unowned owner] in owner.milliseconds }
-    node = try RegistryNode(store, bootstrap: owner.world.baseKey)
+    node = try RegistryNode(
+      store, bootstrap: owner.world.baseKey, founding: owner.world.definition, programs: owner.program)
     service = RegistryService(node, rights: RegistryRights(unnamedWriters: .all, administrators: [Fixed32()]))
     replicator = StoreReplicator(store: store, settings: NodeDriver.replicationSettings)
     var settings = NodeDriver.Settings()
-    settings.acknowledging.intervalMilliseconds = 200
+    // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
+    settings.acknowledging.intervalMilliseconds = owner.world.definition == nil ? 200 : 10
     settings.name = NodeName(nearest: owner.name)
-    settings.sharesDrives = true
+    settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)
     settings.copies.restMilliseconds = 10_000
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
     generator = SeededGenerator(seed: owner.generator.next())
     driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
-    driver.copies?.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
+    driver.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
   }
 
   func start() throws {
@@ -63,6 +67,18 @@ final class NodeProcess {
     return isDone
   }
 
+  /// The same for a write that waits for the node's turn, as those of `rpc-serve` do.
+  func write(_ call: RegistryService.Call, answered: @escaping (UInt64?) -> Void) { held.append((call, answered)) }
+
+  private func answerHeld() {
+    guard !held.isEmpty, !driver.holdsWrites(at: now), case let writes = exchange(&held, with: []) else { return }
+    let (results, length) = (service.respond(to: writes.map(\.call)), node.base.local?.length ?? 0)
+    driver.committed(at: now)
+    for (write, result) in zip(writes, results) {
+      answers.append { write.answered(try? result.map { _ in length }.get()) }
+    }
+  }
+
   /// Calls `change-model`, and returns the ticket.
   func submit(_ operation: ModelOperation) -> Result<[UInt8], RegistryFailure> {
     defer { driver.committed(at: now) }
@@ -80,7 +96,9 @@ final class NodeProcess {
   // MARK: The loop
 
   var now: UInt64 { owner.milliseconds }
-  var nextDeadline: UInt64? { [driver.nextDeadline, wiring.nextDeadline].compactMap { $0 }.min() }
+  var nextDeadline: UInt64? {
+    [driver.nextDeadline, wiring.nextDeadline, held.isEmpty ? nil : now + 100].compactMap { $0 }.min()
+  }
 
   /// All deadlines, for the report of a failure.
   var deadlines: String {
@@ -99,6 +117,7 @@ final class NodeProcess {
     try wiring.deliver()
     replicator.readCompleted()
     driver.received(at: now)
+    answerHeld()
     let answers = answers
     self.answers.removeAll()
     guard !answers.isEmpty else { return }

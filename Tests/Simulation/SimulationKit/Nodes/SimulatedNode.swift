@@ -13,6 +13,7 @@ final class SimulatedNode {
   let index: Int
   let name: String
   let disk: VirtualDisk
+  let program = Tally()
   let secrets: MemorySecrets
   /// The public key of the node's server.
   private(set) var publicKey = Fixed32()
@@ -181,7 +182,7 @@ final class SimulatedNode {
   private func ring() throws {
     let second = world.scheduler.now / 1_000_000
     ringing = (second, second == ringing.second ? ringing.count + 1 : 1)
-    guard ringing.count > World.timersPerSecond else { return }
+    guard ringing.count > world.timersPerSecond else { return }
     throw Violation("\(name) is woken \(ringing.count) times in a second: \(process?.deadlines ?? "")")
   }
 

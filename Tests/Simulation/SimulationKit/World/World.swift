@@ -25,6 +25,8 @@ public final class World {
   private var trace = Trace()
   /// The key of the registry; nil until the first node has created it.
   private(set) var baseKey: Fixed32?
+  /// The database of a ``SteadyWorld``; nil for the registry.
+  var definition: Definition?
   var generator: SeededGenerator
   lazy var load = Load(self, SeededGenerator(seed: generator.next()))
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
@@ -112,7 +114,7 @@ public final class World {
       indexedLength: living.compactMap { $0.process?.node.base.indexedLength }.max() ?? 0, lostCause: lostCause)
   }
 
-  private func found() throws {
+  func found() throws {
     for _ in 0..<settings.nodeCount { try addNode() }
     for node in nodes.dropFirst() {
       guard let key = node.localKey else { continue }
@@ -183,7 +185,7 @@ public final class World {
   /// The time limit to agree after the last fault.
   static let recoverySeconds: UInt64 = 600
   /// The largest number of times per second that a node's timer may fire.
-  static let timersPerSecond = 100
+  var timersPerSecond: Int { definition == nil ? 100 : 500 }
 
   /// Runs until a condition is met; otherwise throws a violation after the given time.
   ///

@@ -10,6 +10,10 @@ package final class ProgramExchange {
   private var errors = ErrorTail()
   /// The exit status, as soon as the end was noticed. All output of the program is in ``input`` then.
   private var endStatus: Int32?
+  /// Whether any of the input was taken from the pipe by the time of the last failure. A program that has not begun to read fails
+  /// whatever it is asked.
+  package private(set) var hasRead = false
+  private var sentCount = 0
   /// When this process was asked to terminate.
   private var signalled: ContinuousClock.Instant?
 
@@ -44,6 +48,7 @@ package final class ProgramExchange {
       let count = rest.withUnsafeBytes { write(child.input, $0.baseAddress, $0.count) }
       if count >= 0 {
         rest = rest.dropFirst(count)
+        sentCount += count
         continue
       }
       if errno == EINTR { continue }
@@ -132,13 +137,20 @@ package final class ProgramExchange {
     return hasMore ? "\(wait), which began but has no line feed at its end" : wait
   }
 
+  private func noteReading() {
+    var unread: Int32 = 0
+    if child.input >= 0, ioctl(child.input, UInt(FIONREAD), &unread) == 0 { hasRead = unread < sentCount }
+  }
+
   private func ended(_ wait: String?) -> ApplyProgramError {
+    noteReading()
     child.closeInput()
     let status = endStatus ?? child.waitForEnd(until: .now + .seconds(1))
     return failure(.ended(status: status, wait: awaited(wait)))
   }
 
   func failure(_ cause: ApplyProgramError.Cause) -> ApplyProgramError {
+    noteReading()
     // First read what the program has already written there.
     var item = pollfd(fd: child.errors, events: Int16(POLLIN), revents: 0)
     var rounds = 0

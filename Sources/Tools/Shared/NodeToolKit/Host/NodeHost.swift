@@ -42,6 +42,7 @@ package final class NodeHost: @unchecked Sendable {
   private let survey = PeerSurvey()
   private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
+  private var deputy: Deputy?
   private var alarm: Alarm?
   private var isTurnScheduled = false
   private let isFollowScheduled = Atomic(false)
@@ -118,6 +119,10 @@ package final class NodeHost: @unchecked Sendable {
     // another process is writing, so they rarely have to wait.
     node.store.patienceMilliseconds = Self.loopPatienceMilliseconds
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
+    if stage == nil {
+      deputy = Deputy(driver, directory: directory, on: loop) { [unowned self] in turn { driver.advance(at: loop.now) }
+      }
+    }
     service.describe = { [unowned self] in try JSON.object(status().object(isPublic: true)).utf8() }
     service.membersInDoubt = { [unowned self] in try driver.membersInDoubt(about: $0) }
     service.card = { [unowned self] in driver.card(of: $0) }
@@ -137,7 +142,7 @@ package final class NodeHost: @unchecked Sendable {
       for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
       driver.copies?.damaged(log.key)
     }
-    driver.copies?.onNotice = { [unowned self] in reporter.notice($0, event: $1) }
+    driver.onNotice = { [unowned self] in reporter.notice($0, event: $1) }
     driver.copies?.onWake = { [unowned self] in alarm?.set(driver.nextDeadline) }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
@@ -155,7 +160,7 @@ package final class NodeHost: @unchecked Sendable {
 
   private static let loopPatienceMilliseconds = 50
 
-  package var isWrittenByOthers: Bool { node.store.isWrittenByOthers }
+  package var isWrittenByOthers: Bool { !driver.isOurTurn }
 
   /// Runs `body`, then sets the alarm for the next deadline.
   private func turn(_ body: () -> Void) {
@@ -166,6 +171,7 @@ package final class NodeHost: @unchecked Sendable {
     if let now = loop?.now, let view = try? node.base.view(RegistryView.name) {
       signing.note(length: view.length, signedLength: view.signedLength, now: now)
     }
+    deputy?.look()
     alarm?.set(driver.nextDeadline)
     topics?.follow(view: driver.offeredViewKey, of: node)
     driveTopics?.setNeedsUpdate()

@@ -1,0 +1,93 @@
+package import AutobaseOrder
+import ByteCoding
+
+/// Makes the moment of silence without which no value becomes final (docs/adr/0040-indexers-take-turns.md).
+///
+/// A node becomes final only if no indexer has written beside it, which never happens while they write more often than
+/// blocks travel. That shows in the graph: all indexers have seen a value, and it is still open. They then take turns
+/// until it is final, and while several of them have open values. The first of them *leads*:
+///
+/// * Each other one appends once, when the leader's newest node has seen all of its log.
+/// * The leader appends when each other one has a node that the leader's newest has not seen, and so waits.
+///
+/// From any state, one of the two may append, and after one round trip the leader writes a node with nothing beside it. The logs
+/// are the only messages, and the links set the pace. A wrong guess about who takes part only delays votes.
+package struct Lockstep {
+  package enum Turn: Equatable {
+    /// The local writer may append at any time.
+    case free
+    /// The same, and the others wait to learn that it has seen a value.
+    case owed
+    /// It must append once.
+    case own
+    /// It must be silent.
+    case others
+  }
+
+  package private(set) var turn = Turn.free
+  /// When ``note(_:now:)`` may come to another result even if no log grows.
+  package private(set) var nextDeadline: UInt64?
+
+  private let (grace, patience): (UInt64, UInt64)
+  private var last: Sightings?
+  /// Since when each indexer that takes part has written nothing although values were open.
+  private var quietTimes: [Fixed32: UInt64] = [:]
+  /// When something last became final, or values became open.
+  private var progressTime: UInt64 = 0
+  /// The local writer's turns since then, and when the last one ended.
+  private var taken: (count: UInt64, time: UInt64) = (0, 0)
+
+  /// - Parameters:
+  ///   - graceMilliseconds: how long ordinary votes get to make something final.
+  ///   - patienceMilliseconds: how long to wait for an indexer. It takes part again with its next node.
+  package init(graceMilliseconds: UInt64, patienceMilliseconds: UInt64) {
+    (grace, patience) = (graceMilliseconds, patienceMilliseconds)
+  }
+
+  /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
+  package var voteTime: UInt64 { taken.time + max(taken.count, 8) - 8 }
+
+  /// Call it after each change of the graph.
+  ///
+  /// - Parameter sightings: nil while the local writer cannot vote.
+  package mutating func note(_ sightings: Sightings?, now: UInt64) {
+    let before = turn
+    (turn, nextDeadline) = (.free, nil)
+    guard let new = sightings, grace > 0, patience > 0 else { return }
+    follow(new, wasOwn: before == .own, now: now)
+    guard new.hasOpenValues else { return }
+    // While several indexers have values, the next ones would cross again.
+    let goesOn = (before == .own || before == .others) && new.indexers.count { $0.oldestLoad != nil } >= 2
+    guard goesOn || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
+    quietTimes = quietTimes.filter { now < $0.value + patience }
+    nextDeadline = quietTimes.values.min().map { $0 + patience }
+    turn = Self.turn(
+      new, among: new.indexers.indices.filter { $0 == new.own || quietTimes[new.indexers[$0].key] != nil },
+      goesOn: goesOn)
+  }
+
+  private mutating func follow(_ new: Sightings, wasOwn: Bool, now: UInt64) {
+    let old = exchange(&last, with: new)
+    var hasProgress = old?.hasOpenValues != true
+    if hasProgress { quietTimes = quietTimes.mapValues { _ in now } }
+    for (place, indexer) in new.indexers.enumerated() {
+      guard let before = old?.indexers.first(where: { $0.key == indexer.key }) else { continue }
+      if indexer.finalLength != before.finalLength { hasProgress = true }
+      guard indexer.length > before.length else { continue }
+      if place != new.own { quietTimes[indexer.key] = now } else if wasOwn { taken = (taken.count + 1, now) }
+    }
+    if hasProgress { (progressTime, taken.count) = (now, 0) }
+  }
+
+  private static func turn(_ sightings: Sightings, among present: [Int], goesOn: Bool) -> Turn {
+    let (all, own) = (sightings.indexers, sightings.own)
+    let loads = all.indices.compactMap { place in all[place].oldestLoad.map { (place: place, length: $0) } }
+    let isStuck = loads.contains { load in present.allSatisfy { all[$0].seen[load.place] >= load.length } }
+    guard isStuck || goesOn, present.count > all.count / 2 else {
+      return loads.contains { all[own].seen[$0.place] < $0.length } ? .owed : .free
+    }
+    func waitsForLeader(_ place: Int) -> Bool { all[present[0]].seen[place] < all[place].length }
+    let mayAppend = own == present[0] ? present.dropFirst().allSatisfy(waitsForLeader) : !waitsForLeader(own)
+    return mayAppend ? .own : .others
+  }
+}

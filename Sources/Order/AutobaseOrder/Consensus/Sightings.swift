@@ -1,0 +1,36 @@
+package import ByteCoding
+
+/// What each indexer has seen of the others, as far as their logs show it here.
+package struct Sightings: Equatable, Sendable {
+  package struct Indexer: Equatable, Sendable {
+    package let key: Fixed32
+    package let length: UInt64
+    /// The length up to which its log is final.
+    package let finalLength: UInt64
+    /// For each indexer, the length that this one's newest node has seen. What is final counts as seen.
+    package let seen: [UInt64]
+    /// Its oldest open node that has a value, or links a node of a writer without a vote.
+    package let oldestLoad: UInt64?
+  }
+
+  package let indexers: [Indexer]
+  /// The position of the local writer.
+  package let own: Int
+  package let hasOpenValues: Bool
+
+  /// Nil unless the writer is one of several indexers.
+  package init?(of writer: Fixed32, in linearizer: Linearizer) {
+    let (windows, levels) = (linearizer.consensus.indexers, linearizer.consensus.levels)
+    guard windows.count > 1, let own = linearizer.window(writer)?.indexer else { return nil }
+    (self.own, hasOpenValues) = (own, linearizer.tip.valueCount > 0)
+    indexers = windows.enumerated().map { place, window in
+      let load = stride(from: levels[place] + 1, through: window.length, by: 1).first { length in
+        guard let node = window.node(length) else { return false }
+        return node.value != nil || node.dependencies.contains { $0.writer.indexer == nil }
+      }
+      return Indexer(
+        key: window.key, length: window.length, finalLength: levels[place],
+        seen: windows.indices.map { max(window.newest?.clock[$0] ?? 0, levels[$0]) }, oldestLoad: load)
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import ArgumentParser
+import Autobase
+import Corestore
+import JSON
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct RecomputeCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "recompute", abstract: "Compute the unsigned part of a view that differs again.")
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
+  var isDryRun = false
+
+  @Flag(name: .customLong("force"), help: "Do it even if a member that is down may have signed the same as this node.")
+  var isForced = false
+
+  func run() throws {
+    let store = try location.openNode(isReadOnly: isDryRun)
+    let (computes, clears) =
+      try isDryRun ? store.read { try mend(.existing(in: store)) } : store.write { try mend(.existing(in: store)) }
+    let output = Output.standard()
+    if options.json {
+      try output.line(["recomputed": .bool(computes), "cleared": .bool(clears), "dryRun": .bool(isDryRun)])
+    } else {
+      if computes {
+        try output.line(isDryRun ? "would compute the unsigned part again" : "Computed the unsigned part again.")
+      }
+      if clears {
+        try output.line(isDryRun ? "would forget that the view differed" : "The node no longer counts as diverged.")
+      }
+      if !computes, !clears { try output.line("Nothing unsigned is known to differ, so nothing is computed again.") }
+    }
+    try output.flush()
+  }
+
+  private func mend(_ node: RegistryNode) throws -> (computes: Bool, clears: Bool) {
+    var record = try node.viewRecord()
+    let (dissent, clears) = (try node.base.dissent(), record.parting != nil)
+    let computes = dissent != nil && !node.base.isIndexedStateSigned
+    if computes, dissent?.isOutnumbered == false, node.base.isIndexer, !isForced {
+      throw ToolError(
+        .refused,
+        "an indexer that is not heard of may have signed the same view as this node, which would make it final",
+        hints: [
+          "start the missing indexers: the node that differs then takes the majority's state",
+          "--force does it anyway; that is safe if they were down before the views parted",
+        ])
+    }
+    guard !isDryRun else { return (computes, clears) }
+    if computes { try node.base.recompute() }
+    if clears {
+      record.state = .sound
+      try node.save(record)
+    }
+    return (computes, clears)
+  }
+}

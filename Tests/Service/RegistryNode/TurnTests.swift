@@ -1,0 +1,47 @@
+import Autobase
+import RegistryNode
+import Testing
+
+/// When writes wait for the node's turn.
+@Suite struct TurnTests {
+  private let cluster: MemoryCluster
+
+  init() throws {
+    cluster = try MemoryCluster(seed: 1, of: nil, count: 3)
+    cluster.latencyMilliseconds = 50
+  }
+
+  /// - Returns: false if the write would have to wait.
+  private func put(at number: Int) throws -> Bool {
+    let member = cluster.members[number]
+    guard !member.driver.holdsWrites(at: cluster.now) else { return false }
+    try member.put("\(number)-\(cluster.now)")
+    member.driver.committed(at: cluster.now)
+    return true
+  }
+
+  @Test func singleWritesNeverWait() throws {
+    for round in 0..<9 {
+      try #require(try put(at: round % 3))
+      for _ in 0..<50 {
+        try cluster.run(10)
+        #expect(!cluster.members.contains { $0.driver.holdsWrites(at: cluster.now) })
+      }
+    }
+  }
+
+  @Test func nodeThatLosesItsMajorityWaitsOnlyOnce() throws {
+    let end = cluster.now + 1_000
+    while try put(at: 1) {
+      try #require(cluster.now < end)
+      for number in [0, 2] { _ = try put(at: number) }
+      try cluster.run(20)
+    }
+    try cluster.isolate(1)
+    try cluster.run(1_000)
+    for _ in 0..<20 {
+      #expect(try put(at: 1))
+      try cluster.run(20)
+    }
+  }
+}
