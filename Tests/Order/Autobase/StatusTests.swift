@@ -9,7 +9,7 @@ import Testing
 @testable import AutobaseOrder
 
 @Suite struct StatusTests {
-  /// Two of three have signed, but the third has signed more on a system core of its own, as after a forced replacement.
+  /// One of three has signed, and another has signed more on a system core of its own, as after a forced replacement.
   @Test func signerOnAnotherCoreIsNamed() throws {
     var cluster = try StoreCluster(3)
     try cluster.bases[0].appendAck()
@@ -18,15 +18,15 @@ import Testing
     let base = cluster.bases[0]
     let system = base.system.view
     var signatures = base.signatures
-    try signatures.read(base.readers, local: nil, indexedLength: 0)
+    try signatures.read(base.readers, local: nil)
     let keys = signatures.sources.map(\.key)
-    for (key, core, gain) in [(keys[0], system.key, 2), (keys[1], system.key, 2), (keys[2], Fixed32(), 4 as UInt64)] {
+    for (key, core, gain) in [(keys[0], system.key, 2), (keys[1], system.key, 0), (keys[2], Fixed32(), 4 as UInt64)] {
       signatures.own.digest?.value = core
       signatures.own.system?.value.length = system.signedLength + gain
-      try signatures.read(base.readers, local: key, indexedLength: 0)
+      try signatures.read(base.readers, local: key)
     }
     let wait = signatures.wait(for: system, indexedLength: system.signedLength + 4, isNeeded: true)
-    #expect(wait == .signatures(from: [keys[2]], needed: 1))
+    #expect(wait == .signatures(from: [keys[1], keys[2]], needed: 1))
   }
 
   /// The pure order of messages is that of the linearizer, for every graph of the vectors.

@@ -36,8 +36,11 @@ import Testing
       #expect(keys(try member.driver.membersInDoubt(about: deletion)) == [silent])
       #expect(keys(try member.driver.membersInDoubt(about: removal)) == [silent])
       #expect(keys(try member.node.membersInDoubt(about: deletion)) == [silent], "as the store tells it")
-      for kind in ModelOperation.Kind.allCases {
-        #expect(keys(try member.node.membersInDoubt(about: kind)) == [silent], "\(kind)")
+      for operation: ModelOperation in [
+        .putVersion(name: "m", version: []), .moveRefs(name: "m", []), .renameModel(name: "m", newName: "n"),
+        .noteCopies([]),
+      ] {
+        #expect(keys(try OperationGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
       }
       for operation in [RegistryOperation.addWriter(WriterKey(silent)), .putEntry(Entry.plain)] {
         #expect(try member.driver.membersInDoubt(about: operation) == nil)

@@ -39,8 +39,8 @@ import Glibc
     run(WorldSettings(seed: 300 + UInt64(dhtNodeCount), minutes: 1, dhtNodeCount: dhtNodeCount))
   }
 
-  /// One world for each kind of trouble.
-  @Test(arguments: [16, 17, 18, 7] as [UInt64]) func signingAdvancesDuringTheLoad(seed: UInt64) {
+  /// One world for each kind of trouble. In the last, the programs are mended before a node has seen that they differ.
+  @Test(arguments: [16, 17, 18, 451_003] as [UInt64]) func signingAdvancesDuringTheLoad(seed: UInt64) {
     #expect(throws: Never.self, "scripts/simulate --steady --seed \(seed) --minutes 0.08") {
       try SteadyWorld(seed: seed, minutes: 0.08).run()
     }

@@ -100,7 +100,12 @@ final class ViewWatch {
       onNotice("My programs have changed, so I have computed the unsigned part of the view again", "recomputed")
     }
     let view = try base.view(RegistryView.name)
-    if record.parting != nil || view.signedLength == view.length { record.fingerprint = fingerprint }
+    if record.parting != nil || view.signedLength == view.length {
+      record.fingerprint = fingerprint
+    } else if record.fingerprint != fingerprint {
+      // The unsigned part is now the work of two programs, also if the first one comes back.
+      record.fingerprint = Fixed32()
+    }
     if record != stored { try node.save(record) }
     if let entry = record.parting, stored.parting == nil {
       onNotice("I compute another view than the majority, first at \(node.text(of: entry))", "diverged")

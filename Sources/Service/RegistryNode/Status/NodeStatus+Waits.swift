@@ -36,7 +36,8 @@ extension NodeStatus {
   func doubtWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) throws -> [NodeWait] {
     let newest = ModelOperation.Kind.noteCopies.rawValue
     let unsure = otherMembers.filter { $0.operations?.contains(newest) != true }.map(\.key)
-    guard base.isWritable, !unsure.isEmpty, let doubt = try OperationGate(node).doubtAboutAll() else { return [] }
+    let isMember = members.contains { $0.key == base.localKey && !$0.member.isRemoved }
+    guard isMember, !unsure.isEmpty, let doubt = try OperationGate(node).doubtAboutAll() else { return [] }
     return doubt.members.map(\.key).filter(unsure.contains).map { key in
       let effect = "deleting, publishing or other newer operations are refused because of it"
       let hasRun =

@@ -1,7 +1,7 @@
-package import ArgumentParser
+import ArgumentParser
 package import Autobase
 package import RegistryNode
-import ToolKit
+package import ToolKit
 
 /// When an indexer appends to its log.
 package struct VotingOptions: ParsableArguments {
@@ -10,19 +10,19 @@ package struct VotingOptions: ParsableArguments {
     help: ArgumentHelp(
       "About how long an indexer waits before it acknowledges what others wrote; 0 for never.",
       valueName: "time"))
-  var interval = DurationArgument(milliseconds: 10)
+  package var interval = DurationArgument(milliseconds: 10)
 
   @Option(
     name: .customLong("ack-threshold"),
     help: ArgumentHelp(
       "Acknowledge sooner once this many changes per indexer are pending; 0 for never.", valueName: "n"))
-  var threshold = 4
+  package var threshold = 4
 
   @Option(
     name: .customLong("write-delay"),
     help: ArgumentHelp(
       "The longest time that a write waits while the indexers take turns; 0 for no turns.", valueName: "time"))
-  var writeDelay = DurationArgument(milliseconds: 1_000)
+  package var writeDelay = DurationArgument(milliseconds: 1_000)
 
   package init() {}
 
