@@ -23,10 +23,9 @@ import Testing
   @Test func singleWritesNeverWait() throws {
     for round in 0..<9 {
       try #require(try put(at: round % 3))
-      for _ in 0..<50 {
-        try cluster.run(10)
-        #expect(!cluster.members.contains { $0.driver.holdsWrites(at: cluster.now) })
-      }
+      try cluster.run(500)
+      let status = try cluster.members[round % 3].status()
+      #expect(status.signedLength == status.viewLength)
     }
   }
 

@@ -91,17 +91,18 @@ package final class SteadyWorld {
       if plan.trouble == .outage { node.stop(isPowerCut: true) } else { node.program.error = Int64(node.index + 1) }
     }
     try world.scheduler.run(until: end)
-    func expected(_ node: SimulatedNode) -> String? {
+    func expected(_ node: SimulatedNode) -> [String]? {
       switch plan.trouble {
       case .none, .outage: nil
-      case .oddMember: node === victim ? "diverged" : "odd-member"
-      case .noMajority: node.index < plan.indexerCount ? "no-agreement" : "diverged"
+      case .oddMember: [node === victim ? "diverged" : "odd-member"]
+      // Others may have signed an operation just before the programs changed, and before this node got it.
+      case .noMajority: ["no-agreement", "diverged"]
       }
     }
     for node in world.nodes {
-      guard let reason = expected(node) else { continue }
-      try world.wait(seconds: 15, "\(node.name) says \(reason), and names the operation") {
-        try problems(node).contains { $0.reason == reason && $0.text.contains("increment") }
+      guard let reasons = expected(node) else { continue }
+      try world.wait(seconds: 15, "\(node.name) says \(reasons), and names the operation") {
+        try problems(node).contains { reasons.contains($0.reason) && $0.text.contains("increment") }
       }
     }
     for node in affected {
