@@ -32,10 +32,10 @@ final class StoredView: ViewStorage {
   var signedLog: any ReadableLog { core }
   func show(_ length: UInt64) { if draft == nil { shownLength = length } }
 
-  /// Whether another process has started or ended a draft.
+  /// Whether another process has started or ended a draft, or has replaced it by one that may be just as long.
   var isStale: Bool {
     guard let names = try? core.draftNames() else { return false }
-    return names.contains(Self.draftName) != (draft != nil)
+    return names.contains(Self.draftName) != (draft != nil) || draft != nil && (try? draft?.head()) == nil
   }
 
   /// The session that includes the tip.
