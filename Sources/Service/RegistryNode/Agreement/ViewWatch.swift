@@ -45,7 +45,8 @@ final class ViewWatch {
   func follow(at now: UInt64) throws {
     if seen.moves != base.fastForwardCount {
       try planCheck()
-      (departure, nextDeadline) = (nil, now)
+      // Not at once: a new node between two lines of cores may move with each step.
+      (departure, nextDeadline) = (nil, now + 100)
     } else if seen.changes != base.changeCount || seen.signed.length != base.signedLength {
       nextDeadline = nextDeadline ?? now + Self.lookMilliseconds
     }

@@ -106,7 +106,9 @@ package final class SteadyWorld {
       }
     }
     for node in affected {
-      (node.program.error, excuses[node.index]) = (0, now + 10 * Self.second)
+      // The peers of a node that has lost power dial again only when their connections have timed out.
+      let reconnection = plan.trouble == .outage ? Network.idleTimeout : 0
+      (node.program.error, excuses[node.index]) = (0, now + reconnection + 10 * Self.second)
       try node.start()
     }
   }
