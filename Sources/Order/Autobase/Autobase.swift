@@ -126,6 +126,7 @@ import HypercoreCrypto
 /// | bootstrap log, user data `autobase/local` | the local writer's key |
 /// | bootstrap log, user data `hypertools/chain`, `/state`, `/checkpoint` | the proof of where the base is, and where it must go |
 /// | view cores, user data `autobase/view` | the view's name |
+/// | view cores, user data `hypertools/former` | the core before and its signed length, until a majority has confirmed this one |
 ///
 /// Messages, views, boot record and records change in one transaction. After a restart, the nodes of the stored tip
 /// enter the graph again without being applied again. A store without the local writer's secret key keeps the same
@@ -185,6 +186,8 @@ public final class Autobase {
   var signatures = Signatures()
   /// Whether the owner passes ``toldSignatures`` on.
   package var tellsSignatures = false
+  /// Makes each change of the indexers a ``Handover``. It says whether an indexer is known never to confirm one.
+  package var isExcusedFromHandovers: ((Fixed32) -> Bool)?
   /// See ``setAbstains(_:)``.
   package internal(set) var abstains = false
   /// Number of changes to views or signatures.
@@ -254,4 +257,5 @@ package enum UserDataKey {
   package static let view = "autobase/view"
   package static let recovering = "autobase/recovering"
   static let abstains = "hypertools/abstains"
+  static let former = "hypertools/former"
 }

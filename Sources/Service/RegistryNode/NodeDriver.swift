@@ -243,7 +243,7 @@ public final class NodeDriver {
   // MARK: Steps
 
   private func addNewcomers(at now: UInt64) {
-    let outcomes = Newcomers(node).add(by: OperationGate(node, card: card)) { cards.presence(of: $0, now: now) == .up }
+    let outcomes = Newcomers(node).add(card: card) { cards.presence(of: $0, now: now) == .up }
     for case let refusal? in outcomes where refusals.insert(refusal).inserted { onNotice(refusal, "not-added") }
     if outcomes.contains(nil) { committed(at: now) }
   }

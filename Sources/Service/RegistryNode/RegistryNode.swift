@@ -76,6 +76,11 @@ public final class RegistryNode {
     let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
       let base = try Autobase(logs, applying, key: bootstrap)
+      // Releases before the versions of models do not name a new core by themselves, and run no programs.
+      base.isExcusedFromHandovers = { [key = base.key] in
+        (try? card(of: $0, in: store, registry: key))?.operations.contains(ModelOperation.Kind.noteCopies.rawValue)
+          == false
+      }
       guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
       if let founding, !founding.isRegistry {
         try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())

@@ -41,7 +41,7 @@ struct RecomputeCommand: ParsableCommand {
   private func mend(_ node: RegistryNode) throws -> (computes: Bool, clears: Bool) {
     var record = try node.viewRecord()
     let (dissent, clears) = (try node.base.dissent(), record.parting != nil)
-    let computes = dissent != nil && !node.base.isIndexedStateSigned
+    let computes = dissent != nil && (!node.base.isIndexedStateSigned || node.base.hasUnconfirmedPrologue)
     if computes, dissent?.isOutnumbered == false, node.base.isIndexer, !isForced {
       throw ToolError(
         .refused,

@@ -38,7 +38,7 @@ import Testing
       #expect(keys(try member.node.membersInDoubt(about: deletion)) == [silent], "as the store tells it")
       for operation: ModelOperation in [
         .putVersion(name: "m", version: []), .moveRefs(name: "m", []), .renameModel(name: "m", newName: "n"),
-        .noteCopies([]),
+        .deleteVersion(name: "m", try #require(VersionID(Array(repeating: 0, count: 20)))), .noteCopies([]),
       ] {
         #expect(keys(try OperationGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
       }

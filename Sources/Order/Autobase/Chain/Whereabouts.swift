@@ -116,7 +116,8 @@ extension Autobase {
     return try storage.read {
       var (offer, logs) = (Offer(), WriterLogs(storage, keys))
       guard try whereabouts.checkpoint() == nil else { return offer }
-      let state = try whereabouts.state()
+      let before = try hasUnconfirmedPrologue ? Handover(self)?.signedState() : nil
+      let state = try before.map { try whereabouts.head(of: $0.key) } ?? whereabouts.state()
       offer.links = try whereabouts.completedChain(&logs).map(\.bytes)
       offer.state = state?.encoded() ?? []
       offer.isWhole = isWhole && state?.length ?? .max <= signedLength

@@ -15,7 +15,7 @@ extension Autobase {
   func needsPromptAck(isStalled: Bool = false) -> Bool {
     guard let ownLog, mayAcknowledge else { return false }
     // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
-    if isPendingIndexer { return isWritable && !awaitsViews && !abstains && (try? dissent())?.isOutnumbered != true }
+    if isPendingIndexer { return isWritable && !withholdsFirstNode }
     if isMoveUntold { return isWritable }
     guard isIndexer, !isFastForwarding else { return false }
     if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
@@ -56,8 +56,15 @@ extension Autobase {
   package var isIndexedStateSigned: Bool {
     guard encryption.signedLength >= indexedInfo.encryptionLength else { return false }
     return indexedInfo.views.enumerated().allSatisfy { index, checkout in
-      userViews.first { $0.mappedIndex == index }.map { $0.signedLength >= checkout.length } ?? false
+      userViews.first { $0.mappedIndex == index }.map { $0.fixedLength >= checkout.length } ?? false
     }
+  }
+
+  /// Whether the local writer is a new indexer that must not write yet, since its first node gives it its vote.
+  package var withholdsFirstNode: Bool {
+    // From the store, since another process may do the ordering.
+    isPendingIndexer
+      && (awaitsViews || (try? local?.userData(UserDataKey.abstains)) != nil || (try? dissent())?.isOutnumbered == true)
   }
 
   /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.

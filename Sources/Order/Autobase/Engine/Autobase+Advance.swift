@@ -143,6 +143,7 @@ extension Autobase {
         throw AutobaseError.corrupt("the local log holds entries whose references are not stored here")
       }
     }
+    try confirmHandover()
     closeFlushedReaders()
     try storeWakeups()
   }

@@ -6,7 +6,7 @@ extension Autobase {
   /// Number of blocks of the system view, including the provisional tip.
   public var length: UInt64 { system.length }
   /// Number of system blocks that a quorum of indexers signed.
-  public var signedLength: UInt64 { system.view.signedLength }
+  public var signedLength: UInt64 { system.view.fixedLength }
   /// The key of the core that holds the system view. It changes with the set of indexers; writers name it in their
   /// nodes.
   public var systemKey: Fixed32 { system.view.key }

@@ -1,6 +1,7 @@
 import AutobaseOrder
 import ByteCoding
 import Hypercore
+import HypercoreCrypto
 
 extension Autobase {
   /// The manifest that a view gets with the indexers of the current info.
@@ -35,14 +36,16 @@ extension Autobase {
     }
     manifests.append((system.view, next))
     try flush(localNodes, next: next.key)
-    try move(manifests)
+    try move(manifests, isHandover: isExcusedFromHandovers != nil && system.view.manifest.quorum > 0)
   }
 
-  func move(_ manifests: [(view: View, manifest: Manifest)]) throws {
+  func move(_ manifests: [(view: View, manifest: Manifest)], isHandover: Bool = false) throws {
     for (view, manifest) in manifests {
+      let former = isHandover && view !== encryption ? Checkout(key: view.key, length: view.signedLength) : nil
       let core = try storage.move(view.storage, to: manifest)
       try core.remember(name: view.name, of: key)
       view.move(to: core)
+      try view.setFormer(former)
     }
   }
 }

@@ -95,9 +95,9 @@ extension Autobase {
     signatures.hasNews = false
     guard let chosen = try quorum(), let lengths = viewLengths(at: chosen[0].state.signedLength) else { return false }
     // The store copies the blocks of a tip when they are signed. Four of them take about as long as applying a node.
-    let copied = lengths.reduce(0) { $0 + Int(min($1.length, $1.view.storedLength)) - Int($1.view.signedLength) }
+    let copied = lengths.reduce(0) { $0 + Int(min($1.length, $1.view.storedLength)) - Int($1.view.fixedLength) }
     try delegate(nodeCount: copied / 4, LongWork(votes: mayVote, sources: signatures.sources))
-    let signed = try lengths.filter { $0.length > $0.view.signedLength }.map { view, length in
+    let signed = try lengths.filter { $0.length > $0.view.fixedLength }.map { view, length in
       (view: view, tree: try view.tree(at: length), signature: try combine(chosen, for: view, at: length))
     }
     for (view, tree, signature) in signed { view.commit(tree, signature: signature) }

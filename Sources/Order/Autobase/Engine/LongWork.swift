@@ -29,6 +29,13 @@ extension Autobase {
     if case .waiting(let work) = delegation { throw work }
   }
 
+  /// For a step that must follow at once, since readers would otherwise miss what was undone.
+  func withoutDelegation(_ body: () throws -> Void) rethrows {
+    let before = exchange(&delegation, with: .never)
+    defer { delegation = before }
+    try body()
+  }
+
   /// Does what another instance of this base has left.
   ///
   /// - Returns: nil if it has found nothing to do.

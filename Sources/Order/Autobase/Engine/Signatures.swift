@@ -96,7 +96,7 @@ struct Signatures {
 
   /// The signatures of a state that were only told so far; nil if the logs have those of a quorum, or the core needed none.
   func wait(forLogsToCover info: SystemInfo, of system: View) -> AutobaseStatus.Wait? {
-    guard system.signedLength > system.manifest.prologue?.length ?? 0 else { return nil }
+    guard system.fixedLength > system.manifest.prologue?.length ?? 0 else { return nil }
     let late = sources.filter { !$0.hasLogged(info) }
     let needed = Int(clamping: system.manifest.quorum) - (sources.count - late.count)
     return needed > 0 && !late.isEmpty ? .signatures(from: late.map(\.key), needed: needed) : nil
@@ -111,11 +111,11 @@ struct Signatures {
     let quorum = Int(clamping: system.manifest.quorum)
     guard quorum > 0, sources.count >= quorum else { return .nothing }
     let next = sources.map(\.logged.signedLength).sorted(by: >)[quorum - 1]
-    guard system.signedLength < indexedLength, isNeeded else {
+    guard system.fixedLength < indexedLength, isNeeded else {
       return next > indexedLength ? .indexing(length: next) : .nothing
     }
     let late = sources.filter {
-      $0.differs || $0.newest.signedLength <= system.signedLength || $0.newest.digest?.value != system.key
+      $0.differs || $0.newest.signedLength <= system.fixedLength || $0.newest.digest?.value != system.key
     }
     let needed = quorum - (sources.count - late.count)
     if needed > 0 { return .signatures(from: late.map(\.key), needed: needed) }

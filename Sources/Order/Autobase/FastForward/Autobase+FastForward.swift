@@ -130,9 +130,7 @@ extension Autobase {
       drop(running, now)
       throw error
     }
-    let before = exchange(&delegation, with: .never)
-    defer { delegation = before }
-    try advance()
+    try withoutDelegation(advance)
     return true
   }
 

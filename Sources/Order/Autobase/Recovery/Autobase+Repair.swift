@@ -1,6 +1,7 @@
 import ByteCoding
 import Hyperbee
 import Hypercore
+import HypercoreCrypto
 
 /// Returns to a complete state when the data stored next to the logs is damaged (docs/formats/autobase.md §13).
 /// Nothing is lost: the writers' logs hold everything after that state, and it is ordered and applied again.
@@ -9,9 +10,13 @@ extension Autobase {
   public func rebuildTip() throws { try change { try dropTip() } }
 
   /// Returns to a signed state whose views are complete, or to the beginning if there is none.
-  func restoreWholeState() throws {
+  ///
+  /// - Parameter earlier: a state of an earlier system core, to look there.
+  func restoreWholeState(from earlier: Checkout? = nil) throws {
     guard mayWrite, let local else { return }
-    let boot = try local.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
+    let boot =
+      try earlier.map { BootRecord(key: $0.key, systemLength: $0.length) }
+      ?? local.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
     let state = try boot.flatMap { boot in try wholeState(boot) }
     var tip = try AppliedTip(local.records())
     tip.reset()

@@ -59,18 +59,19 @@ extension Autobase {
 
   // MARK: Ways out
 
-  /// The state to which an outnumbered base gives way: the twin of its core that most signers use, or else any more of its
-  /// own core that a quorum has signed. Nil if there is neither.
+  /// The state to which an outnumbered base gives way: a twin of its core that a majority of the signers uses, or of those
+  /// before them, or else any more of its own core that a quorum has signed. Nil if there is neither.
   ///
   /// - Parameter claim: the longest head that a peer has announced.
-  package func prevailingState(claim: Checkout?) -> Checkout? {
-    let cores = signatures.sources.compactMap { source in
-      source.key == ownLog?.key || source.logged.digest?.value == systemKey
-        ? systemKey : isOnTwinCore(source.logged) ? source.logged.digest?.value : nil
+  package func prevailingState(claim: Checkout?) throws -> Checkout? {
+    let (manifest, handover) = (system.view.manifest, try Handover(self))
+    let apart = signatures.sources.filter { $0.key != ownLog?.key && isOnTwinCore($0.logged) }
+    for case let twin? in apart.map(\.logged.digest?.value) {
+      let users = apart.filter { $0.logged.digest?.value == twin }.map(\.key)
+      if users.count >= manifest.quorum || handover?.isFormerMajority(users) == true {
+        return Checkout(key: twin, length: manifest.start)
+      }
     }
-    // Of equals, `max` takes the first, so all signers come to the same choice.
-    let best = cores.max { a, b in cores.count { $0 == a } < cores.count { $0 == b } }
-    if let best, best != systemKey { return Checkout(key: best, length: system.view.manifest.start) }
     let known = max(claim.flatMap { $0.key == systemKey ? $0.length : nil } ?? 0, system.view.storage.signedLog.length)
     return known > signedLength ? Checkout(key: systemKey, length: known) : nil
   }
@@ -84,17 +85,19 @@ extension Autobase {
   /// Applies all nodes after the signed state again, in one transaction. The local writer then signs the new result, so
   /// its old signatures must not be part of a quorum anywhere: see ``Dissent/isOutnumbered``.
   package func recompute() throws {
-    let before = exchange(&delegation, with: .never)
-    defer { delegation = before }
-    try change {
-      try restoreWholeState()
-      try load()
+    try withoutDelegation { try change { try computeAgain() } }
+  }
+
+  private func computeAgain() throws {
+    try restoreWholeState(from: Handover(self)?.signedState())
+    try load()
+    try advanceUntilIdle()
+    // The local writer's newest node may turn out to be on a twin core.
+    if !isRecovering { try readOwnState() }
+    // The new signatures are due anyway, and other processes on the store notice a longer log where no view has a new length.
+    if mayVote {
+      try enqueueAck()
       try advanceUntilIdle()
-      // The new signatures are due anyway, and other processes on the store notice a longer log where no view has a new length.
-      if mayVote {
-        try enqueueAck()
-        try advanceUntilIdle()
-      }
     }
   }
 

@@ -33,7 +33,7 @@ extension Autobase {
       heads: linearizer.currentHeads, views: allViews.map { status(of: $0) },
       writers: try readers.all.map { try status(of: $0) }, votes: votes, polls: openPolls(),
       tipLength: linearizer.tipNodes.count,
-      wait: wait(),
+      wait: try wait(),
       obstacle: try obstacle ?? whereabouts.checkpoint().map { .fastForwarding(Self.wait(forCheckpoint: $0)) })
   }
 
@@ -48,8 +48,8 @@ extension Autobase {
       view === system.view
       ? indexedLength : view === encryption ? indexedInfo.encryptionLength : indexedInfo.length(of: view)
     return AutobaseStatus.View(
-      name: view.name, key: view.key, length: view.length, indexedLength: indexed, signedLength: view.signedLength,
-      hasConflict: view.hasConflict)
+      name: view.name, key: view.key, length: view.length, indexedLength: indexed,
+      signedLength: view === system.view ? signedLength : view.signedLength, hasConflict: view.hasConflict)
   }
 
   private func status(of reader: WriterReader) throws -> AutobaseStatus.Writer {
@@ -96,13 +96,14 @@ extension Autobase {
   }
 
   /// Acknowledgements after the last value need neither votes nor signatures: an idle base ends with some.
-  private func wait() -> AutobaseStatus.Wait {
+  private func wait() throws -> AutobaseStatus.Wait {
     if info.members == 0 { return .firstNode }
     let consensus = linearizer.consensus
     let active = consensus.indexers.map { $0.key }
     if linearizer.tip.valueCount > 0 || info.indexers.map({ $0.key }) != active {
       return linearizer.nextDecision()
     }
+    if hasUnconfirmedPrologue, let wait = try Handover(self)?.wait() { return wait }
     let isNeeded = userViews.contains { $0.signedLength < $0.length }
     return (isNeeded ? nil : signatures.wait(forLogsToCover: indexedInfo, of: system.view))
       ?? signatures.wait(for: system.view, indexedLength: indexedLength, isNeeded: isNeeded)

@@ -1,5 +1,6 @@
 public import ByteCoding
 public import Hypercore
+import HypercoreCrypto
 
 /// One view of a base as `apply` and readers see it: the signed blocks and the unsigned tip of its current core,
 /// followed by the blocks applied since the last flush.
@@ -23,6 +24,8 @@ public final class View: AppendableLog {
   /// Lengths of the stored core when this object last read or wrote it.
   private(set) var storedLength: UInt64
   private var storedSignedLength: UInt64
+  /// The core before this one and the signed length there, during a ``Handover``.
+  private(set) var former: Checkout?
   /// Blocks that could not be read because they are not stored.
   private var unread: Set<UInt64> = []
   /// Those of them that the engine needs to make progress.
@@ -47,6 +50,7 @@ public final class View: AppendableLog {
     storedLength = kept
     storedSignedLength = storage.signedLength
     batch = MerkleBatch(try storage.tree())
+    former = try storage.former()
   }
 
   /// The current core's key. It changes with the set of indexers.
@@ -56,8 +60,14 @@ public final class View: AppendableLog {
   var hasConflict: Bool { storage.hasConflict }
   /// Number of blocks, including the unsigned tip.
   public var length: UInt64 { kept + UInt64(blocks.count) }
-  /// Number of blocks that a quorum of indexers signed or that the prologue fixes.
-  public var signedLength: UInt64 { signed?.tree.length ?? storedSignedLength }
+  /// Number of blocks that a quorum of indexers signed or that the prologue fixes. At the node of a database, a new
+  /// prologue counts when a majority has the same.
+  public var signedLength: UInt64 {
+    guard let former, fixedLength <= manifest.start else { return fixedLength }
+    return min(former.length, fixedLength)
+  }
+  /// Number of blocks that cannot change in this core.
+  var fixedLength: UInt64 { signed?.tree.length ?? storedSignedLength }
 
   /// The hash of the Merkle tree over all blocks, including the unsigned tip. Two views with the same hash and
   /// length have the same content.
@@ -99,8 +109,8 @@ public final class View: AppendableLog {
   /// - Throws: ``AutobaseError/viewNotWritable(_:)``, ``AutobaseError/truncationOfSignedBlocks(_:to:signed:)``.
   public func truncate(to length: UInt64) throws {
     guard isOpenForWriting else { throw AutobaseError.viewNotWritable(name) }
-    guard length >= min(signedLength, self.length) else {
-      throw AutobaseError.truncationOfSignedBlocks(name, to: length, signed: signedLength)
+    guard length >= min(fixedLength, self.length) else {
+      throw AutobaseError.truncationOfSignedBlocks(name, to: length, signed: fixedLength)
     }
     try rewind(to: length)
   }
@@ -133,7 +143,7 @@ extension View {
   private static let maximumUnread = 1024
 
   /// Whether a block that the engine needs is still missing.
-  var isWaiting: Bool { needed.contains { (try? storage.block(at: $0)) == nil } }
+  var isWaiting: Bool { needed.contains { !has($0) } }
 
   /// Whether a block can be read. Unlike an attempt, the question does not make anybody fetch it.
   func has(_ index: UInt64) -> Bool { index < kept ? (try? storage.block(at: index)) != nil : index < length }
@@ -143,7 +153,7 @@ extension View {
 
   /// The blocks to download, starting with those that a reader asked for.
   func missingBlocks(all: Bool) -> [Range<UInt64>] {
-    unread = unread.filter { $0 < length && (try? storage.block(at: $0)) == nil }
+    unread = unread.filter { $0 < length && !has($0) }
     let ranges = unread.sorted().map { $0..<$0 + 1 }
     guard all, let rest = storage.missingRange else { return ranges }
     return ranges + [rest]
@@ -193,7 +203,16 @@ extension View {
   }
 
   /// Whether another process has changed the stored core.
-  var isStale: Bool { storage.length != storedLength || storage.signedLength != storedSignedLength }
+  var isStale: Bool {
+    storage.length != storedLength || storage.signedLength != storedSignedLength
+      || former != nil && (try? storage.former()) != former
+  }
+
+  func setFormer(_ new: Checkout?) throws {
+    guard try storage.former() != new || former != new else { return }
+    try storage.setUserData(UserDataKey.former, new?.encoded())
+    former = new
+  }
 
   /// Reloads the view from `storage`, and drops unflushed changes.
   ///
@@ -210,6 +229,7 @@ extension View {
     kept = storage.length
     storedLength = kept
     storedSignedLength = storage.signedLength
+    former = try storage.former()
     fork += 1
   }
 

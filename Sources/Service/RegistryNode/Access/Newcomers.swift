@@ -30,7 +30,7 @@ package struct Newcomers {
   /// Adds those that are up.
   ///
   /// - Returns: for each of them nil, or why it is not added yet.
-  func add(by gate: OperationGate, where isUp: (Fixed32) -> Bool) -> [String?] {
+  func add(card: @escaping (Fixed32) -> NodeCard?, where isUp: (Fixed32) -> Bool) -> [String?] {
     ((try? all()) ?? []).filter(isUp).map { key in
       do {
         try node.store.write {
@@ -39,7 +39,7 @@ package struct Newcomers {
           guard let item = try Invitations(of: node).items.last(where: { $0.user == key }),
             try node.base.member(key)?.isRemoved != false
           else { return }
-          try node.append([addition(of: key, isPlain: item.isPlain, gate)])
+          try node.append([addition(of: key, isPlain: item.isPlain, OperationGate(node, card: card))])
         }
         return nil
       } catch {

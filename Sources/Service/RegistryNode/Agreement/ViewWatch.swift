@@ -90,7 +90,7 @@ final class ViewWatch {
     case .differs where isChanged: record.state = .sound
     case .differs, .sound: break
     }
-    if isOutnumbered, let state = base.prevailingState(claim: claim()) {
+    if isOutnumbered, let state = try base.prevailingState(claim: claim()) {
       if departure.map({ now >= $0 + Self.patienceMilliseconds }) ?? true {
         departure = now
         base.giveWay(to: state, now: now)

@@ -136,7 +136,9 @@ package final class CopyKeeper {
       wake(at: now)
     } catch {
       // Blocks of the view come by themselves after a fast-forward.
-      if !(error is LogError || error is RegistryNodeError || error is LongWork) { failure = "\(error)" }
+      if !(error is LogError || error is RegistryNodeError || error is LongWork || error is MembersInDoubt) {
+        failure = "\(error)"
+      }
       wake(at: now + 1_000)
     }
     return false
@@ -173,16 +175,15 @@ package final class CopyKeeper {
     if stock.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time] { wake(at: time) }
     if stock.queue.isBusy || !isCurrent { wake(at: now) }
-    // The first log entry of a new indexer is not the keeper's to write.
-    guard !corrections.isEmpty, !(node.base.isPendingIndexer && node.base.abstains) else { return false }
-    return try node.store.write {
+    // While a member may not know the operation, the status names it, and the next plan tries again.
+    let operation = DatabaseOperation.model(.noteCopies(corrections))
+    guard !corrections.isEmpty, try OperationGate(node).doubt(about: operation) == nil, !node.base.withholdsFirstNode
+    else { return false }
+    try node.store.write {
       try node.base.advance()
-      // While a member may not know the operation, the status names it, and the next plan tries again.
-      do { try node.append([OperationGate(node).admit(.model(.noteCopies(corrections)))]) } catch is MembersInDoubt {
-        return false
-      }
-      return true
+      try node.append([OperationGate(node).admit(operation)])
     }
+    return true
   }
 
   private func openStock() throws -> Stock? {

@@ -105,8 +105,15 @@ extension RegistryNode {
   /// - Returns: the new length of the node's log.
   @discardableResult
   package func append(_ operations: [OperationGate.Admitted]) throws -> UInt64 {
-    // The first log entry of a new indexer gives it its vote.
-    if base.isPendingIndexer, try Disagreement(self).isOwnViewOdd { throw AutobaseError.notWritable }
+    if !operations.isEmpty { try requireFitForVote() }
     return try base.append(operations.map { try $0.operation.encoded() })
+  }
+
+  /// The first log entry of a new indexer gives it its vote.
+  func requireFitForVote() throws {
+    guard base.withholdsFirstNode else { return }
+    if try Disagreement(self).isOwnViewOdd { throw AutobaseError.notWritable }
+    throw RegistryFailure.missingBlock(
+      "The node is still fetching or checking the view, and gets its vote only after that")
   }
 }

@@ -77,15 +77,18 @@ package struct SignedRegistry {
       status = try first.take() ?? link.status()
       return (status.viewLength, status.signedLength)
     }
-    let log: any ReadableLog =
+    let view =
       try status.signedLength == 0 && key == nil
-      ? MemoryLog()
+      ? nil
       : SparseView(
         key: key ?? status.viewKey, peers: [link.server] + peers.filter { $0 != link.server }, dht: link.options.dht,
         directory: nil,
         timeoutMilliseconds: Int64(clamping: link.timeoutMilliseconds), isVerbose: false, mayHaveEnded: false
-      ).log()
-    try self.init(log, at: log.length, isBehind: isBehind) { name in
+      )
+    let log: any ReadableLog = try view?.log() ?? MemoryLog()
+    // A prologue proves nothing by itself: the node says how much of it a majority has confirmed.
+    let isPrologue = try isBehind && view?.manifest()?.start == log.length
+    try self.init(log, at: isPrologue ? min(status.signedLength, log.length) : log.length, isBehind: isBehind) { name in
       try key != nil ? nil : EntryResult(decoding: link.call("get-entry", EntryName(name).encoded())).entry
     }
   }

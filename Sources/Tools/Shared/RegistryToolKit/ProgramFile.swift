@@ -65,7 +65,11 @@ final class ProgramFile {
         throw CannotApply.program("the program \(path)\(error.text)\(flaw)")
       }
       let refusal = WriteRefusal.failure("it" + error.text)
-      if error.isTimeout { hangs[Blake2b.hash(lines)] = refusal }
+      if error.isTimeout {
+        // Only requests that are not final come again, and few of them fit into the time in which they wait.
+        if hangs.count >= 4_096 { hangs.removeAll() }
+        hangs[Blake2b.hash(lines)] = refusal
+      }
       throw refusal
     }
   }

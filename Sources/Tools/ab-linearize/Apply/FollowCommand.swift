@@ -57,6 +57,7 @@ struct FollowCommand: ParsableCommand {
   func run() throws {
     let stage = OrderStage(command: self)
     if try stage.isMeant() { return try stage.run() }
+    if voting.changesWriteDelay { Messages.warning("--write-delay has no effect: only the base of a node takes turns") }
     let namespace = namespace ?? Self.standardNamespace
     let termination = once ? -1 : try Signals.catchTermination()
     // Create the watcher before reading the store, so that no commit in between is missed.

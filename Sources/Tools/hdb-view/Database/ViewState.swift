@@ -30,7 +30,7 @@ struct ViewState {
   init(name: String?, _ core: Hypercore, log: (any ReadableLog)?, cipher: (any BlockEncryption)? = nil) throws {
     self.name = name
     key = core.key
-    signedLength = core.length
+    signedLength = try core.signedViewLength()
     let tip = try core.tip()
     self.log = log ?? (cipher == nil ? tip : DecryptedLog(tip, cipher))
     hash = { try tip.treeHash(at: $0) }

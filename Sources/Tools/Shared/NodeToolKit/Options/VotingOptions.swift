@@ -22,7 +22,7 @@ package struct VotingOptions: ParsableArguments {
     name: .customLong("write-delay"),
     help: ArgumentHelp(
       "The longest time that a write waits while the indexers take turns; 0 for no turns.", valueName: "time"))
-  package var writeDelay = DurationArgument(milliseconds: 1_000)
+  package var writeDelay = DurationArgument(milliseconds: Int64(NodeDriver.Settings().writeDelayMilliseconds))
 
   package init() {}
 
@@ -35,8 +35,10 @@ package struct VotingOptions: ParsableArguments {
   /// The name of an option that has not its default.
   package var changed: String? {
     if interval.milliseconds != 10 { return "--ack-interval" }
-    return threshold != 4 ? "--ack-threshold" : writeDelay.milliseconds != 1_000 ? "--write-delay" : nil
+    return threshold != 4 ? "--ack-threshold" : changesWriteDelay ? "--write-delay" : nil
   }
+
+  package var changesWriteDelay: Bool { writeDelay.milliseconds != NodeDriver.Settings().writeDelayMilliseconds }
 
   package var acknowledging: AckTimer.Settings {
     AckTimer.Settings(intervalMilliseconds: UInt64(interval.milliseconds), threshold: UInt64(threshold))
