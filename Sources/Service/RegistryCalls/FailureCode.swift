@@ -1,24 +1,91 @@
-/// The codes of failed calls on which callers act.
-package enum FailureCode {
-  /// The store cannot be used, but nothing is damaged, so a later attempt may succeed.
-  package static let storeError = "STORE_ERROR"
+/// Why a call has failed, as a node tells it. Commands and other programs send codes of their own, which pass through as text.
+package enum FailureCode: String, CaseIterable, Sendable {
+  /// The raw values are the exit statuses of the tools.
+  package enum Kind: Int32 {
+    /// The call is valid, but this caller, this node or the present state does not allow it.
+    case refusal = 5
+    /// Nothing is wrong with the call, so a later attempt or another node may succeed.
+    case temporary = 3
+    /// The call is wrong, or the node is.
+    case fault = 4
+  }
 
+  case notAuthorized = "NOT_AUTHORIZED"
+  case notWritable = "NOT_WRITABLE"
+  case notAWriter = "NOT_A_WRITER"
+  case notAWriterKey = "NOT_A_WRITER_KEY"
+  case lastIndexer = "LAST_INDEXER"
+  case lastCopy = "LAST_COPY"
+  case tooFewLeft = "TOO_FEW_LEFT"
+  case tooManyIndexers = "TOO_MANY_INDEXERS"
+  case viewDiffers = "VIEW_DIFFERS"
+  case memberInDoubt = "MEMBER_IN_DOUBT"
+  case badInvitation = "BAD_INVITATION"
+  case noSuchEntry = "NO_SUCH_ENTRY"
+  case nameTaken = "NAME_TAKEN"
+  case conditionFailed = "CONDITION_FAILED"
+  case notUnique = "NOT_UNIQUE"
+  case staleSchema = "STALE_SCHEMA"
+  case refused = "REFUSED"
+  case badAnswer = "BAD_ANSWER"
+  case notDeterministic = "NOT_DETERMINISTIC"
+  case indexIncomplete = "INDEX_INCOMPLETE"
+  case noDrives = "NO_DRIVES"
+
+  /// The store cannot be used, but nothing is damaged.
+  case storeError = "STORE_ERROR"
+  case storeBusy = "STORE_BUSY"
+  case busy = "BUSY"
+  case stopping = "STOPPING"
+  case catchingUp = "CATCHING_UP"
+  /// The node lacks the program of an operation, or cannot read the schema.
+  case cannotApply = "CANNOT_APPLY"
   /// A write is stored, but the indexers have not signed it in time.
-  package static let notSigned = "NOT_SIGNED"
+  case notSigned = "NOT_SIGNED"
+  /// The node has not seen the version signed that it is asked to hold.
+  case notYet = "NOT_YET"
 
-  /// The node lacks the program of an operation, or cannot read the schema. Another node may be able to answer.
-  package static let cannotApply = "CANNOT_APPLY"
-
+  case unknownMethod = "UNKNOWN_METHOD"
   /// The call is one for the registry, and the node serves another database.
-  package static let otherSchema = "OTHER_SCHEMA"
+  case otherSchema = "OTHER_SCHEMA"
+  case undecodable = "DECODING_ERROR"
+  case badRequest = "BAD_REQUEST"
+  case badEntry = "BAD_ENTRY"
+  case badKey = "BAD_KEY"
+  case tooLarge = "TOO_LARGE"
+  case noSuchRecord = "NO_SUCH_RECORD"
+  case preconditionFailed = "PRECONDITION_FAILED"
+  case abandoned = "ABANDONED"
+  case autobaseError = "AUTOBASE_ERROR"
+  case storeCorrupt = "STORE_CORRUPT"
 
-  /// The caller lacks a right.
-  package static let notAuthorized = "NOT_AUTHORIZED"
+  /// Nil for a code that no node of this version sends.
+  package init?(_ text: String?) { self.init(rawValue: text ?? "") }
 
-  /// The codes of valid calls that this caller or this node may not make, or that the current state does not allow.
-  package static let refusals: Set = [
-    "NOT_AUTHORIZED", "NOT_WRITABLE", "NOT_A_WRITER", "LAST_INDEXER", "MEMBER_IN_DOUBT", "NO_SUCH_ENTRY", "NAME_TAKEN",
-    "TOO_FEW_LEFT", "TOO_MANY_INDEXERS", "CONDITION_FAILED", "NOT_UNIQUE", "STALE_SCHEMA", "REFUSED", "BAD_ANSWER",
-    "INDEX_INCOMPLETE", "NO_DRIVES", "BAD_INVITATION", "NOT_DETERMINISTIC", "VIEW_DIFFERS",
-  ]
+  package var kind: Kind { row.kind }
+  package var httpStatus: Int { row.httpStatus }
+
+  private var row: (kind: Kind, httpStatus: Int) {
+    switch self {
+    case .notAWriter, .notAWriterKey, .lastIndexer, .lastCopy, .tooFewLeft, .tooManyIndexers, .viewDiffers,
+      .memberInDoubt, .badInvitation, .nameTaken, .notUnique, .staleSchema, .refused, .notDeterministic,
+      .indexIncomplete, .noDrives:
+      (.refusal, 409)
+    case .notAuthorized: (.refusal, 403)
+    case .noSuchEntry: (.refusal, 404)
+    case .conditionFailed: (.refusal, 412)
+    case .badAnswer: (.refusal, 500)
+    // A load balancer may find a node that can write.
+    case .notWritable: (.refusal, 503)
+    case .storeError, .storeBusy, .busy, .stopping, .catchingUp, .cannotApply, .notYet: (.temporary, 503)
+    // Not 503, after which clients and proxies repeat a request: the write is stored.
+    case .notSigned: (.temporary, 504)
+    case .undecodable, .badRequest, .badEntry, .badKey: (.fault, 400)
+    case .unknownMethod, .otherSchema, .noSuchRecord: (.fault, 404)
+    case .abandoned: (.fault, 409)
+    case .preconditionFailed: (.fault, 412)
+    case .tooLarge: (.fault, 413)
+    case .autobaseError, .storeCorrupt: (.fault, 500)
+    }
+  }
 }

@@ -1,4 +1,5 @@
 import Definitions
+package import JSON
 
 /// A method of a registry (docs/formats/databases.md §8.5, §9.4): a row of the table ``all``.
 public struct RegistryMethod: Sendable {
@@ -37,8 +38,16 @@ public struct RegistryMethod: Sendable {
 
   public static func named(_ name: String) -> RegistryMethod? { byName[name] }
 
+  /// The type with all fields that a request may have.
+  package var widestRequest: Content {
+    request == .type("@registry/writer") ? .type("@registry/forced-writer") : request
+  }
+
+  /// The type of one request. Unless it names the field `force`, it has the bytes that all nodes know.
+  package func content(of json: JSON?) -> Content { json?["force"] == nil ? request : widestRequest }
+
   /// The method that answers when all that the node has stored so far is final and signed.
-  package static let waitSigned = "wait-signed"
+  package static let waitSigned = NodeMethod.waitSigned.rawValue
 
   /// Whether a method may change the database that has it.
   package static func writes(_ name: String) -> Bool {

@@ -31,8 +31,15 @@ public enum RegistrySpecification {
       "name": "renaming", "namespace": "registry", "compact": false, "flagsPosition": -1,
       "fields": [text("name"), text("newName")],
     ]
+    let forcedWriter: JSON = [
+      "name": "forced-writer", "namespace": "registry", "compact": false, "flagsPosition": 1,
+      "fields": [
+        ["name": "key", "required": true, "type": "buffer", "version": 1],
+        ["name": "force", "type": "bool", "version": 1],
+      ],
+    ]
     var definition = schema.definition
-    definition.types += try SchemaDefinition(["version": 1, "schema": [renaming]]).types
+    definition.types += try SchemaDefinition(["version": 1, "schema": [renaming, forcedWriter]]).types
     return try Schema(definition)
   }
 

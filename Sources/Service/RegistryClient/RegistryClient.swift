@@ -94,6 +94,16 @@ public struct RegistryClient: Sendable {
     _ = try await connection.call("remove-writer", WriterKey(key).encoded())
   }
 
+  /// The same, with `force` also if the node differs, or too few indexers would be up to sign.
+  public func addWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
+    _ = try await connection.call("add-writer", MemberRequest(key, isForced: force).encoded())
+  }
+
+  /// The same, with `force` also if the node has the last copy of a version, or too few indexers would be up to sign.
+  public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
+    _ = try await connection.call("remove-writer", MemberRequest(key, isForced: force).encoded())
+  }
+
   /// Calls a method whose request and reply are JSON, such as `get-order` of a database of your own.
   ///
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.

@@ -65,8 +65,9 @@ enum MethodCall {
   }
 
   private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {
-    guard case .type(let type) = method.request else { return [] }
+    guard method.request != .nothing else { return [] }
     var json = try JSONBody.parse(request, isFlat: true)
+    guard case .type(let type) = method.content(of: json) else { return [] }
     // Entries name this member in another way.
     if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
       object["driveKey"] = nil as JSON?

@@ -22,7 +22,8 @@ struct Refusal: Error {
 
   /// The failure of a call, with the code that callers of the RPC get.
   init(_ failure: RegistryFailure) {
-    self.init(Self.status(failure), failure.code, "\(failure)")
+    let known = FailureCode(failure.code).flatMap { HTTPStatus(rawValue: $0.httpStatus) }
+    self.init(known ?? .conflict, failure.code, "\(failure)")
     if status == .unavailable { fields["Retry-After"] = "1" }
   }
 
@@ -31,29 +32,6 @@ struct Refusal: Error {
     case let refusal as Refusal: self = refusal
     case is FormError, is RequestTarget.Failure: self = .badRequest("\(error)")
     default: self.init(.serverError, "ERROR", "\(error)")
-    }
-  }
-
-  private static func status(_ failure: RegistryFailure) -> HTTPStatus {
-    switch failure {
-    case .unknownMethod: .notFound
-    case .undecodable: .badRequest
-    case .missingBlock, .busy, .repliesAreLarge: .unavailable
-    case .store(_, _, let isDamaged): isDamaged ? .serverError : .unavailable
-    case .refused(_, let code):
-      switch code {
-      case "NOT_AUTHORIZED": .forbidden
-      case "NO_SUCH_ENTRY", "NO_SUCH_RECORD", FailureCode.otherSchema: .notFound
-      case "TOO_LARGE": .tooLarge
-      case "PRECONDITION_FAILED", "CONDITION_FAILED": .preconditionFailed
-      // Another node may be able to.
-      case "NOT_WRITABLE", FailureCode.cannotApply: .unavailable
-      // Not 503, after which clients and proxies repeat a request: the write is stored.
-      case RegistryFailure.notSigned.code: .gatewayTimeout
-      case "AUTOBASE_ERROR", "BAD_ANSWER": .serverError
-      case "BAD_ENTRY", "BAD_KEY", "BAD_REQUEST": .badRequest
-      default: .conflict
-      }
     }
   }
 

@@ -83,6 +83,7 @@ public final class RegistryNode {
       }
       guard !store.isReadOnly, base.info.members == 0, base.isWritable else { return base }
       if let founding, !founding.isRegistry {
+        try founding.requireCallable(after: nil)
         try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())
       } else {
         try base.appendAck()

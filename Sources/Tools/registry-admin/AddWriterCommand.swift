@@ -1,4 +1,5 @@
 import ArgumentParser
+import RegistryNode
 import ToolKit
 
 struct AddWriterCommand: ParsableCommand {

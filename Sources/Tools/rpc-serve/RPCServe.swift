@@ -5,6 +5,7 @@ import Corestore
 import HTTP
 import ModelHub
 import ModelToolKit
+import RegistryCalls
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -155,7 +156,9 @@ struct RPCServe: ToolCommand {
       if !member.advertised.isEmpty { throw ValidationError("only one of --advertise and --key-file can be given") }
       if location.isNamed { throw ValidationError("only one of --store and --key-file can be given") }
       if methods.isEmpty { throw ValidationError("--key-file needs --exec or --exec-lines") }
-    } else if let method = methods.sorted().map(\.text).first(where: { RegistryMethod.named($0) != nil }) {
+    } else if let method = methods.sorted().map(\.text).first(where: {
+      RegistryMethod.named($0) != nil || NodeMethod(rawValue: $0)?.isAnsweredWithPeers == true
+    }) {
       throw ValidationError("the registry itself answers \(method): choose another name for the method of the command")
     }
   }

@@ -7,7 +7,9 @@ import Testing
   /// Callers and nodes read two tables, in two modules.
   @Test func eachMethodHasAHandlerOfItsKind() {
     let handlers = MethodHandler.common.merging(MethodHandler.registry) { first, _ in first }
-    #expect(Set(RegistryMethod.all.map(\.name) + [StateReply.method, Invitations.method]) == Set(handlers.keys))
+    #expect(
+      Set(RegistryMethod.all.map(\.name) + [NodeMethod.proveState.rawValue, NodeMethod.useInvitation.rawValue])
+        == Set(handlers.keys))
     for method in RegistryMethod.all {
       let writes = if case .write = handlers[method.name] { true } else { false }
       #expect(writes == (method.need != .read), "\(method.name)")

@@ -7,10 +7,6 @@ import JSON
 struct DescriptionCheck {
   let description: Description
 
-  /// Methods and routes that every node has.
-  private static let ownNames: Set = [
-    "describe", "write", "outcome", "status", "node-status", "wait-signed", "add-plain-writer", "set-schema", "reindex",
-  ]
   /// Every database has these operations, so a description need not list them.
   static let membership: Set = ["add-writer", "remove-writer", "replace-indexers"]
   /// The ids of collections and indexes stay below that of the notes.
@@ -97,7 +93,8 @@ struct DescriptionCheck {
     guard Set(sharers.compactMap(Definition.pin)).count < 2 else {
       throw description.wrong("another operation gives the same program another sha256", item, at: ["program"])
     }
-    guard !Self.ownNames.union(Self.membership).contains(item.name),
+    guard NodeMethod(rawValue: item.name)?.wasLeftToDescriptions != false,
+      !DatabaseOperation.Common.allCases.contains(where: { $0.name == item.name }),
       !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
     else { throw description.wrong("the name belongs to the methods that every node has", item, at: ["name"]) }
   }

@@ -19,6 +19,25 @@ extension WriterKey: CompactEncodable, CompactDecodable {
   public init(from reader: inout Reader) throws(DecodingError) { bytes = try reader.buffer() }
 }
 
+/// A call that changes the members: a ``WriterKey``, or `@registry/forced-writer`, which has a flags byte (1 force) after it.
+/// Nodes that do not know that byte ignore it.
+package struct MemberRequest: Sendable, CompactCodable {
+  package let writer: WriterKey
+  package let isForced: Bool
+
+  package init(_ key: Fixed32, isForced: Bool) { (writer, self.isForced) = (WriterKey(key), isForced) }
+
+  package func encode(into output: inout Writer) {
+    output.value(writer)
+    if isForced { output.uint8(1) }
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    writer = try reader.value()
+    isForced = try reader.remaining > 0 ? reader.uintUnchecked() & 1 == 1 : false
+  }
+}
+
 /// The name of an entry: `@registry/entry-name`, a `string`.
 public struct EntryName: Sendable, Hashable {
   public var name: String

@@ -81,11 +81,11 @@ struct RecordRequests: Sendable {
     if let wanted, !(tag.map { EntityTag.isNamed($0, in: wanted) } ?? false) {
       throw RegistryFailure.refused(
         tag.map { "the \(name) has changed; its tag is now \($0)" } ?? "there is no \(name)",
-        code: "PRECONDITION_FAILED")
+        .preconditionFailed)
     }
     if let unwanted, let tag, EntityTag.isNamed(tag, in: unwanted) {
       throw RegistryFailure.refused(
-        "there already is \(form.isEntries ? "an" : "the") \(name)", code: "PRECONDITION_FAILED")
+        "there already is \(form.isEntries ? "an" : "the") \(name)", .preconditionFailed)
     }
     return true
   }

@@ -19,8 +19,6 @@ package struct Invitations {
     package func matches(_ secret: [UInt8]) -> Bool { constantTimeEqual(hash, Blake2b.hash(secret)) }
   }
 
-  /// The method by which a new node uses one. Its request is `local key(32) ‖ secret`.
-  package static let method = "use-invitation"
   private static let storedName = "hypertools/invitations"
 
   package var items: [Item]
@@ -43,7 +41,7 @@ package struct Invitations {
 
   /// - Returns: the invitation; nil if this writer has used it before, and may have missed the answer.
   mutating func use(_ secret: [UInt8], for writer: Fixed32, now: UInt64) throws(RegistryFailure) -> Item? {
-    func refusal(_ text: String) -> RegistryFailure { .refused(text, code: "BAD_INVITATION") }
+    func refusal(_ text: String) -> RegistryFailure { .refused(text, .badInvitation) }
     guard let index = items.firstIndex(where: { $0.matches(secret) }) else {
       throw refusal("The invitation is withdrawn, or not of this node")
     }

@@ -22,8 +22,8 @@ package struct Newcomers {
   package func forget(_ key: Fixed32) throws { try save(all().filter { $0 != key }) }
 
   /// - Throws: what would keep the node from being added now, so that its operator learns of it.
-  func expect(_ key: Fixed32, isPlain: Bool, _ gate: OperationGate) throws {
-    _ = try addition(of: key, isPlain: isPlain, gate)
+  func expect(_ key: Fixed32, isPlain: Bool, card: ((Fixed32) throws -> NodeCard?)?) throws {
+    _ = try addition(of: key, isPlain: isPlain, card)
     try save(all().filter { $0 != key } + [key])
   }
 
@@ -39,7 +39,7 @@ package struct Newcomers {
           guard let item = try Invitations(of: node).items.last(where: { $0.user == key }),
             try node.base.member(key)?.isRemoved != false
           else { return }
-          try node.append([addition(of: key, isPlain: item.isPlain, OperationGate(node, card: card))])
+          try node.append(addition(of: key, isPlain: item.isPlain, card))
         }
         return nil
       } catch {
@@ -48,10 +48,11 @@ package struct Newcomers {
     }
   }
 
-  private func addition(of key: Fixed32, isPlain: Bool, _ gate: OperationGate) throws -> OperationGate.Admitted {
-    guard !isPlain else { return try gate.admit(.addPlainWriter(key.bytes)) }
-    try TooManyIndexers(after: [.addWriter(WriterKey(key))], in: node).map { throw RegistryFailure($0) }
-    return try gate.admit(.addWriter(key.bytes))
+  private func addition(
+    of key: Fixed32, isPlain: Bool, _ card: ((Fixed32) throws -> NodeCard?)?
+  ) throws -> [OperationGate.Admitted] {
+    let check = MemberCheck(node) { try card?($0)?.parting != nil }
+    return try check.operations(isPlain ? .addPlain : .add, key).map(OperationGate(node, card: card).admit)
   }
 
   private func save(_ keys: [Fixed32]) throws {

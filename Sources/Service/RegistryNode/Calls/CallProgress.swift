@@ -42,7 +42,7 @@ package final class CallProgress: @unchecked Sendable {
     // A node that lacks its list of members still knows its own log.
     guard goal == nil, status.writers != nil || status.localKey != node.localKey else { return }
     guard status.baseKey == node.base.key, let writers = status.writers else {
-      throw .refused("The status names no writers of this registry", code: "BAD_REQUEST")
+      throw .refused("The status names no writers of this registry", .badRequest)
     }
     goal = SigningGoal(writers.filter { !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) })
     writer = status.localKey
@@ -54,7 +54,7 @@ package final class CallProgress: @unchecked Sendable {
     // The registry skips the entries of a writer that come after its removal in the final order.
     if let writer, try node.base.member(writer)?.isRemoved == true {
       throw RegistryFailure.refused(
-        "The node is not a writer any more, so what it has stored last may not count", code: "NOT_WRITABLE")
+        "The node is not a writer any more, so what it has stored last may not count", .notWritable)
     }
     return try goal?.isReached(by: node.base) == true
   }
@@ -63,7 +63,7 @@ package final class CallProgress: @unchecked Sendable {
 extension RegistryFailure {
   package static let notSigned = RegistryFailure.refused(
     "The node has stored its writes, but a majority of the indexers has not signed them yet",
-    code: FailureCode.notSigned)
+    .notSigned)
 
-  static let abandoned = RegistryFailure.refused("The caller has given up", code: "ABANDONED")
+  static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
 }

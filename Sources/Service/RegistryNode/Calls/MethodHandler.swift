@@ -23,12 +23,12 @@ enum MethodHandler: Sendable {
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
-    StateReply.method: .read { service, _ in try StateReply(service.node).encoded() },
+    NodeMethod.proveState.rawValue: .read { service, _ in try StateReply(service.node).encoded() },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
-    Invitations.method: .write({ batch, bytes in try batch.useInvitation(bytes) }, looksAtRecords: true),
-    "add-writer": writing { (batch, writer: WriterKey) in try batch.addWriter(writer) },
-    "add-plain-writer": writing { (batch, writer: WriterKey) in try batch.addPlainWriter(writer) },
-    "remove-writer": writing { (batch, writer: WriterKey) in try batch.removeWriter(writer) },
+    NodeMethod.useInvitation.rawValue: .write({ batch, bytes in try batch.useInvitation(bytes) }, looksAtRecords: true),
+    "add-writer": changingMembers(.add),
+    "add-plain-writer": changingMembers(.addPlain),
+    "remove-writer": changingMembers(.remove),
   ]
 
   /// The handlers of the other rows, which only the registry has.
@@ -41,10 +41,10 @@ enum MethodHandler: Sendable {
     },
     "rename-entry": writing(looksAtRecords: true) { (batch, names: Renaming) in
       guard var entry = try batch.entry(names.name) else {
-        throw RegistryFailure.refused("There is no entry \(names.name)", code: "NO_SUCH_ENTRY")
+        throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry)
       }
       guard try batch.entry(names.newName) == nil else {
-        throw RegistryFailure.refused("There already is an entry \(names.newName)", code: "NAME_TAKEN")
+        throw RegistryFailure.refused("There already is an entry \(names.newName)", .nameTaken)
       }
       entry.name = names.newName
       if try RecordCollection.entries.flaw(of: entry.value) == nil && batch.renamesAsModel(names.name) {
@@ -74,11 +74,11 @@ enum MethodHandler: Sendable {
   /// The method of the registry that takes an operation about versions.
   static let changeModel = writing(looksAtRecords: true) { (batch, operation: ModelOperation) in
     switch operation {
-    case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", code: "BAD_REQUEST")
+    case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
     case .moveRefs(_, let moves):
       for move in moves where move.expected == nil {
-        try ModelOperation.flaw(ofRef: move.ref).map { throw RegistryFailure.refused("The \($0)", code: "BAD_REQUEST") }
+        try ModelOperation.flaw(ofRef: move.ref).map { throw RegistryFailure.refused("The \($0)", .badRequest) }
       }
     case .deleteVersion, .renameModel: break
     }
@@ -127,6 +127,10 @@ enum MethodHandler: Sendable {
     looksAtRecords: Bool = false, _ handler: @escaping @Sendable (inout WriteBatch, Request) throws -> Void
   ) -> MethodHandler {
     .write({ batch, bytes in try handler(&batch, decode(bytes)) }, looksAtRecords: looksAtRecords)
+  }
+
+  private static func changingMembers(_ change: MemberCheck.Change) -> MethodHandler {
+    writing(looksAtRecords: true) { (batch, request: MemberRequest) in try batch.change(change, request) }
   }
 
   private static func writingJSON(

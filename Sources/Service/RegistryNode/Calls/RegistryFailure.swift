@@ -2,6 +2,7 @@ import Autobase
 public import Corestore
 import Hypercore
 import Registry
+package import RegistryCalls
 
 /// Why a call failed, or why a node cannot continue. A failed call has written nothing.
 public enum RegistryFailure: Error, Sendable, Hashable {
@@ -21,23 +22,27 @@ public enum RegistryFailure: Error, Sendable, Hashable {
   case store(String, remedy: String?, isDamaged: Bool)
 
   /// The code of ``store(_:remedy:isDamaged:)`` when nothing is damaged, so a later attempt may succeed.
-  public static let storeError = FailureCode.storeError
+  public static let storeError = FailureCode.storeError.rawValue
   /// The codes of valid calls that this caller or this node may not make, or that the current state does not allow.
-  public static let refusals: Set<String> = FailureCode.refusals
+  public static let refusals: Set<String> = Set(FailureCode.allCases.filter { $0.kind == .refusal }.map(\.rawValue))
+
+  package static func refused(_ text: String, _ code: FailureCode) -> Self { .refused(text, code: code.rawValue) }
 }
 
 extension RegistryFailure {
   /// The code that callers get.
   public var code: String {
+    let known: FailureCode
     switch self {
-    case .unknownMethod: "UNKNOWN_METHOD"
-    case .undecodable: "DECODING_ERROR"
-    case .refused(_, let code): code
-    case .missingBlock: "CATCHING_UP"
-    case .busy: "STORE_BUSY"
-    case .repliesAreLarge: "BUSY"
-    case .store(_, _, let isDamaged): isDamaged ? "STORE_CORRUPT" : Self.storeError
+    case .refused(_, let code): return code
+    case .unknownMethod: known = .unknownMethod
+    case .undecodable: known = .undecodable
+    case .missingBlock: known = .catchingUp
+    case .busy: known = .storeBusy
+    case .repliesAreLarge: known = .busy
+    case .store(_, _, let isDamaged): known = isDamaged ? .storeCorrupt : .storeError
     }
+    return known.rawValue
   }
 }
 
@@ -66,16 +71,15 @@ extension RegistryFailure {
   package init(_ error: any Error) {
     switch error {
     case let failure as RegistryFailure: self = failure
-    case let error as FormError: self = .refused("\(error)", code: "BAD_REQUEST")
+    case let error as FormError: self = .refused("\(error)", .badRequest)
     case let refusal as WriteRefusal: self = .refused("\(refusal)", code: refusal.code.rawValue)
     case let doubt as MembersInDoubt:
-      self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", code: "MEMBER_IN_DOUBT")
-    case let excess as TooManyIndexers:
-      self = .refused("No writer is added: \(excess); \(excess.remedy)", code: "TOO_MANY_INDEXERS")
+      self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", .memberInDoubt)
+    case let refusal as MemberRefusal: self = .refused(refusal.textForCallers, refusal.code)
     case is LongWork: self = .busy("The node is ordering many log entries")
-    case is CannotApply: self = .refused("\(error)", code: FailureCode.cannotApply)
-    case AutobaseError.notWritable: self = .refused("\(error)", code: "NOT_WRITABLE")
-    case is AutobaseError: self = .refused("\(error)", code: "AUTOBASE_ERROR")
+    case is CannotApply: self = .refused("\(error)", .cannotApply)
+    case AutobaseError.notWritable: self = .refused("\(error)", .notWritable)
+    case is AutobaseError: self = .refused("\(error)", .autobaseError)
     case LogError.blockNotAvailable(let index, let length):
       self = .missingBlock("The node is still fetching block \(index) of \(length), which it must read for this")
     case RegistryNodeError.membersUnknown: self = .missingBlock("\(error)")

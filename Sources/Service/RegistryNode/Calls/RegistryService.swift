@@ -141,7 +141,7 @@ public final class RegistryService {
           if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
         } catch
           where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
-          || error is MembersInDoubt
+          || error is MembersInDoubt || error is MemberRefusal
         {
           results[index] = .failure(RegistryFailure(error))
         }
@@ -202,7 +202,7 @@ public final class RegistryService {
     guard try node.records.isIncomplete(for: query) else { return }
     throw RegistryFailure.refused(
       "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
-        + "running, run it again", code: "INDEX_INCOMPLETE")
+        + "running, run it again", .indexIncomplete)
   }
 
   private func handler(of call: Call) throws -> MethodHandler {
@@ -221,7 +221,7 @@ public final class RegistryService {
     if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
       throw RegistryFailure.refused(
         "This is the database \(definition.name), not a registry; its methods take JSON: "
-          + definition.methodNames.joined(separator: ", "), code: FailureCode.otherSchema)
+          + definition.methodNames.joined(separator: ", "), .otherSchema)
     }
     guard let method else { throw RegistryFailure.unknownMethod(call.method) }
     return MethodHandler(method, of: definition)
@@ -230,13 +230,12 @@ public final class RegistryService {
   private func admit(_ call: Call, _ right: RegistryRights.Need) throws(RegistryFailure) -> MethodHandler {
     let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
-    // An invitation is a right of its own.
-    guard right.includes(need) || call.method == Invitations.method else {
-      throw .refused("Not authorized", code: FailureCode.notAuthorized)
+    guard right.includes(need) || NodeMethod(rawValue: call.method)?.isOpenToStrangers == true else {
+      throw .refused("Not authorized", .notAuthorized)
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw .refused(
-        "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", code: "TOO_LARGE")
+        "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
     }
     return handler
   }
@@ -249,7 +248,7 @@ public final class RegistryService {
       guard case AutobaseError.notWritable = error, node.base.isRecovering else { throw RegistryFailure(error) }
       throw .refused(
         "Not writable: the end of the node's log may be lost, and its peers have not yet confirmed where it ends",
-        code: "NOT_WRITABLE")
+        .notWritable)
     }
   }
 }

@@ -7,8 +7,6 @@ import Registry
 
 /// The reply to `prove-state`: where a node is, and who it is (docs/formats/chain.md).
 package struct StateReply: Sendable {
-  package static let method = "prove-state"
-
   package var offer: Offer
   /// The length of its view with what is not signed yet, by its own word.
   package var viewLength: UInt64

@@ -20,8 +20,6 @@ package struct WriteBatch {
   /// The records that the first `seenCount` of them change.
   private var targets: Set<[UInt8]> = []
   private var seenCount = 0
-  /// The changes of members in this transaction.
-  private var membership: [RegistryOperation] = []
   private let gate: OperationGate
   /// Set by a write that another order of the log entries can still refuse.
   var ticket: Ticket?
@@ -47,7 +45,7 @@ package struct WriteBatch {
   /// Every write names here what it changes.
   private func claim(_ name: JSON) throws(RegistryFailure) {
     if name != .null { notes?.names.append(name) }
-    if let text = grant.refusal(toWrite: name.string) { throw .refused(text, code: FailureCode.notAuthorized) }
+    if let text = grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
   }
 
   /// The name of a record is the first field of its key.
@@ -147,7 +145,7 @@ package struct WriteBatch {
     guard isRepeatable == false else { return }
     throw RegistryFailure.refused(
       "The program \(program.fileName) is not deterministic: it has answered one request in two ways; put the time or a "
-        + "random value into the request instead", code: "NOT_DETERMINISTIC")
+        + "random value into the request instead", .notDeterministic)
   }
 
   /// Adds an operation about versions, which must hold as the view is now.
@@ -181,7 +179,7 @@ package struct WriteBatch {
     for change in changes {
       try claim(change.value, of: change.collection)
       guard change.kind == .put, let flaw = change.collection.flaw(of: change.value) else { continue }
-      throw .refused("The \(flaw.text)", code: flaw.isTooLarge ? "TOO_LARGE" : "BAD_ENTRY")
+      throw .refused("The \(flaw.text)", flaw.isTooLarge ? .tooLarge : .badEntry)
     }
   }
 
@@ -201,69 +199,32 @@ package struct WriteBatch {
     guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {
       return
     }
-    guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", code: "NOT_WRITABLE") }
+    guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", .notWritable) }
     if try node.base.member(key)?.isRemoved != false {
-      try Newcomers(node).expect(key, isPlain: item.isPlain, gate)
+      try Newcomers(node).expect(key, isPlain: item.isPlain, card: service.card)
     }
     try invitations.save()
   }
 
-  mutating func addWriter(_ writer: WriterKey) throws {
-    let key = try key(writer)
-    if try (service.card?(key) ?? node.card(of: key))?.parting != nil {
-      throw RegistryFailure.refused(
-        "The node gets no vote: it computes another view than the majority", code: "VIEW_DIFFERS")
-    }
-    try TooManyIndexers(after: membership + [.addWriter(writer)], in: node).map { throw RegistryFailure($0) }
-    membership.append(.addWriter(writer))
-    waiting.append(try gate.admit(.addWriter(writer.bytes)))
-  }
-
-  mutating func addPlainWriter(_ writer: WriterKey) throws {
-    let key = try key(writer)
-    guard !node.base.info.pendingIndexers.contains(key) else {
-      throw RegistryFailure.refused(
-        "The writer gets its vote with its first log entry; call again when it is an indexer", code: "NOT_A_WRITER")
-    }
-    // For the quorum, an indexer that loses its vote is one that leaves.
-    let isIndexer = node.base.info.indexers.contains { $0.key == key }
-    if isIndexer { try checkRemoval(key) }
-    waiting.append(try gate.admit(.addPlainWriter(writer.bytes)))
-    if isIndexer { membership.append(.removeWriter(writer)) }
-  }
-
-  mutating func removeWriter(_ writer: WriterKey) throws {
-    try checkRemoval(key(writer))
-    waiting.append(try gate.admit(.removeWriter(writer.bytes)))
-    membership.append(.removeWriter(writer))
-  }
-
-  private func key(_ writer: WriterKey) throws(RegistryFailure) -> Fixed32 {
-    guard let key = writer.key else {
-      throw .refused("The writer's key has \(writer.bytes.count) bytes, not 32", code: "BAD_KEY")
+  mutating func change(_ change: MemberCheck.Change, _ request: MemberRequest) throws {
+    guard let key = request.writer.key else {
+      throw RegistryFailure.refused("The writer's key has \(request.writer.bytes.count) bytes, not 32", .badKey)
     }
     notes?.names = [.string(KeyIdentifier.encode(key))]
-    return key
-  }
-
-  private func checkRemoval(_ key: Fixed32) throws {
-    let leaving = membership.compactMap { if case .removeWriter(let writer) = $0 { writer.key } else { nil } }
-    let refusal: RegistryNode.RemovalRefusal?
-    do {
-      refusal = try node.removalRefusal(of: key, leaving: Set(leaving), isSilent: service.isSilent)
-    } catch let error as RegistryNodeError {
-      // Writing entries does not need the list of members, so a node can be writable before the list has arrived.
+    // The check must see the changes of earlier calls.
+    try flush()
+    var check = MemberCheck(node) { [service] in try (service.card?($0) ?? service.node.card(of: $0))?.parting != nil }
+    (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
+    let operations: [DatabaseOperation]
+    do { operations = try check.operations(change, key) } catch
+      where error is RegistryNodeError || error is LogError
+    {
+      // Other writes do not need the list of members, so they go on while it has not arrived.
       throw RegistryFailure(error)
     }
-    switch refusal {
-    case .notAWriter: throw RegistryFailure.refused("Not a writer", code: "NOT_A_WRITER")
-    case .lastIndexer: throw RegistryFailure.refused("Cannot remove the last indexer", code: "LAST_INDEXER")
-    case .tooFewLeft(let silent, let needed):
-      throw RegistryFailure.refused(
-        "Nothing would become final: after the removal \(needed) indexers must vote, but \(silent.count) are silent; "
-          + "`registry-admin remove-writer --force` on a node removes it anyway", code: "TOO_FEW_LEFT")
-    case nil: return
-    }
+    guard node.base.isWritable else { throw AutobaseError.notWritable }
+    gate.forget()
+    waiting += try operations.map(gate.admit)
   }
 }
 

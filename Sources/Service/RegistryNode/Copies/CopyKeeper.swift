@@ -236,22 +236,20 @@ package final class CopyKeeper {
 
   // MARK: Calls
 
-  package static func answers(_ method: String) -> Bool { method == HoldReply.method || method == LoanRequest.method }
-
   /// Answers `hold-version` and `lend-blocks`.
   ///
   /// - Parameters:
   ///   - caller: tells one connection from others. Many readers may have one key.
   ///   - isOfStore: whether the caller works on the store of this node.
   package func answer(
-    _ method: String, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64
+    _ method: NodeMethod, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64
   ) -> Result<[UInt8], RegistryFailure> {
     self.now = now
     do {
-      guard keepsFiles || isOfStore && method == LoanRequest.method else {
-        throw RegistryFailure.refused("The node keeps no files: it runs without --drives", code: "NO_DRIVES")
+      guard keepsFiles || isOfStore && method == .lendBlocks else {
+        throw RegistryFailure.refused("The node keeps no files: it runs without --drives", .noDrives)
       }
-      guard method == LoanRequest.method else { return .success(try hold(request).json.utf8()) }
+      guard method == .lendBlocks else { return .success(try hold(request).json.utf8()) }
       return .success([try lend(request, to: caller, isWhole: isOfStore).rawValue])
     } catch let error as DecodingError {
       return .failure(.undecodable("\(error)"))
@@ -264,7 +262,7 @@ package final class CopyKeeper {
     var reader = Reader(request.span.bytes)
     guard let id = VersionID(try reader.buffer()), let item = catalogue.items.values.first(where: { $0.key.id == id }),
       let queue = stock?.queue
-    else { throw RegistryFailure.refused("The version is not signed yet", code: HoldReply.notYet) }
+    else { throw RegistryFailure.refused("The version is not signed yet", .notYet) }
     let holders = try holders()
     // Anybody may call, and must not be able to fill a small disk with versions that are safe elsewhere.
     if !item.standing.isFinished || holders.isShort(item.standing), guests.hold(id, of: item.version.drive, at: now) {

@@ -55,10 +55,6 @@ package struct CopyStatus: Sendable {
 
 /// The reply to `hold-version` (docs/formats/models.md §4).
 package struct HoldReply: Sendable, Equatable {
-  package static let method = "hold-version"
-  /// The code of the failure while the node does not know the version.
-  package static let notYet = "NOT_YET"
-
   package let moved: UInt64
   package let needed: Int
   package let holders: [String]

@@ -6,7 +6,6 @@ import Replication
 
 /// A reader's request that a node fetch blocks which it lacks (docs/formats/models.md §4).
 package struct LoanRequest: Equatable, Sendable {
-  package static let method = "lend-blocks"
   package static let maximumRangeCount = 1_024
 
   package enum Answer: UInt8, Sendable { case notYet, ready, lacking }

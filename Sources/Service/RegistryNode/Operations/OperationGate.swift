@@ -31,6 +31,9 @@ package final class OperationGate {
     (self.node, self.lost, self.card) = (node, lost, card)
   }
 
+  /// Call it when the members may have changed.
+  func forget() { found = [:] }
+
   /// - Throws: ``MembersInDoubt``.
   package func admit(_ operation: DatabaseOperation) throws -> Admitted {
     try doubt(about: operation).map { throw $0 }

@@ -44,7 +44,7 @@ extension NodeDriver {
     return live.obstacles
   }
 
-  private var programProblem: String? { problem?.code == FailureCode.cannotApply ? problem?.description : nil }
+  private var programProblem: String? { FailureCode(problem?.code) == .cannotApply ? problem?.description : nil }
 
   /// Why the node cannot continue, or why the last write failed.
   private func storeProblem(at now: UInt64) -> LiveStatus.StoreProblem? {

@@ -156,7 +156,7 @@ package final class Hub: Sendable {
       var response = HubError(denial.status.rawValue, denial.text).response()
       if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
       return response
-    case let failure as NodeLink.Failure where failure.code == FailureCode.notAuthorized:
+    case let failure as NodeLink.Failure where failure.code == .notAuthorized:
       return HubError(403, failure.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
     default:

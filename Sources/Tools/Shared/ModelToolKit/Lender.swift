@@ -1,5 +1,6 @@
 package import ByteCoding
 import Glibc
+import Registry
 import RegistryNode
 import ToolKit
 import Transport
@@ -18,7 +19,7 @@ package final class Lender {
   deinit { if link?.isOfStore == false { giveBack() } }
 
   /// Lets the node delete what it has lent.
-  package func giveBack() { _ = try? link?.call(LoanRequest.method) }
+  package func giveBack() { _ = try? link?.call(NodeMethod.lendBlocks.rawValue) }
 
   /// Waits until a node has the list of files, and the first of some blocks of the contents.
   ///
@@ -36,7 +37,7 @@ package final class Lender {
 
   private func wait(for request: [UInt8], at link: NodeLink) -> Bool {
     // A node says by itself when its peers give nothing.
-    while let answer = try? link.call(LoanRequest.method, request).first.flatMap(LoanRequest.Answer.init) {
+    while let answer = try? link.call(NodeMethod.lendBlocks.rawValue, request).first.flatMap(LoanRequest.Answer.init) {
       guard answer == .notYet else { return answer == .ready }
       usleep(5_000)
     }

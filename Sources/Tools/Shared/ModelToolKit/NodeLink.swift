@@ -18,7 +18,7 @@ package import ViewToolKit
 package final class NodeLink {
   /// A node has answered a call with an error.
   package struct Failure: ToolErrorConvertible {
-    package let code: String
+    package let code: FailureCode?
     /// In the node's words.
     package let reason: String
     package let toolError: ToolError
@@ -144,21 +144,20 @@ package final class NodeLink {
   }
 
   private func failure(_ error: RPCError, _ method: String) -> Failure {
-    let code = error.cause?.code ?? error.code?.rawValue ?? ""
-    var problem = ToolError(.integrity, "\(place) refuses \(method): \(error.cause?.message ?? error.message)")
+    let code = FailureCode(error.cause?.code ?? error.code?.rawValue)
+    let status = code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity
+    var problem = ToolError(status, "\(place) refuses \(method): \(error.cause?.message ?? error.message)")
     switch code {
-    case FailureCode.notAuthorized: problem = .notAuthorized(keyPair, at: place, error.cause?.message ?? "")
-    case "UNKNOWN_METHOD":
+    case .notAuthorized: problem = .notAuthorized(keyPair, at: place, error.cause?.message ?? "")
+    case .unknownMethod:
       problem = ToolError(
         .incompatible, "\(place) does not know \(method)",
         hint: "versions need nodes of 0.2.0 or later, and the address at which they listen for peers")
-    case "NO_DRIVES":
+    case .noDrives:
       problem = ToolError(
         .refused, "\(place) keeps no files: it runs without --drives",
         hint: "start it with --drives, or use another node")
-    case FailureCode.otherSchema: problem.status = .negative
-    case _ where FailureCode.refusals.contains(code): problem.status = .refused
-    case FailureCode.storeError, FailureCode.notSigned, "BUSY", "STORE_BUSY", "CATCHING_UP": problem.status = .temporary
+    case .otherSchema: problem.status = .negative
     default: break
     }
     return Failure(code: code, reason: error.cause?.message ?? error.message, toolError: problem)
@@ -186,7 +185,7 @@ package final class NodeLink {
     let end = TransportLoop.now + 3 * CardExchange.Settings().renewalMilliseconds
     while true {
       do { return try call(ModelOperation.method, operation.encoded()) } catch let failure as Failure
-        where failure.code == "MEMBER_IN_DOUBT" && TransportLoop.now < end
+        where failure.code == .memberInDoubt && TransportLoop.now < end
       { usleep(50_000) }
     }
   }
@@ -214,9 +213,9 @@ package final class NodeLink {
         .temporary, "\(text) is not signed, and may still take effect: \(cause)",
         hints: waits() + ["the same command finds that out, and does what is left"])
     }
-    do { try body() } catch let failure as Failure where failure.code == WriteRefusal.Code.conditionFailed.rawValue {
+    do { try body() } catch let failure as Failure where failure.code == .conditionFailed {
       return false
-    } catch let failure as Failure where failure.code == FailureCode.notSigned {
+    } catch let failure as Failure where failure.code == .notSigned {
       throw unsigned("it waits for a majority of the indexers")
     } catch let error as ToolError where error.status == .temporary {
       // A node that waits for signatures answers nothing, but can still say why.

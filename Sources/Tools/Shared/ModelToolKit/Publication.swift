@@ -47,8 +47,8 @@ package struct Publication {
     }
     if try registry.notes.ref(name, options.branch)?.isTag == true { throw fixed(options.branch) }
     // A call that changes nothing shows whether this caller may write, and whether the node keeps files.
-    do { _ = try access.link().call(HoldReply.method, [0]) } catch let failure as NodeLink.Failure
-      where failure.code == HoldReply.notYet
+    do { _ = try access.link().call(NodeMethod.holdVersion.rawValue, [0]) } catch let failure as NodeLink.Failure
+      where failure.code == .notYet
     {}
     _ = try access.link().submit(.moveRefs(name: name, []))
   }
@@ -127,8 +127,9 @@ package struct Publication {
           _ = try link.submit(.putVersion(name: name, version: bytes))
         }
         connection = link.connectionCount
-        reply = HoldReply(try JSON(parsing: link.call(HoldReply.method, Writer.bytes { $0.buffer(id.bytes) })))
-      } catch let failure as NodeLink.Failure where failure.code == HoldReply.notYet || failure.code == "CATCHING_UP" {
+        reply = HoldReply(
+          try JSON(parsing: link.call(NodeMethod.holdVersion.rawValue, Writer.bytes { $0.buffer(id.bytes) })))
+      } catch let failure as NodeLink.Failure where failure.code == .notYet || failure.code == .catchingUp {
       } catch var error as ToolError {
         error.message += "; " + outcome
         throw error

@@ -102,10 +102,11 @@ final class Informants: @unchecked Sendable {
       return line.mapError(ToolError.init).map { Answer(server: $0.server, reply: nil) }
     }
     do throws(RPCError) {
-      let bytes = try await line.client.call(StateReply.method, [], timeoutMilliseconds: timeoutMilliseconds)
+      let bytes = try await line.client.call(
+        NodeMethod.proveState.rawValue, [], timeoutMilliseconds: timeoutMilliseconds)
       return .success(Answer(server: line.server, reply: try? StateReply(decoding: bytes)))
     } catch {
-      if error.cause?.code == FailureCode.notAuthorized {
+      if FailureCode(error.cause?.code) == .notAuthorized {
         return .failure(.notAuthorized(keyPair, at: line.server.place, error.cause?.message ?? ""))
       }
       let isClosed = await withCheckedContinuation { result in

@@ -220,7 +220,7 @@ package final class SparseView: @unchecked Sendable {
       let reply = try await client?.call("status", [], timeoutMilliseconds: UInt64(timeoutMilliseconds))
       answer.status = reply.flatMap { try? Status(decoding: $0) }
     } catch {
-      guard let cause = error.cause, cause.code == FailureCode.notAuthorized else { return answer }
+      guard let cause = error.cause, FailureCode(cause.code) == .notAuthorized else { return answer }
       answer.refusal = .notAuthorized(keyPair, at: answer.peer.place, cause.message)
     }
     return answer

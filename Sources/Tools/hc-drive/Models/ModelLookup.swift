@@ -152,10 +152,10 @@ struct ModelLookup {
   /// Tells a node of a registry from other peers.
   private func checkKind(_ link: NodeLink) throws {
     do { _ = try link.call("get-entry", EntryName(text).encoded()) } catch let failure as NodeLink.Failure
-      where failure.code == FailureCode.otherSchema
+      where failure.code == .otherSchema
     {
       throw noRegistry("\(link.place) serves another database")
-    } catch let failure as NodeLink.Failure where failure.code == FailureCode.notAuthorized {
+    } catch let failure as NodeLink.Failure where failure.code == .notAuthorized {
       throw failure.toolError
     } catch  where link.connectionCount > 0 {
       throw ToolError(

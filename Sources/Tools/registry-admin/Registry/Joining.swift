@@ -52,7 +52,8 @@ struct Joining {
         case .failure(let error): reasons.append("\(error)")
         case .success(let client):
           do throws(RPCError) {
-            _ = try await client.call(Invitations.method, request, timeoutMilliseconds: Self.patienceMilliseconds)
+            _ = try await client.call(
+              NodeMethod.useInvitation.rawValue, request, timeoutMilliseconds: Self.patienceMilliseconds)
             return nil
           } catch { return Self.refusal(error) }
         }
@@ -66,7 +67,7 @@ struct Joining {
 
   private static func refusal(_ error: RPCError) -> ToolError {
     let text = "the node that has invited does not add this one: \(error.cause?.message ?? error.message)"
-    guard FailureCode.refusals.contains(error.cause?.code ?? "") else {
+    guard FailureCode(error.cause?.code)?.kind == .refusal else {
       return ToolError(.temporary, text, hint: "run the same command again")
     }
     return ToolError(.refused, text, hint: "`registry-admin invite` on a member prints a new token")

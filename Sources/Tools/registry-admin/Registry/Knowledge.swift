@@ -15,15 +15,7 @@ extension RegistryNode {
     return try forTool(store)
   }
 
-  func isWriter() throws -> Bool { try members().contains { $0.key == localKey && !$0.member.isRemoved } }
-
-  /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.
-  func isPlainWriter(_ key: Fixed32) throws -> Bool {
-    guard !base.info.pendingIndexers.contains(key), !base.info.indexers.contains(where: { $0.key == key }) else {
-      return false
-    }
-    return try members().contains { $0.key == key && !$0.member.isRemoved }
-  }
+  func isWriter() throws -> Bool { try presentMember(localKey) != nil }
 
   /// The newest definition of a database of one's own.
   ///

@@ -33,12 +33,20 @@ struct KnownNodes {
   /// The name of a node; nil when it sent none.
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }
 
-  /// Why a node should get no vote; nil if nothing is known against it.
-  func refusalOfVote(for key: Fixed32, _ options: OutputOptions) -> ToolError? {
-    guard nodes[key]?.parting != nil else { return nil }
-    return ToolError(
-      .refused, "\(beside(options.text(key))) gets no vote: it computes another view than the majority",
-      hint: "`registry-admin status` on that node names the operation; give it the same programs first")
+  func check(at node: RegistryNode) -> MemberCheck {
+    var check = MemberCheck(node) { nodes[$0]?.parting != nil }
+    check.isSilent = { presence($0) == .silent }
+    check.onUnknownCopies = {
+      Messages.warning("blocks of the view are missing, so nothing shows whether it has the last copy of a version")
+    }
+    return check
+  }
+
+  func error(_ refusal: MemberRefusal, _ options: OutputOptions) -> ToolError {
+    let name: (Fixed32) -> String = {
+      if case .otherKey = refusal.reason { options.text($0) } else { beside(options.text($0)) }
+    }
+    return ToolError(.refused, refusal.text(name), hints: refusal.hints(force: "--force"))
   }
 
   /// Whether a node is up; nil when no running node has measured it.

@@ -13,21 +13,7 @@ import ToolKit
 /// Adds or removes a writer, or changes whether it has a vote: appends the operation to this node's log, applies it and
 /// commits it at once.
 struct Membership {
-  enum Change: String {
-    case add = "add-writer"
-    case addPlain = "add-plain-writer"
-    case remove = "remove-writer"
-
-    func operation(_ key: Fixed32) -> DatabaseOperation {
-      switch self {
-      case .add: .addWriter(key.bytes)
-      case .addPlain: .addPlainWriter(key.bytes)
-      case .remove: .removeWriter(key.bytes)
-      }
-    }
-  }
-
-  var change: Change
+  var change: MemberCheck.Change
   var writer: NodeArgument
   var isDryRun: Bool
   /// Whether to change the indexers even if too few of them would be up.
@@ -39,13 +25,12 @@ struct Membership {
   private struct Plan {
     let key: Fixed32
     let nodes: KnownNodes
-    /// What to append; empty when the writer is as it should be.
-    var changes: [Change]
     /// The writer before the change; nil unless it was one.
     let member: Member?
     /// Whether it was added as an indexer, and has no log entry yet.
     let isPending: Bool
-    var operations: [OperationGate.Admitted] = []
+    /// What to append; empty when the writer is as it should be.
+    let operations: [OperationGate.Admitted]
   }
 
   func perform() throws {
@@ -62,7 +47,7 @@ struct Membership {
       return (node, plan)
     }
     try report(
-      plan, plan.changes.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory))
+      plan, plan.operations.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory))
   }
 
   /// Whether it is worth waiting to hear which nodes are up. A new writer is added without that.
@@ -72,81 +57,24 @@ struct Membership {
     }
     let store = try location.openNode(isReadOnly: true)
     let plan = try store.read { try decide(RegistryNode(store), live) }
-    return plan.member != nil && !plan.changes.isEmpty
+    return plan.member != nil && !plan.operations.isEmpty
   }
 
-  /// - Throws: for changes that every node would ignore (docs/formats/databases.md §9.4), to inform the user.
   private func decide(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
-    let members = Dictionary(
-      uniqueKeysWithValues: try node.members().filter { !$0.member.isRemoved }.map { ($0.key, $0.member) })
     let nodes = try KnownNodes(node, live)
-    let key = try nodes.find(writer, options) { (members[$0] != nil) == (change == .remove) }
-    var plan = Plan(
-      key: key, nodes: nodes, changes: [change], member: members[key],
-      isPending: node.base.info.pendingIndexers.contains(key))
-    if change != .remove, plan.member == nil, try [node.serverKeyPair?.publicKey, node.status().viewKey].contains(key) {
-      throw ToolError(
-        .refused, "\(options.text(key)) is this node's server key or view key, not the key of a writer",
-        hint: "give the local key that the new node prints")
-    }
-    let indexers = node.base.info.indexers.map(\.key)
-    switch change {
-    case .add where plan.member?.isIndexer == true: plan.changes = []
-    case .add:
-      if !isForced, let refusal = nodes.refusalOfVote(for: key, options) { throw refusal }
-      if let excess = try TooManyIndexers(after: [.addWriter(WriterKey(key))], in: node) { throw excess }
-      // The vote of a plain writer that has written counts at once.
-      if try node.isPlainWriter(key), plan.member?.length ?? 0 > 0 { try requireQuorum(indexers + [key], nodes) }
-    case .addPlain where try node.isPlainWriter(key): plan.changes = []
-    case .addPlain where plan.isPending:
-      throw ToolError(
-        .refused, "\(nodes.beside(options.text(key))) was added with a vote, and gets it with its first log entry",
-        hint: "no operation can prevent that: start the node, and run this command again when it is an indexer")
-    case .addPlain:
-      guard indexers.contains(key) else { break }
-      try requireRemovable(key, node, nodes)
-      // An indexer that was withdrawn and wrote all the same must be added before it can lose its vote.
-      if plan.member?.isIndexer != true { plan.changes = [.add, .addPlain] }
-    case .remove:
-      if try !node.isPlainWriter(key) { try requireRemovable(key, node, nodes) }
-      if !isForced, let refusal = try node.lastCopyRefusal(of: key, nodes, options) { throw refusal }
-    }
+    let key = try nodes.find(writer, options) { ((try? node.presentMember($0)) != nil) == (change == .remove) }
+    var check = nodes.check(at: node)
+    check.isForced = isForced
     let gate = node.gate(directory: try location.resolve().path)
-    plan.operations = try plan.changes.map { try gate.admit($0.operation(key)) }
-    return plan
-  }
-
-  /// Checks that the other indexers can do without this one.
-  private func requireRemovable(_ key: Fixed32, _ node: RegistryNode, _ nodes: KnownNodes) throws {
-    switch try node.removalRefusal(of: key) {
-    case .notAWriter where try node.base.status().indexers.contains(key):
-      throw ToolError(
-        .refused, "the removal of \(nodes.beside(options.text(key))) is already recorded, but not final yet",
-        hint: "`registry-admin status` shows what it waits for")
-    case .notAWriter:
-      throw ToolError(
-        .refused, "\(nodes.beside(options.text(key))) is not a writer",
-        hint: "`registry-admin status` lists the writers")
-    case .lastIndexer where change == .addPlain:
-      throw ToolError(.refused, "the last indexer cannot lose its vote", hint: "add another one first")
-    case .lastIndexer: throw AutobaseError.lastIndexer
-    case .tooFewLeft, nil: try requireQuorum(node.base.info.indexers.map(\.key).filter { $0 != key }, nodes)
+    do {
+      return Plan(
+        key: key, nodes: nodes, member: try node.presentMember(key),
+        isPending: node.base.info.pendingIndexers.contains(key),
+        operations: try check.operations(change, key).map(gate.admit))
+    } catch let refusal as MemberRefusal {
+      throw nodes.error(refusal, options)
     }
-  }
-
-  private func requireQuorum(_ indexers: [Fixed32], _ nodes: KnownNodes) throws {
-    let quorum = Quorum(phase: .after, indexers: indexers, up: indexers.filter { nodes.presence($0) != .silent })
-    guard !quorum.isReached, !isForced else { return }
-    let names = quorum.down.map { nodes.beside(options.text($0)) }.joined(separator: ", ")
-    let (noun, deed) = change == .remove ? ("removal", "removes it") : ("change", "makes it")
-    throw ToolError(
-      .refused,
-      "nothing would become final: after the \(noun) \(quorum.needed) indexers must vote, but these are silent: \(names)",
-      hints: [
-        "start them first, or replace a lost one with `registry-admin rotate`",
-        "--force \(deed) anyway; nothing then becomes final until enough of them are back",
-      ])
   }
 
   // MARK: Telling
@@ -162,7 +90,7 @@ struct Membership {
         "operation": .string(change.rawValue), "appended": .bool(verdict != nil),
         "final": verdict.map { .bool($0.isFinal) } ?? .null, "dryRun": .bool(isDryRun),
       ])
-    } else if plan.changes.isEmpty {
+    } else if plan.operations.isEmpty {
       try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")")
     } else if let verdict {
       try output.line(verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:")

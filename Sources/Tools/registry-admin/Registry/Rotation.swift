@@ -96,10 +96,12 @@ extension RotateCommand {
         .refused, "\(text(new)) is already a writer",
         hint: "`registry-admin remove-writer \(options.text(lost))` removes the other one")
     }
-    if try [node.serverKeyPair?.publicKey, node.status().viewKey].contains(new) {
-      throw ToolError(
-        .refused, "\(options.text(new)) is this node's server key or view key, not the key of a writer",
-        hint: "give the local key that the new node prints")
+    let check = nodes.check(at: node)
+    do {
+      try check.requireWriterKey(new)
+      if !plan.isPlain { try check.requireRoom(for: new, inPlaceOf: lost) }
+    } catch let refusal as MemberRefusal {
+      throw nodes.error(refusal, options)
     }
     // No indexer would remain, and every node would ignore the removal.
     if indexers == [lost] {
@@ -108,8 +110,6 @@ extension RotateCommand {
         hint:
           "run `registry-admin add-writer \(options.text(new))`, and remove the old one once the new one is an indexer")
     }
-    let change: [RegistryOperation] = [.removeWriter(WriterKey(lost)), .addWriter(WriterKey(new))]
-    if !plan.isPlain, let excess = try TooManyIndexers(after: change, in: node) { throw excess }
     if plan.isPlain, node.base.info.pendingIndexers.contains(new) || indexers.contains(new) {
       throw ToolError(
         .refused, "\(text(new)) was once added with a vote, so it cannot take the place of a plain writer",
@@ -121,7 +121,9 @@ extension RotateCommand {
       isUp: { $0 == new && !nodes.isMeasured || plan.evidence.isUp($0) })
     plan.refusal =
       try refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
-      ?? node.lastCopyRefusal(of: lost, nodes, options) ?? (plan.isPlain ? nil : nodes.refusalOfVote(for: new, options))
+      ?? (check.refusalOfLoss(of: lost) ?? (plan.isPlain ? nil : check.refusalOfVote(for: new))).map {
+        nodes.error($0, options)
+      }
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
     let gate = node.gate(except: plan.evidence.isUp(lost) ? nil : lost, directory: try location.resolve().path)

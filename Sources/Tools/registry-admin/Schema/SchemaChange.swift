@@ -59,6 +59,7 @@ struct SchemaChange {
     }
     var plan = Plan(definition: present)
     if !next.meansTheSame(as: present) {
+      try next.requireCallable(after: present)
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
       let operation = try OperationGate(node).admit(.setSchema(parent: present.hash, text: next.text))
       plan = Plan(definition: next, additions: Addition.all(in: next, after: present), isNew: true)

@@ -42,16 +42,9 @@ extension CallFailure {
     default: break
     }
     guard let cause = error.cause else { return .integrity }
-    if passing.contains(cause.code ?? "") { return .temporary }
-    let isRefusal = FailureCode.refusals.contains(cause.code ?? "") || refusals.contains(cause.message)
-    return isRefusal ? .refused : .integrity
+    return FailureCode(cause.code).flatMap { ExitStatus(rawValue: $0.kind.rawValue) }
+      ?? (refusals.contains(cause.message) ? .refused : .integrity)
   }
-
-  /// Codes of failures that may pass, with nothing wrong in the call: for example, the server's disk is full, or its
-  /// commands are too busy.
-  private static let passing: Set = [
-    FailureCode.storeError, FailureCode.notSigned, "BUSY", "STOPPING", "CATCHING_UP", FailureCode.cannotApply,
-  ]
 
   /// The texts of refusals from nodes that send no code: the caller or the node lacks a right.
   private static let refusals: Set = [
@@ -77,7 +70,7 @@ extension CallFailure {
     if code != "ERROR" { text += " (\(code))" }
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
-    if status == .refused, code == "NOT_AUTHORIZED" || message == "Not authorized" {
+    if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
         settings.hasKeptIdentity

@@ -261,7 +261,7 @@ final class CallRunner {
     _ when: String, where isMeant: (StoredWrites.Write) -> Bool = { _ in true }
   ) -> [CallFailure] {
     stored.take(where: isMeant).map { write in
-      let code = window.isRepeatable(write.number) ? FailureCode.notSigned : PendingWrite.undecided
+      let code = window.isRepeatable(write.number) ? FailureCode.notSigned.rawValue : PendingWrite.undecided
       let error = RPCError.requestFailed(.init("stored at \(write.server.place), but not signed \(when)", code: code))
       _ = window.answer(write.number, .failure(error))
       return CallFailure(error)

@@ -75,7 +75,7 @@ struct StoredWrites {
     case .failure(let error):
       let code = error.cause?.code ?? ""
       // The question is asked again, after the end of a connection at the next server.
-      if error.isLostConnection || code == FailureCode.notSigned { return [] }
+      if error.isLostConnection || FailureCode(code) == .notSigned { return [] }
       let writes = take { $0.question == question }
       if case .outcome = question, CallFailure(error).status == .refused {
         return writes.map { ($0.number, .failure(error), true) }

@@ -36,7 +36,7 @@ struct BinaryCoding: MethodCoding {
     hasNamedTypes = schema != nil || request != nil || reply != nil
     known = hasNamedTypes ? nil : RegistryMethod.named(method)
     types = SchemaTypes(schema ?? RegistrySpecification.callSchema)
-    requestForm = try Self.form(known?.request, named: request, types)
+    requestForm = try Self.form(known?.widestRequest, named: request, types)
     self.reply = try Self.form(known?.reply, named: reply, types)
     var fields: [RequestField]?
     if case .type(let name, _) = requestForm { fields = RequestField.all(of: name, types) }
@@ -100,7 +100,11 @@ struct BinaryCoding: MethodCoding {
   }
 
   private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {
-    switch requestForm {
+    var form = requestForm
+    if let known, known.request != known.widestRequest {
+      form = (try? Self.form(known.content(of: json), named: nil, types)) ?? form
+    }
+    switch form {
     case .nothing, .none, .json:
       guard isStrict, let json, json != .null, json != .object(JSONObject()) else { return [] }
       throw FormError("\(kind.method) takes no request, found \(json)")

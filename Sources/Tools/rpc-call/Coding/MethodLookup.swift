@@ -59,9 +59,9 @@ final class MethodLookup {
   /// - Returns: whether the coding has changed. The call has then done nothing.
   func reconsider(after reply: Result<[UInt8], RPCError>) throws -> Bool {
     guard isPresumed, case .failure(let error) = reply else { return false }
-    let code = CallFailure(error).code
-    let isOther = code == FailureCode.otherSchema
-    guard isOfRegistry ? isOther : ["BAD_REQUEST", "DECODING_ERROR", "UNKNOWN_METHOD"].contains(code) else {
+    let code = FailureCode(CallFailure(error).code)
+    let isOther = code == .otherSchema
+    guard isOfRegistry ? isOther : [.badRequest, .undecodable, .unknownMethod].contains(code) else {
       return false
     }
     try describe(isQuiet: !isOther)

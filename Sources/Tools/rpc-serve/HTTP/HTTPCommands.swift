@@ -18,7 +18,7 @@ struct HTTPCommands {
     _ reply: @escaping (HTTPResponse) -> Void
   ) {
     if let text = service.refusal(ofCommand: method, for: caller, isLocal: false) {
-      return reply(Router.refusal(.forbidden, code: FailureCode.notAuthorized, text))
+      return reply(Router.refusal(.forbidden, code: FailureCode.notAuthorized.rawValue, text))
     }
     // It only travels through the thread of the command, back to the event loop.
     nonisolated(unsafe) let reply = reply

@@ -57,7 +57,7 @@ final class NodeService: DaemonService, @unchecked Sendable {
   private func submit(_ call: RPCCall, to handler: any CommandHandler) -> RPCError? {
     if let text = refusal(ofCommand: call.request.method, for: call.peer.publicKey, isLocal: call.comesFromThisMachine)
     {
-      return .requestFailed(RPCError.Cause(text, code: FailureCode.notAuthorized))
+      return .requestFailed(RPCError.Cause(text, code: FailureCode.notAuthorized.rawValue))
     }
     // Only this thread can ask the system.
     if call.isAbandoned { return CommandFailure.abandoned.error }
@@ -70,7 +70,7 @@ final class NodeService: DaemonService, @unchecked Sendable {
   /// Nobody knows what a command changes, so it needs the right to write all names.
   func refusal(ofCommand method: String, for caller: Fixed32, isLocal: Bool) -> String? {
     let text = rights.current.rights.grant(of: caller, isLocal: isLocal).refusal(toWrite: nil)
-    log?.add(caller, method, result: text == nil ? "STARTED" : FailureCode.notAuthorized)
+    log?.add(caller, method, result: text == nil ? "STARTED" : FailureCode.notAuthorized.rawValue)
     log?.flush()
     return text
   }

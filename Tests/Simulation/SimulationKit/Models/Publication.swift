@@ -110,7 +110,7 @@ final class Publication {
   private func hasCopies(_ id: VersionID, _ process: NodeProcess) throws -> Bool {
     let request = Writer.bytes { $0.buffer(id.bytes) }
     let result = process.driver.copies?.answer(
-      HoldReply.method, request, from: Fixed32(), isOfStore: true, at: process.now)
+      .holdVersion, request, from: Fixed32(), isOfStore: true, at: process.now)
     guard let result, let bytes = try reply(result) else { return false }
     let hold = HoldReply(try JSON(parsing: bytes))
     return hold.holders.count >= hold.needed
@@ -121,7 +121,7 @@ final class Publication {
     do { return try result.get() } catch {
       if error.code == WriteRefusal.Code.conditionFailed.rawValue {
         phase = .putting
-      } else if ![HoldReply.notYet, FailureCode.notSigned, "CATCHING_UP"].contains(error.code) {
+      } else if ![.notYet, .notSigned, .catchingUp].contains(FailureCode(error.code)) {
         throw error
       }
       return nil

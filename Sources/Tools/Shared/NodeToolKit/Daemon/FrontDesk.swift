@@ -11,7 +11,7 @@ final class FrontDesk: RPCService, @unchecked Sendable {
   private let isOfStore: Bool
 
   private static let refusal = RPCError.requestFailed(
-    RPCError.Cause("Not authorized: the registry is private", code: FailureCode.notAuthorized))
+    RPCError.Cause("Not authorized: the registry is private", code: FailureCode.notAuthorized.rawValue))
 
   init(before service: any DaemonService, isOfStore: Bool) { (self.service, self.isOfStore) = (service, isOfStore) }
 
@@ -24,13 +24,13 @@ final class FrontDesk: RPCService, @unchecked Sendable {
   }
 
   private func answer(_ call: RPCCall, _ host: NodeHost) -> RPCOutcome? {
-    let method = call.request.method
-    if host.rights.isPrivate, !isOfStore, !call.isRelayed, method != Invitations.method,
+    let method = NodeMethod(rawValue: call.request.method)
+    if host.rights.isPrivate, !isOfStore, !call.isRelayed, method?.isOpenToStrangers != true,
       !host.gate.knows(call.peer.publicKey)
     {
       return .failure(Self.refusal)
     }
-    guard CopyKeeper.answers(method), let copies = host.driver.copies else { return nil }
+    guard let method, method.isAnsweredWithPeers, let copies = host.driver.copies else { return nil }
     let result = copies.answer(
       method, call.request.value, from: call.connectionID, isOfStore: isOfStore, at: TransportLoop.now)
     return switch result {

@@ -6,7 +6,7 @@ package import Registry
 ///
 /// Only the node that appends the operation refuses it. `apply` takes it from any other, as JavaScript nodes do, so a
 /// registry can have more indexers. It can then still lose and replace them.
-package struct TooManyIndexers: Error, CustomStringConvertible {
+package struct TooManyIndexers: Sendable, CustomStringConvertible {
   package static let limit = 11
 
   /// The number of indexers before the change, with those that have not written yet.
@@ -21,12 +21,7 @@ package struct TooManyIndexers: Error, CustomStringConvertible {
 
   /// Nil unless the operations, in this order, raise the number of indexers above the limit.
   package init?(after operations: [RegistryOperation], in node: RegistryNode) throws {
-    var indexers: Set<Fixed32>
-    do {
-      indexers = Set(try node.members().filter { $0.member.isIndexer && !$0.member.isRemoved }.map(\.key))
-    } catch RegistryNodeError.membersUnknown {
-      indexers = Set(node.base.info.indexers.map(\.key) + node.base.info.pendingIndexers)
-    }
+    var indexers = Set(try node.members().filter { $0.member.isIndexer && !$0.member.isRemoved }.map(\.key))
     let before = indexers.count
     for operation in operations {
       if case .addWriter(let writer) = operation, let key = writer.key { indexers.insert(key) }

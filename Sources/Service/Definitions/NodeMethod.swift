@@ -1,0 +1,32 @@
+/// The methods that every node answers, whatever its database. No operation of a description can have such a name.
+package enum NodeMethod: String, CaseIterable, Sendable {
+  case describe, write, outcome, status
+  case nodeStatus = "node-status"
+  case waitSigned = "wait-signed"
+  case addWriter = "add-writer"
+  case addPlainWriter = "add-plain-writer"
+  case removeWriter = "remove-writer"
+  case proveState = "prove-state"
+  /// Its request is `local key(32) ‖ secret`.
+  case useInvitation = "use-invitation"
+  case holdVersion = "hold-version"
+  case lendBlocks = "lend-blocks"
+
+  /// Whether a caller needs no right, also in a private database. An invitation is a right of its own.
+  package var isOpenToStrangers: Bool { self == .useInvitation }
+
+  /// Whether the stage for peers answers it, since it is about the files that that stage keeps.
+  package var isAnsweredWithPeers: Bool { self == .holdVersion || self == .lendBlocks }
+
+  /// Whether a stored description may have an operation of this name, since 0.2.0 did not refuse it.
+  var wasLeftToDescriptions: Bool { [.proveState, .useInvitation, .holdVersion, .lendBlocks].contains(self) }
+}
+
+extension Definition {
+  /// Refuses a new operation that no caller could reach.
+  package func requireCallable(after previous: Definition?) throws(DescriptionError) {
+    for name in programs.map(\.operation) where NodeMethod(rawValue: name) != nil && previous?.method(name) == nil {
+      throw DescriptionError(.invalid, "the operation \(name): the name belongs to the methods that every node has")
+    }
+  }
+}

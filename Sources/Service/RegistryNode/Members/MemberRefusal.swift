@@ -1,0 +1,85 @@
+package import ByteCoding
+import HypercoreCrypto
+import RegistryCalls
+
+/// Why ``MemberCheck`` refuses a change.
+package struct MemberRefusal: Error {
+  package enum Reason: Sendable {
+    case otherKey, notAWriter, alreadyLeaving, votePending, viewDiffers
+    case lastIndexer(MemberCheck.Change)
+    case tooMany(TooManyIndexers)
+    case noMajority(MemberCheck.Change, silent: [Fixed32], needed: Int)
+    case lastCopy(of: String, more: Int)
+  }
+
+  package let reason: Reason
+  /// The writer that the change is about.
+  package let key: Fixed32
+
+  init(_ reason: Reason, _ key: Fixed32) { (self.reason, self.key) = (reason, key) }
+
+  var code: FailureCode {
+    switch reason {
+    case .otherKey: .notAWriterKey
+    case .notAWriter, .alreadyLeaving, .votePending: .notAWriter
+    case .viewDiffers: .viewDiffers
+    case .lastIndexer: .lastIndexer
+    case .tooMany: .tooManyIndexers
+    case .noMajority: .tooFewLeft
+    case .lastCopy: .lastCopy
+    }
+  }
+
+  /// - Parameter name: the text for a key.
+  package func text(_ name: (Fixed32) -> String) -> String {
+    switch reason {
+    case .otherKey: "\(name(key)) is this node's server key or view key, not the key of a writer"
+    case .notAWriter: "\(name(key)) is not a writer"
+    case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
+    case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
+    case .viewDiffers: "\(name(key)) gets no vote: it computes another view than the majority"
+    case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
+    case .tooMany(let excess): "\(excess)"
+    case .noMajority(let change, let silent, let needed):
+      "nothing would become final: after the \(change == .remove ? "removal" : "change") \(needed) indexers must vote, "
+        + "but these are silent: \(silent.map(name).joined(separator: ", "))"
+    case .lastCopy(let version, let more):
+      "\(name(key)) has the last copy of \(version)\(more > 0 ? ", and of \(more) more" : "")"
+    }
+  }
+
+  /// - Parameter force: what the user adds to force the change.
+  package func hints(force: String) -> [String] {
+    switch reason {
+    case .otherKey: ["give the local key that the new node prints"]
+    case .notAWriter: ["`registry-admin status` lists the writers"]
+    case .alreadyLeaving: ["`registry-admin status` shows what it waits for"]
+    case .votePending:
+      ["no operation can prevent that: start the node, and run this command again when it is an indexer"]
+    case .viewDiffers: ["`registry-admin status` on that node names the operation; give it the same programs first"]
+    case .lastIndexer: ["add another one first"]
+    case .tooMany(let excess): [excess.remedy]
+    case .noMajority(let change, _, _):
+      [
+        "start them first, or replace a lost one with `registry-admin rotate`",
+        "\(force) \(change == .remove ? "removes" : "makes") it anyway; nothing then becomes final until enough of them are back",
+      ]
+    case .lastCopy:
+      [
+        "run another member with --drives and enough room, until `hc-drive versions` shows its copy",
+        "\(force) goes on anyway",
+      ]
+    }
+  }
+
+  var textForCallers: String {
+    switch reason {
+    // Callers that get no codes from JavaScript nodes know these two texts.
+    case .notAWriter, .alreadyLeaving: return "Not a writer"
+    case .lastIndexer: return "Cannot remove the last indexer"
+    default:
+      let parts = [text { KeyIdentifier.encode($0) }] + hints(force: "\"force\": true in the request")
+      return "The members stay as they are: " + parts.joined(separator: "; ")
+    }
+  }
+}
