@@ -102,6 +102,7 @@ let package = Package(
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
     // Bytes: pure encodings.
+    library("Bytes/Basics", ["ByteCoding"]),
     library("Bytes/JSON", ["ByteCoding"]),
     library("Bytes/ByteCoding"),
     library("Bytes/CompactEncoding", ["ByteCoding", "JSON"]),
@@ -115,7 +116,8 @@ let package = Package(
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
     library("Logs/Hypercore", ["ByteCoding", "HypercoreCrypto"]),
     library(
-      "Logs/Corestore", ["ByteCoding", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore", systemPackage]),
+      "Logs/Corestore",
+      ["Basics", "Pipelines", "CSQLite", "CStatx", "HypercoreCrypto", "Hypercore", systemPackage]),
     library(
       "Logs/HypercoreArchive",
       ["ByteCoding", "JSON", "Pipelines", "CZstd", "HypercoreCrypto", "Hypercore", "Corestore", systemPackage]),
@@ -150,7 +152,7 @@ let package = Package(
     library(
       "Network/Transport",
       [
-        "ByteCoding", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
+        "Basics", "HypercoreCrypto", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Protomux", "ProtomuxRPC",
         "Replication", nioCore, nioPosix, logging,
       ]),
     library(
@@ -198,7 +200,7 @@ let package = Package(
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
 
     // Tools, and what they share.
-    library("Tools/Shared/ToolKit", ["ByteCoding", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),
+    library("Tools/Shared/ToolKit", ["Basics", "JSON", "CMalloc", "CStatx", "HypercoreCrypto", argumentParser]),
     library("Tools/Shared/RecordStream", ["JSON", "ByteCoding", "HypercoreCrypto", "ToolKit", argumentParser]),
     library(
       "Tools/Shared/StoreToolKit",

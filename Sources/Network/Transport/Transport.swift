@@ -78,6 +78,9 @@ public final class TransportLoop: Sendable {
 
   /// Runs `body` on the thread.
   public func execute(_ body: @escaping @Sendable () -> Void) { group.any().execute(body) }
+
+  /// Ends the process unless this is the thread: state that belongs to it has no locks.
+  package func assertOnThread() { group.any().preconditionInEventLoop() }
 }
 
 func milliseconds() -> UInt64 { NIODeadline.now().uptimeNanoseconds / 1_000_000 }

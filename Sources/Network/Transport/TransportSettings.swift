@@ -37,3 +37,13 @@ public struct TransportSettings: Sendable {
     return time - time % max(1, keepAliveMilliseconds / 5)
   }
 }
+
+extension TransportSettings {
+  /// The usual settings, but without waiting longer for a connection than the user wants to wait.
+  package init(patienceMilliseconds time: UInt64) {
+    self.init()
+    connectTimeoutMilliseconds = min(connectTimeoutMilliseconds, time)
+    handshakeTimeoutMilliseconds = min(handshakeTimeoutMilliseconds, time)
+    punchMilliseconds = time
+  }
+}

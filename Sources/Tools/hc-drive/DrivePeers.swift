@@ -158,7 +158,7 @@ final class DrivePeers {
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {
       // The peers only see that this side asks for nothing more.
-      if let shortage = DiskSpace.shortage(storeDirectory) {
+      if let shortage = Room.shortage(storeDirectory) {
         throw ToolError(
           .localIO, "the disk of \(storeDirectory) is full: \(shortage)", hint: Self.continuation)
       }

@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 import SystemPackage
 
@@ -52,5 +53,10 @@ package struct Room {
       status.st_size == Self.reserveByteCount
     else { return }
     unlink(reserve)
+  }
+
+  /// A line for people if the store in `directory` has so little space that commits will soon fail.
+  package static func shortage(_ directory: String) -> String? {
+    free(directory).flatMap { $0 < 1 << 20 ? "space on the disk: \(sizeText($0)) free" : nil }
   }
 }

@@ -1,3 +1,5 @@
+import Basics
+
 /// Exponential back-off with jitter: the wait before the next attempt doubles after each failure, up to a limit. The
 /// jitter keeps nodes that lost the same peer from all reconnecting at the same moment.
 public struct Backoff: Hashable, Sendable {
@@ -32,4 +34,14 @@ public struct Backoff: Hashable, Sendable {
 
   /// Forgets the failures, after a success.
   public mutating func reset() { failureCount = 0 }
+}
+
+extension Backoff {
+  /// The usual pauses, under `TimeScale`.
+  package static var scaled: Self {
+    let usual = Self()
+    return Self(
+      firstMilliseconds: TimeScale.scaled(usual.firstMilliseconds),
+      limitMilliseconds: TimeScale.scaled(usual.limitMilliseconds))
+  }
 }

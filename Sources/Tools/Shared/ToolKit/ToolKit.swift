@@ -1,4 +1,5 @@
 public import ArgumentParser
+@_exported public import Basics
 
 /// # ToolKit
 ///

@@ -24,19 +24,3 @@ extension ToolError {
     }
   }
 }
-
-extension DHTFailure {
-  /// What to do about it.
-  public var nextStep: String {
-    switch self {
-    case .noDHT: "--dht HOST:PORT chooses one"
-    case .noNodes: "`dht-node ping HOST` asks one of them; do UDP packets get through?"
-    case .notAnnounced: "is the server running, and with the same --dht?"
-    case .noAnswer: "is the server running? It may also admit only other keys"
-    case .unreachable: "both may be behind random NATs; open the server's UDP port, or use TCP with KEY@HOST:PORT"
-    case .refused: "its log may say why"
-    case .otherVersion, .noStream: "a JavaScript server needs hyperdht 6; KEY@HOST:PORT uses TCP instead"
-    case .refusedByNodes: "do they run a version that works with this one?"
-    }
-  }
-}

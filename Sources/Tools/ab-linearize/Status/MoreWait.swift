@@ -1,3 +1,4 @@
+import Corestore
 import StoreToolKit
 
 /// A reason to wait, or a gap in what is known, that the status of the base does not contain.
@@ -9,7 +10,7 @@ struct MoreWait {
 
   /// Reports a lack of disk space for the store in a folder.
   static func disk(_ directory: String) -> [MoreWait] {
-    DiskSpace.shortage(directory).map { [MoreWait(name: "disk-full", text: $0)] } ?? []
+    Room.shortage(directory).map { [MoreWait(name: "disk-full", text: $0)] } ?? []
   }
 
   /// The logs do not show which writers are indexers.

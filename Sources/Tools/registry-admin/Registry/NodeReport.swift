@@ -1,5 +1,6 @@
 import Autobase
 import CompactEncoding
+import Corestore
 import Glibc
 import Hypercore
 import JSON
@@ -41,7 +42,7 @@ struct NodeReport {
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     schema = try KnownSchema(node)
-    let shortage = DiskSpace.shortage(directory).map { NodeWait(.diskFull, $0) }
+    let shortage = Room.shortage(directory).map { NodeWait(.diskFull, $0) }
     let others =
       [shortage, answer.silence(processID: holder)].compactMap(\.self) + NodeStage.waits(directory: directory)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }

@@ -260,7 +260,7 @@ package final class NodeHost: @unchecked Sendable {
 
   package func status() throws -> NodeStatus {
     let now = loop?.now ?? 0
-    var others = DiskSpace.shortage(directory).map { [NodeWait(.diskFull, $0)] } ?? []
+    var others = Room.shortage(directory).map { [NodeWait(.diskFull, $0)] } ?? []
     if stage != nil { others += NodeStage.waits(directory: directory) }
     guard hasPeers else {
       let answer = askPeerStage()

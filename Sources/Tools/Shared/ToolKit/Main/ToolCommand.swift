@@ -9,7 +9,9 @@ extension ToolCommand {
       ProcessArguments.warn()
       var command = try parse(arguments)
       do {
-        try TimeScale.check()
+        if let flaw = TimeScale.flaw {
+          throw ToolError(.usage, flaw, hint: "0.5 halves the long timers, and 2 doubles them")
+        }
         try OutputGuard.checkStandardOutput()
         try command.run()
         try Output.standard().finish()

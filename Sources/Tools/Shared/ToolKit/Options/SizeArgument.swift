@@ -31,19 +31,7 @@ public struct SizeArgument: ExpressibleByArgument, Hashable, Sendable {
 
   public var defaultValueDescription: String { description }
 
-  /// Formats a size for people: `1.5 MiB`.
-  public static func text(_ bytes: UInt64) -> String {
-    let units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"]
-    var value = Double(bytes)
-    var unit = 0
-    while value >= 1024, unit + 1 < units.count {
-      value /= 1024
-      unit += 1
-    }
-    if unit == 0 { return "\(bytes) B" }
-    let tenths = Int((value * 10).rounded())
-    return tenths >= 100 ? "\((tenths + 5) / 10) \(units[unit])" : "\(tenths / 10).\(tenths % 10) \(units[unit])"
-  }
+  public static func text(_ bytes: UInt64) -> String { sizeText(bytes) }
 }
 
 extension SizeArgument: CustomStringConvertible {

@@ -101,18 +101,5 @@ public enum Messages {
     _ = bytes.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) }
   }
 
-  /// Escapes control characters, except line feed and tab, as `\u{..}`, so that untrusted input in a message cannot
-  /// control the terminal.
-  public static func escape(_ text: String) -> String {
-    guard text.unicodeScalars.contains(where: SafeText.isControl) else { return text }
-    var result = ""
-    for scalar in text.unicodeScalars {
-      if SafeText.isControl(scalar) {
-        result += "\\u{" + String(scalar.value, radix: 16) + "}"
-      } else {
-        result.unicodeScalars.append(scalar)
-      }
-    }
-    return result
-  }
+  public static func escape(_ text: String) -> String { SafeText.message(text) }
 }

@@ -1,7 +1,6 @@
 package import Corestore
 import Glibc
 package import HypercoreCrypto
-import ToolKit
 
 /// A socket of a node in the folder of its store, and the key that callers prove there: only the secrets of the store
 /// give it.
@@ -22,7 +21,9 @@ package final class StoreSocket {
     folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     // The folder's path may be too long for a socket address.
     path = "/proc/self/fd/\(folder)/node.\(purpose.rawValue)"
-    guard folder >= 0 else { throw ToolError.system("cannot open \(directory)", errno) }
+    guard folder >= 0 else {
+      throw StoreError.system(path: directory, operation: "open", detail: String(cString: strerror(errno)))
+    }
   }
 
   deinit { if folder >= 0 { close(folder) } }

@@ -2,7 +2,7 @@ import Dispatch
 import Synchronization
 
 /// Runs asynchronous work and blocks the calling thread until it has finished.
-public func waiting<R: Sendable>(for body: @escaping @Sendable () async -> R) -> R {
+package func waiting<R: Sendable>(for body: @escaping @Sendable () async -> R) -> R {
   let box = ResultBox<R>()
   let done = DispatchSemaphore(value: 0)
   Task.detached {

@@ -2,11 +2,11 @@ import ByteCoding
 
 /// Escapes untrusted text, so that it can neither control a terminal nor pose as other output there.
 ///
-/// ``Output`` applies it to standard output and ``Messages`` to standard error. Pipes and files get data unchanged.
-public enum SafeText {
+/// The tools apply it to standard output and to standard error. Pipes and files get data unchanged.
+package enum SafeText {
   /// The text as a terminal may show it, with control characters, bidirectional marks and zero-width characters
   /// escaped. The escapes are those of JSON, so that a line of JSON keeps its value. Tabs and line ends stay.
-  public static func terminal(_ text: String) -> String {
+  package static func terminal(_ text: String) -> String {
     guard text.unicodeScalars.contains(where: { isControl($0) || isInvisible($0) }) else { return text }
     var result = ""
     var scalars = text.unicodeScalars.makeIterator()
@@ -26,10 +26,10 @@ public enum SafeText {
 
   /// The text on one line, for a table cell or a list item, on a terminal or not. A name or value cannot end its line
   /// and fake another one.
-  public static func line(_ text: String) -> String {
+  package static func line(_ text: String) -> String {
     // Fast path: most cells are plain ASCII.
     guard text.utf8.contains(where: { !(32..<127).contains($0) }) else { return text }
-    let text = Messages.escape(text)
+    let text = message(text)
     guard text.utf8.contains(where: { $0 == 9 || $0 == 10 }) else { return text }
     return text.unicodeScalars.reduce(into: "") { line, scalar in
       switch scalar {
@@ -40,13 +40,28 @@ public enum SafeText {
     }
   }
 
+  /// Escapes control characters, except line feed and tab, as `\u{..}`, so that untrusted input in a message cannot
+  /// control the terminal.
+  package static func message(_ text: String) -> String {
+    guard text.unicodeScalars.contains(where: isControl) else { return text }
+    var result = ""
+    for scalar in text.unicodeScalars {
+      if isControl(scalar) {
+        result += "\\u{" + String(scalar.value, radix: 16) + "}"
+      } else {
+        result.unicodeScalars.append(scalar)
+      }
+    }
+    return result
+  }
+
   /// Whether a list shows `name` as `text`, so that users can type what they see.
-  public static func shows(_ name: String, as text: String) -> Bool {
+  package static func shows(_ name: String, as text: String) -> Bool {
     name.isExactly(text) || line(name).isExactly(text) || terminal(line(name)).isExactly(text)
   }
 
   /// C0 except tab and line feed, DEL, C1, and the bidirectional marks.
-  static func isControl(_ scalar: Unicode.Scalar) -> Bool {
+  package static func isControl(_ scalar: Unicode.Scalar) -> Bool {
     switch scalar.value {
     case 9, 10: false
     case 0..<32, 127..<160, 0x61c, 0x200e, 0x200f, 0x202a...0x202e, 0x2066...0x2069: true

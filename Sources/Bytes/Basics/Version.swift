@@ -1,4 +1,4 @@
-public enum Version {
+package enum Version {
   /// Semantic version of all tools; they are released together.
-  public static let current = "0.2.0"
+  package static let current = "0.2.0"
 }

@@ -1,0 +1,26 @@
+import Basics
+import ByteCoding
+package import Hypercore
+
+/// Names each file once, when a server finds that it no longer has its blocks.
+package struct LostFileReport {
+  private var told: Set<String> = []
+
+  package init() {}
+
+  package mutating func newProblems(of log: Hypercore, in store: Corestore) -> [String] {
+    ((try? store.lostFiles(of: log.key)) ?? []).compactMap(\.problem).filter { told.insert($0).inserted }
+  }
+}
+
+extension Corestore.OutsideFile {
+  /// Why the file does not have the blocks that the store needs of it, in one line; nil when it seems to have them.
+  package var problem: String? {
+    switch condition {
+    case .sound: nil
+    case .missing: "\(SafeText.line(path)) cannot be found, so its blocks count as missing"
+    case .changed: "\(SafeText.line(path)) has changed, so its blocks count as missing"
+    case .damaged: "\(SafeText.line(path)) has other bytes than the log"
+    }
+  }
+}
