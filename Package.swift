@@ -71,7 +71,8 @@ let package = Package(
     product("ProtomuxRPC", ["ProtomuxRPC", "Protomux", "HypercoreCrypto"]),
     product("Registry", ["Registry", "JSON"]),
     product("RegistryNode", ["RegistryNode"]),
-    product("RegistryClient", ["RegistryClient", "Registry"]),
+    product("RegistryClient", ["RegistryClient", "Registry", "TypedRecords"]),
+    product("DatabaseNode", ["DatabaseNode"]),
     product("Replication", ["Replication", "Protomux"]),
     product("Transport", ["Transport"]),
     product("StoreNode", ["StoreNode"]),
@@ -188,6 +189,9 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
+    library("Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryNode", logging]),
+    library("Service/TypedRecords", ["RegistryClient"]),
+    library("Service/DatabaseNode", ["NodeServer", "TypedRecords"]),
     library("Service/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
     library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
     .target(
@@ -234,13 +238,7 @@ let package = Package(
     library(
       "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
     library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),
-    library(
-      "Tools/Shared/NodeToolKit",
-      [
-        "ByteCoding", "JSON", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "ProtomuxRPC",
-        "Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "StoreToolKit", "RegistryToolKit",
-        "TransportToolKit", "Pipelines", logging, argumentParser,
-      ]),
+    library("Tools/Shared/NodeToolKit", ["NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
     tool(
       "hc-log",
       [
@@ -262,7 +260,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
-        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles",
+        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeServer",
       ]),
     tool(
       "ab-linearize",
@@ -399,6 +397,7 @@ let package = Package(
         "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
       ]),
+    tests("Service/DatabaseNode"),
     tests("Service/HubProtocol"),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(

@@ -48,6 +48,9 @@ public enum TransportAddress: Hashable, Sendable {
     case .tcp(let host, _): host == "localhost" || LoopbackNetwork.contains(host)
     }
   }
+
+  /// Where a node listens by default: only on this machine, at a port below those that systems assign automatically.
+  package static var standard: Self { .tcp(host: "127.0.0.1", port: 9737) }
 }
 
 extension TransportAddress: CustomStringConvertible {

@@ -3,15 +3,16 @@ package import Definitions
 package import JSON
 import SchemaJSON
 
-/// Runs the programs that carry out operations; hdb-program(5) describes what they are asked.
+/// Carries out the operations that a description leaves to programs; hdb-program(5) describes what they are asked.
 package protocol OperationPrograms: AnyObject {
-  /// Sends a line to a program, and returns the line that it answers.
+  /// The last answer of a program to a request: its changes, or its refusal.
   ///
-  /// - Throws: ``CannotApply`` if it cannot be started, and ``WriteRefusal/failure(_:)`` if it keeps failing on this operation.
-  func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON
-
-  /// Ends a program that is in the middle of an operation which will not be finished.
-  func interrupt(_ program: Definition.Program)
+  /// - Parameter get: gives the record with a key in a collection, or null.
+  /// - Throws: ``CannotApply`` if it cannot be started, ``WriteRefusal/failure(_:)`` if it keeps failing on this operation, and
+  ///   what `get` throws.
+  func answer(
+    _ request: JSON, by program: Definition.Program, of definition: Definition, get: (JSON?, JSON) throws -> JSON
+  ) throws -> JSON
 
   /// Whether the program answers its last operation in the same way again.
   ///
@@ -30,23 +31,51 @@ extension OperationPrograms {
   /// - Throws: ``WriteRefusal``, ``CannotApply``, and errors of the log.
   func changes(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> [Change] {
     let definition = try view.definition()
-    var line: JSON = ["operation": .string(program.operation), "request": try definition.json(request, of: program)]
+    let request = try definition.json(request, of: program)
+    var count = 0
     do {
-      // A program that never stops asking would stop all members.
-      for _ in 0...10_000 {
-        let answer = try exchange(line, with: program)
-        if let text = answer["refuse"]?.string, (1...1_024).contains(text.utf8.count) {
-          throw WriteRefusal(.refused, text)
-        }
-        guard answer["get"] != nil else { return try definition.changes(answer) }
-        let collection = try definition.collection(named: answer["get"])
-        let record = try view.get(collection, collection.key(answer["key"] ?? .null))
-        line = ["record": try record.map { try collection.json($0) } ?? .null]
+      let answer = try answer(request, by: program, of: definition) { name, key in
+        count += 1
+        // A program that never stops asking would stop all members.
+        guard count <= 10_000 else { throw FormError("it has asked for more than 10000 records") }
+        let collection = try definition.collection(named: name)
+        return try view.get(collection, collection.key(key)).map { try collection.json($0) } ?? .null
       }
-      throw FormError("it has asked for more than 10000 records")
-    } catch  where !(error is WriteRefusal) {
-      interrupt(program)
-      throw error is FormError ? WriteRefusal(.badAnswer, because: "\(error)") : error
+      if let text = answer.refusal { throw WriteRefusal(.refused, text) }
+      return try definition.changes(answer)
+    } catch let error as FormError {
+      (self as? any LinePrograms)?.interrupt(program)
+      throw WriteRefusal(.badAnswer, because: "\(error)")
     }
   }
+}
+
+/// Programs that are asked line by line.
+package protocol LinePrograms: OperationPrograms {
+  /// Sends a line to a program, and returns the line that it answers.
+  func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON
+
+  /// Ends a program that is in the middle of an operation which will not be finished.
+  func interrupt(_ program: Definition.Program)
+}
+
+extension LinePrograms {
+  package func answer(
+    _ request: JSON, by program: Definition.Program, of definition: Definition, get: (JSON?, JSON) throws -> JSON
+  ) throws -> JSON {
+    do {
+      var answer = try exchange(["operation": .string(program.operation), "request": request], with: program)
+      while answer.refusal == nil, answer["get"] != nil {
+        answer = try exchange(["record": get(answer["get"], answer["key"] ?? .null)], with: program)
+      }
+      return answer
+    } catch  where !(error is WriteRefusal || error is FormError) {
+      interrupt(program)
+      throw error
+    }
+  }
+}
+
+extension JSON {
+  fileprivate var refusal: String? { self["refuse"]?.string.flatMap { 1...1_024 ~= $0.utf8.count ? $0 : nil } }
 }

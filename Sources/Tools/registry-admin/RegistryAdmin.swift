@@ -15,6 +15,6 @@ struct RegistryAdmin: ToolCommand {
       MakeTokenCommand.self,
       BackupCommand.self,
       RestoreCommand.self,
-      AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self,
+      AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self, StageOptionsCommand.self,
     ])
 }

@@ -52,7 +52,7 @@ enum Bank {
   }
 
   /// The program `bank`, without a process.
-  final class Teller: OperationPrograms {
+  final class Teller: LinePrograms {
     private var request = JSON.null
     private var accounts: [JSON] = []
     var isInstalled = true

@@ -9,7 +9,7 @@ import Testing
   private let other = Blake2b.hash([2])
 
   @Test func namesFollowKeys() {
-    var names = NodeNames()
+    var names = NamesByKey()
     names.add("ben", for: [key])
     let (text, hex) = (KeyIdentifier.encode(key), key.description)
     for (line, expected) in [

@@ -65,5 +65,7 @@ extension RegistryFailure {
     "The node has stored its writes, but a majority of the indexers has not signed them yet",
     .notSigned)
 
-  static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
+  package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
+
+  package static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
 }

@@ -16,6 +16,21 @@ package enum NodeStage: String, CaseIterable, Sendable {
     }
   }
 
+  /// Whether the stage takes an option of `registry-admin run`.
+  package func takes(_ option: String) -> Bool {
+    switch option {
+    case "-s", "--store", "--storage", "--sync", "-q", "--quiet", "--errors", "--color", "--colour", "--json": true
+    case "--ack-interval", "--ack-threshold", "--write-delay": self == .order
+    case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd":
+      self == .peers
+    // The stage for peers lets in those who have a right, and the stage for calls decides what they may do.
+    case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",
+      "--verbose":
+      self != .order
+    default: self == .calls
+    }
+  }
+
   package var absence: String { "the stage \(rawValue), which is not running: `\(command)` starts it" }
 
   /// The file in the store's folder that the stage locks, and in which it keeps its ``StageNote``.

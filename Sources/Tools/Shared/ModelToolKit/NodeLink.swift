@@ -5,8 +5,8 @@ package import HypercoreCrypto
 package import JSON
 import ProtomuxRPC
 package import Registry
-import RegistryNode
-package import RegistryToolKit
+package import RegistryNode
+import RegistryToolKit
 package import Replication
 import Synchronization
 package import ToolKit
@@ -173,7 +173,7 @@ package final class NodeLink {
   package func waits() -> [String] {
     guard let status = try? nodeStatus() else { return [] }
     let texts = ((status["problems"]?.array ?? []) + (status["waiting"]?.array ?? [])).compactMap { $0["text"]?.string }
-    var names = NodeNames()
+    var names = NamesByKey()
     for node in LiveStatus(status).nodes ?? [] { node.name.map { names.add($0, for: [node.key]) } }
     var seen: Set<String> = []
     return texts.filter { seen.insert($0).inserted }.prefix(4).map { "\(place) reports: " + names.beside($0) }

@@ -46,7 +46,7 @@ final class ProgramFile {
 
   func interrupt() { process = nil }
 
-  /// - Throws: as `OperationPrograms.exchange`.
+  /// - Throws: as `OperationPrograms.answer`.
   func exchange(_ line: JSON) throws -> JSON {
     if line["operation"] != nil { lines = [] }
     lines.append(line.utf8() + [10])

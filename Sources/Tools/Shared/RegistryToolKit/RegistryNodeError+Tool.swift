@@ -4,8 +4,8 @@ public import ToolKit
 
 /// # RegistryToolKit
 ///
-/// Shared code of the tools that open a registry's node: exit statuses and hints for its errors, and the names of
-/// nodes.
+/// Shared code of the tools that open a registry's node: exit statuses and hints for its errors, and the programs of
+/// its operations.
 extension RegistryNodeError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {

@@ -10,7 +10,7 @@ import ToolKit
 /// Runs the programs of operations from a folder; see hdb-program(5).
 ///
 /// Only the operator puts files there. A definition comes from any writer, so it can name nothing else on the machine.
-package final class StorePrograms: OperationPrograms {
+package final class StorePrograms: LinePrograms {
   private let folder: String
   private var files: [String: ProgramFile] = [:]
 
@@ -77,13 +77,11 @@ package final class StorePrograms: OperationPrograms {
 extension RegistryNode {
   /// Opens the node of a store, with the programs in the store's folder.
   package static func forTool(
-    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule,
-    cacheByteCount: Int = DatabaseView.standardCacheByteCount
+    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule
   ) throws
     -> RegistryNode
   {
     try RegistryNode(
-      store, bootstrap: bootstrap, founding: founding, programs: StorePrograms(of: store), applier: applier,
-      cacheByteCount: cacheByteCount)
+      store, bootstrap: bootstrap, founding: founding, programs: StorePrograms(of: store), applier: applier)
   }
 }

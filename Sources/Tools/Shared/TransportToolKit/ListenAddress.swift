@@ -6,8 +6,7 @@ public import Transport
 public struct ListenAddress: ExpressibleByArgument, Hashable, Sendable {
   public let address: TransportAddress
 
-  /// The default: only on this machine, at a port below those that systems assign automatically.
-  public static let standard = ListenAddress(.tcp(host: "127.0.0.1", port: 9737))
+  public static let standard = ListenAddress(.standard)
 
   public init(_ address: TransportAddress) { self.address = address }
 

@@ -2,6 +2,7 @@ import ApplyProgram
 import Autobase
 import Corestore
 import Glibc
+import NodeServer
 import NodeToolKit
 import Registry
 import RegistryNode
@@ -35,14 +36,14 @@ struct OrderStage {
     let daemon = try command.once ? nil : Daemon(reporter)
     let store = try command.location.openNode()
     let program = try program()
-    let host = try NodeHost(
-      store, directory: command.location.resolve().path, stage: .order, program: program,
-      settings: command.voting.driverSettings,
-      reporter: reporter)
+    var configuration = try NodeConfiguration.forTool(.order)
+    configuration.application = program
+    command.voting.apply(to: &configuration.driver)
+    let host = try NodeHost(store, directory: command.location.resolve().path, configuration, reporter)
     let base = host.node.base
     guard let daemon else { return try once(base, program) }
     if let program { host.driver.perform = { try Self.perform($0, base, program) } }
-    try daemon.run(StageService(host), keyPair: host.keyPair) { command.readiness.announce() }
+    try daemon.run(host, keyPair: host.keyPair, configuration) { command.readiness.announce() }
   }
 
   private func program() throws -> ProgramApplication? {

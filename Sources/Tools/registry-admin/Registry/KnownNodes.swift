@@ -8,7 +8,7 @@ import ToolKit
 /// the names come from the store, and it is unknown which nodes are up.
 struct KnownNodes {
   let isMeasured: Bool
-  private var names = NodeNames()
+  private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
   private let localKey: Fixed32?
 

@@ -32,7 +32,7 @@ struct Setup {
     let description = try founding.schema.map(DescriptionFile.read)
     let definition = try description.map(Definition.first)
     let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
-    if let invitation { try Joining(invitation: invitation).perform(for: node) }
+    try invitation?.join(node)
     if founding.isPrivate { try node.adopt(node.privacy().turned(private: true)) }
     let standing = try Standing(node)
     let schema = standing.schema
@@ -86,31 +86,27 @@ struct Setup {
       ? "I am a writer without a vote." : "I am not yet an indexer in the autobase. Add my local key as a writer."
   }
 
-  /// Refuses a store that holds something else than the description says. A service names the same file at each start,
-  /// also after another node has changed the schema, so an earlier version is accepted.
+  /// Refuses a store that holds something else than the description says.
   private func compare(_ wanted: Definition, of description: Description, with found: Definition?) throws {
     let file = founding.schema ?? ""
     guard let found else {
       return Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
     }
-    guard wanted.hash != found.hash else { return }
     let elsewhere = "for a new database, name another folder with --store"
-    guard !found.isRegistry, !wanted.isRegistry, found.name == wanted.name else {
+    switch found.fit(of: description, founding: wanted) {
+    case .same: break
+    case .earlier: Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
+    case .otherDatabase:
       let held = found.isRegistry ? "a registry" : "the database \(found.name)"
       throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
+    case .otherSchema:
+      throw ToolError(
+        .refused, "the store holds the database \(found.name) with another schema than that of \(file)",
+        hints: [
+          "to change it, run `registry-admin schema set \(Remedy.word(file))`; to keep it, leave out --schema",
+          elsewhere,
+        ])
     }
-    let next = try? Definition(description, after: found)
-    guard next?.meansTheSame(as: found) != true else { return }
-    if found.version > 1, let present = try? Description(found.description, name: ""),
-      (try? Definition(present, after: wanted)) != nil
-    {
-      return Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
-    }
-    throw ToolError(
-      .refused, "the store holds the database \(found.name) with another schema than that of \(file)",
-      hints: [
-        "to change it, run `registry-admin schema set \(Remedy.word(file))`; to keep it, leave out --schema", elsewhere,
-      ])
   }
 
   /// Which database a node has, and its role there.

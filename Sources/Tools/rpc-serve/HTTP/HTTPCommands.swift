@@ -7,7 +7,7 @@ import Transport
 
 /// Passes the calls of HTTP clients to the commands of `--exec` and `--exec-lines`. Use it only on the event loop.
 struct HTTPCommands {
-  let service: NodeService
+  let service: CommandService
   let loop: TransportLoop
 
   var methods: [String] { service.handlers.keys.sorted().map(\.text) }

@@ -14,24 +14,23 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let router: Router
   private let access: Access
   private let hub: Hub
-  private let calls: NodeCalls
+  private let host: NodeHost
   private let loop: TransportLoop
   private let feeds: HTTPFeeds
   private let painter: GraphPainter
   private let commands: HTTPCommands
   private let readers = Readers()
-  private var waiting: [NodeCalls.LateCall] = []
 
-  init(_ calls: NodeCalls, router: Router, access: Access, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
+  init(_ host: NodeHost, router: Router, access: Access, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
     self.router = router
     self.access = access
     self.hub = hub
     self.commands = commands
-    self.calls = calls
+    self.host = host
     self.loop = loop
-    feeds = HTTPFeeds(calls.host, on: loop)
-    painter = GraphPainter(calls.host, on: loop)
-    feeds.ask = { [unowned self] in ask($0, $1) }
+    feeds = HTTPFeeds(host, on: loop)
+    painter = GraphPainter(host, on: loop)
+    feeds.ask = host.ask
   }
 
   func respond(to exchange: HTTPExchange) { take(router.step(for: exchange.request), exchange) }
@@ -40,7 +39,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
 
   /// Another database may have collections with the names of the hub's paths.
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
-    hub.work(for: head).flatMap { (try? calls.host.node.definition().isRegistry) == false ? nil : $0 }
+    hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
   }
 
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
@@ -57,7 +56,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
       call.isAbandoned = { exchange.checkAbandoned() }
       call.progress = CallProgress()
       if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
-      ask(call) { [self] result in
+      host.ask(call) { [self] result in
         let step = next(result)
         guard case .ask = step else { return take(step, exchange) }
         loop.turns.add { [self] in if !exchange.checkAbandoned() { take(step, exchange) } }
@@ -73,7 +72,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
         loop.execute { [self] in take(response.map { .answer($0) } ?? otherwise, exchange) }
       }
     case .draw: painter.draw { [self] in take(.answer($0), exchange) }
-    case .askPeers(let answer): calls.host.askPeers { [self] in take(.answer(answer($0)), exchange) }
+    case .askPeers(let answer): host.askPeers { [self] in take(.answer(answer($0)), exchange) }
     case .follow(let feed):
       if !feeds.add(feed, exchange) {
         exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients follow the changes"))
@@ -84,21 +83,6 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   /// The key that stands for the token of a request; one without rights if that has lost them just now.
   private func key(of request: HTTPRequest) -> Fixed32 {
     (try? access.caller(of: request, needing: .write))?.keyPair.publicKey ?? Fixed32()
-  }
-
-  /// Makes a call together with all others that arrive at this moment.
-  private func ask(_ call: RegistryService.Call, _ reply: @escaping (Result<[UInt8], RegistryFailure>) -> Void) {
-    if waiting.isEmpty {
-      loop.execute { [self] in
-        let batch = waiting
-        waiting = []
-        calls.answer(batch)
-      }
-    }
-    waiting.append(
-      NodeCalls.LateCall(call: call, reply: reply) { [self] in
-        loop.turns.add { [self] in if !call.isAbandoned() { ask(call, reply) } }
-      })
   }
 
   /// Sends new changes to the clients that follow them. Call it whenever the view may have changed.

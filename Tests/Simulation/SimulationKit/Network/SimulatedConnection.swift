@@ -14,7 +14,9 @@ final class SimulatedConnection: MuxCarrier {
   /// The incarnation of the owner's process that opened the connection.
   let incarnation: Int
   var isOpen = true
-  /// The replication stream; nil until the owner has opened the connection.
+  /// Nil until the owner has opened the connection.
+  var pass: Gate.Pass?
+  /// The replication stream; nil for a stranger.
   var stream: ReplicationStream?
   /// The exchange of cards, in which nodes describe themselves and others.
   var cards: CardPeer?

@@ -21,8 +21,12 @@ final class NodeProcess {
   private(set) lazy var wiring: any Wiring =
     owner.world.datagrams.map { TopicWiring(self, $0, generator) } ?? AddressWiring(self, generator)
   private let generator: SeededGenerator
-  /// The writes that wait for the node's turn.
-  private var held: [(call: RegistryService.Call, answered: (UInt64?) -> Void)] = []
+  private let calls: NodeCalls
+  private let gate: Gate
+  /// When the gate of a private registry next looks at its decisions, as a server's does every second.
+  private var reviewTime: UInt64?
+  /// The calls that have arrived in this step.
+  private var asked: [NodeCalls.LateCall] = []
   private var answers: [() -> Void] = []
 
   init(_ owner: SimulatedNode) throws {
@@ -43,6 +47,16 @@ final class NodeProcess {
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
     generator = SeededGenerator(seed: owner.generator.next())
+    calls = NodeCalls(driver, service, writeMilliseconds: 10_000) { [unowned owner] in owner.milliseconds }
+    if owner.world.isPrivate, owner.index == 0 { try node.adopt(node.privacy().turned(private: true)) }
+    gate = try Gate(driver, owner.world.readers, ownKeys: [])
+    // It dials these, as with `--peer`.
+    gate.vouched = Set(owner.world.nodes[..<owner.index].map(\.publicKey))
+    reviewTime = owner.world.isPrivate ? 0 : nil
+    calls.turn = { [unowned calls] step in
+      step()
+      calls.look()
+    }
     driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
     driver.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
   }
@@ -54,29 +68,20 @@ final class NodeProcess {
 
   // MARK: Calls
 
-  /// Answers a call at the end of the step, after all commits that it waits for.
+  /// Makes a call at the end of the step, together with all others. It may wait, as at a server.
   ///
-  /// - Parameter answered: gets the length of the node's own log, or nil when the call was refused.
-  /// - Returns: whether the node has carried the call out.
-  @discardableResult
-  func call(_ call: RegistryService.Call, answered: @escaping (UInt64?) -> Void) -> Bool {
-    let isDone = (try? service.respond(to: [call])[0].get()) != nil
-    let length = node.base.local?.length ?? 0
-    driver.committed(at: now)
-    answers.append { answered(isDone ? length : nil) }
-    return isDone
-  }
-
-  /// The same for a write that waits for the node's turn, as those of `rpc-serve` do.
-  func write(_ call: RegistryService.Call, answered: @escaping (UInt64?) -> Void) { held.append((call, answered)) }
-
-  private func answerHeld() {
-    guard !held.isEmpty, !driver.holdsWrites(at: now), case let writes = exchange(&held, with: []) else { return }
-    let (results, length) = (service.respond(to: writes.map(\.call)), node.base.local?.length ?? 0)
-    driver.committed(at: now)
-    for (write, result) in zip(writes, results) {
-      answers.append { write.answered(try? result.map { _ in length }.get()) }
-    }
+  /// - Parameters:
+  ///   - done: called at the moment at which the node carries the call out.
+  ///   - answered: gets the length of the node's own log, or nil when the call was refused; after all commits that it waits for.
+  func call(_ call: RegistryService.Call, done: @escaping () -> Void = {}, answered: @escaping (UInt64?) -> Void) {
+    asked.append(
+      calls.late(call) { [unowned self] result in
+        let length = try? result.map { _ in node.base.local?.length ?? 0 }.get()
+        if length != nil { done() }
+        answers.append { answered(length) }
+      } postpone: { [unowned self] in
+        owner.post("is asked again", isRoutine: true) { $0.call(call, done: done, answered: answered) }
+      })
   }
 
   /// Calls `change-model`, and returns the ticket.
@@ -97,7 +102,7 @@ final class NodeProcess {
 
   var now: UInt64 { owner.milliseconds }
   var nextDeadline: UInt64? {
-    [driver.nextDeadline, wiring.nextDeadline, held.isEmpty ? nil : now + 100].compactMap { $0 }.min()
+    [driver.nextDeadline, wiring.nextDeadline, calls.nextDeadline, reviewTime].compactMap { $0 }.min()
   }
 
   /// All deadlines, for the report of a failure.
@@ -109,6 +114,14 @@ final class NodeProcess {
 
   func expire() throws {
     if let time = driver.nextDeadline, time <= now { driver.expire(at: now) }
+    if let time = calls.nextDeadline, time <= now {
+      owner.ringWasWork()
+      calls.expire()
+    }
+    if let time = reviewTime, time <= now {
+      reviewTime = now + 1_000
+      gate.review()
+    }
     wiring.expire()
   }
 
@@ -117,7 +130,8 @@ final class NodeProcess {
     try wiring.deliver()
     replicator.readCompleted()
     driver.received(at: now)
-    answerHeld()
+    calls.look()
+    if !asked.isEmpty { calls.answer(exchange(&asked, with: [])) }
     let answers = answers
     self.answers.removeAll()
     guard !answers.isEmpty else { return }
@@ -132,27 +146,36 @@ final class NodeProcess {
 
   func opened(_ connection: SimulatedConnection) throws {
     connections.append(connection)
-    connection.stream = replicator.attach(
-      connection, role: connection.role, handshakeHash: connection.handshakeHash,
-      remotePublicKey: connection.remote.publicKey, now: now)
+    let pass = gate.open(to: connection.remote.publicKey) { [unowned owner, weak connection] in
+      guard let connection, connection.isOpen else { return }
+      owner.world.network.ended(connection, isSilent: false)
+      owner.lost(connection)
+    }
+    connection.pass = pass
+    if pass.isAdmitted {
+      connection.stream = replicator.attach(
+        connection, role: connection.role, handshakeHash: connection.handshakeHash,
+        remotePublicKey: connection.remote.publicKey, now: now)
+    }
     connection.cards = driver.cards.attach(
       connection, role: connection.role, handshakeHash: connection.handshakeHash,
       remotePublicKey: connection.remote.publicKey)
+    if !pass.isAdmitted { connection.cards?.standing = .stranger }
     for frame in connection.takeEarlyFrames() { try received(frame, on: connection) }
   }
 
   func received(_ frame: [UInt8], on connection: SimulatedConnection) throws {
     guard connection.isOpen else { return }
-    guard let stream = connection.stream else { return connection.keepEarly(frame) }
+    guard connection.pass != nil else { return connection.keepEarly(frame) }
     do {
       try connection.mux.receive(frame)
       while let event = connection.mux.nextEvent() {
         if case .offered(let key) = event {
-          if try !stream.answer(key, now: now) { connection.mux.reject(key) }
+          if try connection.stream?.answer(key, now: now) == false { connection.mux.reject(key) }
         } else if let cards = connection.cards, cards.owns(event) {
           try cards.handle(event, now: now)
         } else {
-          try stream.handle(event, now: now)
+          try connection.stream?.handle(event, now: now)
         }
       }
     } catch {
@@ -163,7 +186,7 @@ final class NodeProcess {
   func closed(_ connection: SimulatedConnection) {
     connections.removeAll { $0 === connection }
     connection.stream?.closed()
-    connection.stream = nil
+    (connection.stream, connection.pass) = (nil, nil)
     connection.cards?.closed(now: now)
     connection.cards = nil
   }

@@ -186,8 +186,8 @@ final class SimulatedNode {
     throw Violation("\(name) is woken \(ringing.count) times in a second: \(process?.deadlines ?? "")")
   }
 
-  /// Takes one ring back: a stream spreads its datagrams over time, so a timer that lets some leave is work.
-  func sentDatagrams() { ringing.count -= 1 }
+  /// Takes one ring back: a timer is work if it lets datagrams leave, which a stream spreads over time, or serves waiting calls.
+  func ringWasWork() { ringing.count -= 1 }
 
   // MARK: From the network
 

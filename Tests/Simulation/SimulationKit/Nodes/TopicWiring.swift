@@ -74,7 +74,7 @@ final class TopicWiring: Wiring {
     }
     let (datagrams, incarnation) = (member.takeDatagrams(), owner.incarnation)
     guard !datagrams.isEmpty else { return }
-    owner.sentDatagrams()
+    owner.ringWasWork()
     network.scheduler.at(owner.disk.time) { [owner, network, settings = member.node.settings] in
       if owner.incarnation == incarnation { network.send(datagrams, of: settings) }
     }

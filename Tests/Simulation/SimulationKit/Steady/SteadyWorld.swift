@@ -139,7 +139,7 @@ package final class SteadyWorld {
   private func call(_ method: String, _ value: [UInt8], at node: SimulatedNode, done: @escaping () -> Void) {
     let start = now
     node.post("is asked to \(method)") { [unowned self] process in
-      process.write(.init(caller: Fixed32(), method: method, value: value)) { [unowned self] length in
+      process.call(.init(caller: Fixed32(), method: method, value: value)) { [unowned self] length in
         guard let length, let key = node.localKey else { return }
         replyTimes.append(now - start)
         open[node.index, default: []].append((start, SigningGoal([Checkout(key: key, length: length)])))

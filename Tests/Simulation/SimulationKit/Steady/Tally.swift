@@ -4,7 +4,7 @@ import JSON
 import Registry
 
 /// A database of counters, and the program that one member has for it.
-final class Tally: OperationPrograms {
+final class Tally: LinePrograms {
   /// What the program adds to each step. Only 0 is right.
   var error: Int64 = 0
   private var name = JSON.null

@@ -56,14 +56,17 @@ final class Caller {
     call.isAbandoned = { attempt.isGivenUp }
     var isAnswered = false
     node.post("is asked for \(name) \(number)") { [self, call] process in
-      let isStored = process.call(call) { [self] length in
+      process.call(call) { [self] in
+        attempt.state = .stored
+        guard attempt.isGivenUp else { return }
+        world.scheduler.after(0) { [name] in
+          throw Violation("\(node.name) stores \(name) \(number), which its caller has given up")
+        }
+      } answered: { [self] length in
         guard length != nil else { return }
         isAnswered = true
-        awaitSignatures(attempt, at: node, CallProgress())
+        awaitSignatures(attempt, at: node)
       }
-      guard isStored else { return }
-      if attempt.isGivenUp { throw Violation("\(node.name) stores \(name) \(number), which its caller has given up") }
-      attempt.state = .stored
     }
     func giveUp() {
       guard !attempt.isGivenUp, attempt.state != .signed else { return }
@@ -75,23 +78,16 @@ final class Caller {
     world.scheduler.after(Self.patience.sign, giveUp)
   }
 
-  private func awaitSignatures(_ attempt: Attempt, at node: SimulatedNode, _ progress: CallProgress) {
+  private func awaitSignatures(_ attempt: Attempt, at node: SimulatedNode) {
     guard !attempt.isGivenUp else { return }
     var call = RegistryService.Call(caller: Fixed32(), method: RegistryMethod.waitSigned, value: [])
-    call.progress = progress
-    let incarnation = node.incarnation
+    (call.progress, call.isAbandoned) = (CallProgress(), { attempt.isGivenUp })
     node.post("is asked whether \(name) is signed", isRoutine: true) { [self, call] process in
       process.call(call) { [self] length in
-        guard !attempt.isGivenUp else { return }
-        guard length == nil else {
-          world.note("\(node.name) says that \(name) is signed")
-          attempt.state = .signed
-          return next()
-        }
-        world.scheduler.after(500_000) { [self] in
-          // The end of the process ends the connection.
-          if node.incarnation == incarnation { awaitSignatures(attempt, at: node, progress) }
-        }
+        guard !attempt.isGivenUp, length != nil else { return }
+        world.note("\(node.name) says that \(name) is signed")
+        attempt.state = .signed
+        next()
       }
     }
   }

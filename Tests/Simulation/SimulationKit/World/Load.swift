@@ -65,7 +65,7 @@ final class Load {
     _ method: String, _ value: [UInt8], _ what: String, at node: SimulatedNode, done: @escaping () -> Void
   ) {
     node.post("is asked for \(what)") { process in
-      process.write(.init(caller: Fixed32(), method: method, value: value)) { [self] length in
+      process.call(.init(caller: Fixed32(), method: method, value: value)) { [self] length in
         guard let length else {
           refusedCount += 1
           return world.note("\(node.name) refuses \(what)")

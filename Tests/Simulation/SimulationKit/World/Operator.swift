@@ -26,12 +26,14 @@ final class Operator {
 
   func remove(_ key: Fixed32) throws {
     removed.insert(key)
+    for node in world.nodes where node.localKey == key { world.letRead(node) }
     try wish(key, isMember: false)
   }
 
   /// Lets a node replace indexers that are lost, or that seem lost to the operator.
   func goOn(without gone: [SimulatedNode], at node: SimulatedNode) throws {
     removed.formUnion(gone.filter(\.isLost).compactMap(\.localKey))
+    for node in gone { world.letRead(node) }
     lostQuorum = (Set(gone.compactMap(\.localKey)), node)
     try replace()
   }

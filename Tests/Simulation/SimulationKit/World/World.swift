@@ -27,6 +27,10 @@ public final class World {
   private(set) var baseKey: Fixed32?
   /// The database of a ``SteadyWorld``; nil for the registry.
   var definition: Definition?
+  /// Every fourth registry whose nodes connect by address is private.
+  var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil }
+  /// The rights that the operator has given at all nodes.
+  let readers = Rights()
   var generator: SeededGenerator
   lazy var load = Load(self, SeededGenerator(seed: generator.next()))
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
@@ -76,6 +80,9 @@ public final class World {
     if baseKey == nil { baseKey = node.process?.node.base.key }
     return node
   }
+
+  /// Lets a node that is not a member read a private registry.
+  func letRead(_ node: SimulatedNode) { readers.add(Grant(.read), for: node.publicKey) }
 
   // MARK: Phases
 
@@ -173,6 +180,13 @@ public final class World {
     note("only \(last.name) is left for a new node")
     for node in living where node !== last { node.stop(isPowerCut: false) }
     let (view, new) = (try base.view(RegistryView.name), try addNode())
+    if isPrivate {
+      try scheduler.run(until: scheduler.now + 20_000_000)
+      guard new.process?.connections.isEmpty == false, new.process?.node.base.info.members == 0 else {
+        throw Violation("\(new.name), a stranger, is not connected or has read the private registry")
+      }
+      letRead(new)
+    }
     try wait(seconds: 180, "\(new.name) has all that \(last.name) has signed") {
       guard let other = new.process?.node.base, case let copy = try other.view(RegistryView.name) else { return false }
       return other.isWhole && copy.key == view.key && copy.signedLength == view.signedLength

@@ -1,0 +1,107 @@
+import ByteCoding
+import HypercoreCrypto
+import JSON
+
+/// Reads a `Decodable` value from the JSON that a node gives.
+struct RecordDecoder: Decoder {
+  let codingPath: [any CodingKey]
+  var userInfo: [CodingUserInfoKey: Any] { [:] }
+  private let json: JSON
+
+  init(_ json: JSON, at path: [any CodingKey] = []) { (self.json, codingPath) = (json, path) }
+
+  private func misfit(_ wanted: String) -> RecordError {
+    RecordError(
+      "expected \(wanted), found \(json.isNull ? "no value" : String(json.text().prefix(100)))", at: codingPath)
+  }
+
+  func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+    guard let object = json.object else { throw misfit("an object") }
+    return KeyedDecodingContainer(Members(object: object, codingPath: codingPath))
+  }
+
+  func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
+    guard let items = json.isNull ? [] : json.array else { throw misfit("an array") }
+    return Items(items: items, codingPath: codingPath)
+  }
+
+  func singleValueContainer() -> any SingleValueDecodingContainer { self }
+
+  private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
+    let object: JSONObject
+    let codingPath: [any CodingKey]
+    var allKeys: [Key] { object.keys.compactMap { Key(stringValue: $0) } }
+
+    private func member(_ key: any CodingKey) throws -> RecordDecoder {
+      if let json = object[key.stringValue] { return RecordDecoder(json, at: codingPath + [key]) }
+      throw RecordError(
+        "there is no such field; there are: \(object.keys.joined(separator: ", "))", at: codingPath + [key])
+    }
+
+    func contains(_ key: Key) -> Bool { object[key.stringValue] != nil }
+    func decodeNil(forKey key: Key) throws -> Bool { try member(key).decodeNil() }
+    func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value { try member(key).decode(type) }
+    func nestedContainer<Inner: CodingKey>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) throws -> KeyedDecodingContainer<Inner> {
+      try member(key).container(keyedBy: type)
+    }
+    func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
+      try member(key).unkeyedContainer()
+    }
+    func superDecoder() throws -> any Decoder { try member(PathKey(stringValue: "super")) }
+    func superDecoder(forKey key: Key) throws -> any Decoder { try member(key) }
+  }
+
+  private struct Items: UnkeyedDecodingContainer {
+    let items: [JSON]
+    let codingPath: [any CodingKey]
+    var currentIndex = 0
+    var count: Int? { items.count }
+    var isAtEnd: Bool { currentIndex == items.count }
+
+    private mutating func next() throws -> RecordDecoder {
+      guard !isAtEnd else { throw RecordError("expected more than \(items.count) items", at: codingPath) }
+      defer { currentIndex += 1 }
+      return RecordDecoder(items[currentIndex], at: codingPath + [PathKey(intValue: currentIndex)])
+    }
+
+    mutating func decodeNil() throws -> Bool { try !isAtEnd && items[currentIndex].isNull && next().decodeNil() }
+    mutating func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try next().decode(type) }
+    mutating func nestedContainer<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+      try next().container(keyedBy: type)
+    }
+    mutating func nestedUnkeyedContainer() throws -> any UnkeyedDecodingContainer { try next().unkeyedContainer() }
+    mutating func superDecoder() throws -> any Decoder { try next() }
+  }
+}
+
+extension RecordDecoder: SingleValueDecodingContainer {
+  func decodeNil() -> Bool { json.isNull }
+
+  func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+    let found: Any?
+    if type == String.self {
+      found = json.isNull ? "" : json.string
+    } else if type == Bool.self {
+      found = json.bool
+    } else if type == Double.self {
+      found = json.double
+    } else if type == Float.self {
+      found = json.double.map { Float($0) }
+    } else if type == [UInt8].self, let text = json.string {
+      found = Hex.decode(text) ?? (try? KeyIdentifier.decode(text))?.bytes
+    } else if let integer = type as? any FixedWidthInteger.Type {
+      // Big integers come as text.
+      found = (json.integer.map { "\($0)" } ?? json.exactNumber ?? json.string).flatMap { integer.init(decimal: $0) }
+    } else {
+      return try Value(from: self)
+    }
+    guard let value = found as? Value else { throw misfit("\(type)") }
+    return value
+  }
+}
+
+extension FixedWidthInteger {
+  fileprivate init?(decimal text: String) { self.init(text, radix: 10) }
+}

@@ -1,0 +1,89 @@
+package import HypercoreCrypto
+import JSON
+package import NodeServer
+package import RegistryNode
+import RegistryToolKit
+package import ToolKit
+package import Transport
+package import TransportToolKit
+
+/// # NodeToolKit
+///
+/// Makes a `NodeServer` a process, with options, signals, messages and an exit status: for `rpc-serve`,
+/// `hc-log replicate --base` and `ab-linearize follow`.
+package struct Daemon {
+  /// Where peers are looked for, and the UDP port that the user has named.
+  package var dht: (nodes: DHTNodes, port: UInt16?) = (.none, nil)
+  package var sideServer: ((TransportLoop) throws -> NodeServer.SideServer)?
+
+  private let reporter: Reporter
+  private let termination: Int32
+  private let statusRequests: Int32
+
+  /// Begins to catch signals. Do this before the store is opened.
+  package init(_ reporter: Reporter) throws {
+    self.reporter = reporter
+    termination = try Signals.catchTermination()
+    Signals.outliveTerminal()
+    statusRequests = try StatusSignal.catchRequests()
+  }
+
+  /// Refuses addresses and peers that need a DHT when there is none.
+  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: DHTNodes) throws {
+    guard !nodes.isChosen else { return }
+    if listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
+    if let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
+  }
+
+  /// Serves until a signal asks the process to end.
+  package func run(
+    _ host: NodeHost?, extra: (any ExtraMethods)? = nil, keyPair: KeyPair, _ configuration: NodeConfiguration,
+    ready: () -> Void
+  ) throws {
+    if configuration.driver.sharesDrives { Heap.reusesLargeBuffers() }
+    let loop = try TransportLoop.forTool()
+    if dht.nodes.isChosen { try loop.serve(in: dht.nodes, port: dht.port) }
+    var configuration = configuration
+    configuration.dht = dht.nodes.argument
+    let server = try NodeServer(host, extra: extra, keyPair: keyPair, configuration, reporter, on: loop) {
+      try sideServer?(loop)
+    }
+    LogTime.begin()
+    let unfinished = server.serve(until: termination, statusRequests: statusRequests) {
+      ready()
+      Messages.goOnUnread()
+    }
+    guard unfinished > 0 else { return }
+    throw ToolError(
+      .temporary,
+      "\(counted(unfinished, "call was", "calls were")) not finished within \(configuration.drainMilliseconds) ms",
+      hint: "--timeout gives them more time")
+  }
+}
+
+extension NodeConfiguration {
+  /// With the user's settings, and the programs in the store's folder.
+  package static func forTool(_ stage: NodeStage?) throws(ToolError) -> Self {
+    var configuration = Self(stage: stage)
+    configuration.cacheByteCount = try Settings.cacheByteCount()
+    configuration.programs = { StorePrograms(of: $0) }
+    return configuration
+  }
+}
+
+extension Reporter {
+  /// Writes to standard error.
+  package convenience init(isVerbose: Bool, isJSON: Bool) {
+    self.init(isVerbose: isVerbose, isJSON: isJSON) { message in
+      switch message {
+      case .bare(let text): Messages.line(text)
+      case .note(let text): Messages.note(text)
+      case .error(let text): Messages.error(text)
+      case .hint(let text): Messages.hint(text)
+      case .json(var object):
+        object["time"] = .string(LogTime.now())
+        Messages.line(JSON.object(object).text())
+      }
+    }
+  }
+}

@@ -1,0 +1,99 @@
+import Glibc
+import HypercoreCrypto
+import RegistryCalls
+import RegistryNode
+import ToolKit
+
+/// The file of `--rights`, or that of `--http-tokens`, which has no keys.
+struct RightsFile: RightsSource {
+  private struct Reading {
+    var lines: [RightsLine] = []
+    /// The words of the lines with a mistake.
+    var doubtful: Set<String> = []
+    var problem: ToolError?
+  }
+
+  private let path: String
+  private let hasKeys: Bool
+  private var stamp: [Int]?
+  private var hangUpCount = Signals.hangUpCount
+  private(set) var lines: [RightsLine] = []
+
+  init(_ path: String, hasKeys: Bool) throws(ToolError) {
+    (self.path, self.hasKeys, stamp) = (path, hasKeys, Self.stamp(path))
+    let reading = try read()
+    if let problem = reading.problem { throw problem }
+    lines = reading.lines
+  }
+
+  /// Follows the file. One that has gone changes nothing. One with a mistake gives no new right, but still takes some away.
+  mutating func follow() -> Bool {
+    let isForced = exchange(&hangUpCount, with: Signals.hangUpCount) != hangUpCount
+    guard let new = Self.stamp(path), exchange(&stamp, with: new) != new || isForced else { return false }
+    let problem: ToolError
+    do {
+      let reading = try read()
+      guard let fault = reading.problem else {
+        lines = reading.lines
+        return true
+      }
+      lines.removeAll { line in
+        !reading.lines.contains { $0.holder == line.holder && $0.grant.gives(line.grant) }
+          && !reading.doubtful.contains(where: line.holder.isNamed)
+      }
+      problem = fault
+    } catch { problem = error }
+    Messages.warning("\(problem.message); of the earlier \(hasKeys ? "rights" : "tokens"), \(lines.count) stay valid")
+    return true
+  }
+
+  private static func stamp(_ path: String) -> [Int]? {
+    var status = stat()
+    return stat(path, &status) == 0 ? [status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size] : nil
+  }
+
+  private func read() throws(ToolError) -> Reading {
+    var status = stat()
+    guard stat(path, &status) == 0 else { throw .system("cannot open \(path)", errno) }
+    guard status.st_mode & S_IFMT == S_IFREG else { throw ToolError(.usage, "\(path) is not a file") }
+    guard access(path, R_OK) == 0 else {
+      throw .system("cannot open \(path)", errno, hint: "give it to the server's user: chown \(geteuid()) \(path)")
+    }
+    var reader = try RecordReader(path: path, framing: .text)
+    var reading = Reading()
+    let text = String(decoding: try reader.next() ?? [], as: UTF8.self)
+    let hint =
+      "a line is: write \(hasKeys ? "KEY-OR-" : "")TOKEN who uses it; `registry-admin make-token FILE NAME` adds "
+      + (hasKeys ? "a token, and `rpc-call --make-identity FILE` makes a key" : "one")
+    for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+      do { if let line = try RightsLine(line, hasKeys: hasKeys) { reading.lines.append(line) } } catch {
+        reading.doubtful.formUnion(line.split(whereSeparator: \.isWhitespace).map(String.init))
+        reading.problem = reading.problem ?? ToolError(.usage, "\(path):\(index + 1): \(error)", hint: hint)
+      }
+    }
+    if !hasKeys, reading.lines.isEmpty, reading.problem == nil {
+      reading.problem = ToolError(.usage, "\(path): there is no token", hint: hint)
+    }
+    // Every user who can read a token can use it.
+    if status.st_mode & 0o077 != 0, !hasKeys || reading.lines.contains(where: \.grant.isOfToken) {
+      reading.problem = ToolError(
+        .refused, "other users can read or change the tokens in \(path)",
+        hint: "chmod 600 \(path), and replace the tokens if another user may have read them")
+    } else if status.st_mode & 0o022 != 0 {
+      reading.problem = ToolError(.refused, "other users can change the rights in \(path)", hint: "chmod go-w \(path)")
+    }
+    return reading
+  }
+}
+
+extension Grant {
+  fileprivate func gives(_ other: Grant) -> Bool {
+    right.includes(other.right) && (prefixes == nil || other.prefixes == [] || prefixes == other.prefixes)
+  }
+}
+
+extension RightsLine.Holder {
+  fileprivate func isNamed(by word: String) -> Bool {
+    self == .token(word) || self == (try? KeyIdentifier.decode(word)).map { .key($0) }
+  }
+}

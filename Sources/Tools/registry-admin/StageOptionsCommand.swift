@@ -1,0 +1,38 @@
+import ArgumentParser
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct StageOptionsCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stage-options", abstract: "Print those options of run that a stage takes, quoted for a shell.")
+
+  @Argument(help: "peers, order or calls; init; or check, for `rpc-serve --check`.")
+  var stage: String
+
+  @Argument(parsing: .postTerminator, help: "The options of run.")
+  var words: [String] = []
+
+  private static let ofInit: Set = [
+    "-b", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex",
+  ]
+
+  func run() throws {
+    guard NodeStage(rawValue: stage) != nil || stage == "init" || stage == "check" else {
+      throw ValidationError("no stage is called \(stage)")
+    }
+    // A value goes where its option goes. A word without one is left to the check.
+    var isTaken = stage == "check"
+    let taken = words.filter { word in
+      if word.hasPrefix("-"), word != "-" { isTaken = takes(String(word.prefix { $0 != "=" })) }
+      return isTaken
+    }
+    try Output.standard().line(taken.map(Remedy.word).joined(separator: " "))
+  }
+
+  private func takes(_ option: String) -> Bool {
+    if Self.ofInit.contains(option) { return stage == "init" }
+    return NodeStage(rawValue: stage)?.takes(option)
+      ?? (stage == "check" || NodeStage.allCases.allSatisfy { $0.takes(option) })
+  }
+}

@@ -1,0 +1,153 @@
+import ByteCoding
+import DatabaseNode
+import HypercoreCrypto
+import JSON
+import ProtomuxRPC
+import RegistryClient
+import TestSupport
+import Testing
+import Transport
+
+@Suite struct DatabaseNodeTests {
+  struct Part: Codable, Equatable {
+    var size: Double
+    var label: String
+  }
+
+  struct Item: Codable, Equatable {
+    var id: UInt
+    var owner: String
+    var note = ""
+    var count = 0
+    var data: [UInt8]?
+    var tags: [String] = []
+    var parts: [Part] = []
+    var big: UInt64 = 0
+  }
+
+  struct Move: Codable { var id: UInt, by: Int }
+
+  static func schema(_ namespace: String = "shop", more: String = "") -> String {
+    """
+    {"namespace": "\(namespace)",
+     "types": [
+      {"name": "part", "fields": [{"name": "size", "type": "float64"}, {"name": "label", "type": "string"}]},
+      {"name": "item", "fields": [
+        {"name": "id", "type": "uint", "required": true}, {"name": "owner", "type": "string", "required": true},
+        {"name": "note", "type": "string"}, {"name": "count", "type": "int"}, {"name": "data", "type": "buffer"},
+        {"name": "tags", "type": "string", "array": true}, {"name": "parts", "type": "@\(namespace)/part", "array": true},
+        {"name": "big", "type": "biguint64", "required": true}\(more)]},
+      {"name": "move", "fields": [
+        {"name": "id", "type": "uint", "required": true}, {"name": "by", "type": "int", "required": true}]}],
+     "collections": [{"name": "item", "schema": "@\(namespace)/item", "key": ["id"]}],
+     "indexes": [{"name": "by-owner", "collection": "@\(namespace)/item", "key": ["owner"]}],
+     "operations": [{"name": "move", "requestType": "@\(namespace)/move", "program": {"name": "move", "version": 1}}]}
+    """
+  }
+
+  let folder = TemporaryDirectory()
+  var configuration: DatabaseNode.Configuration
+
+  init() {
+    configuration = DatabaseNode.Configuration(directory: folder.path + "/store", schema: Self.schema())
+    configuration.operations["move@1"] = OperationHandler { (move: Move, records) in
+      guard var item = try records.get(["id": move.id], in: "item", as: Item.self) else { throw CancellationError() }
+      item.count += move.by
+      guard item.count >= 0 else { throw OperationRefusal("too few") }
+      return [.put(item, in: "item")]
+    }
+  }
+
+  private func code(_ body: () async throws -> Void) async -> String? {
+    await #expect(throws: RPCError.self) { try await body() }?.cause?.code
+  }
+
+  @Test func recordsComeBackAfterARestart() async throws {
+    let full = Item(
+      id: 2, owner: "é", note: "n", count: -3, data: [0, 255], tags: ["", "b"], parts: [Part(size: 0.5, label: "")],
+      big: .max)
+    var node = try await DatabaseNode.start(configuration)
+    let before = try await node.collection("item", of: Item.self)
+    try await before.put(Item(id: 1, owner: ""))
+    try await before.put(full, wait: .signed)
+    await node.stop()
+    #expect(await code { _ = try await before.get(["id": 1]) } == "STOPPING")
+
+    node = try await DatabaseNode.start(configuration)
+    let items = try await node.collection("item", of: Item.self)
+    #expect(try await items.get(["id": 1]) == Item(id: 1, owner: ""))
+    #expect(try await items.get(["id": 2]) == full)
+    try await items.delete(["id": 2])
+    #expect(try await items.get(["id": 2]) == nil)
+    await node.stop()
+  }
+
+  @Test mutating func aClientListsPagesAndWritesWithConditions() async throws {
+    let writer = KeyPair.random()
+    (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
+    let node = try await DatabaseNode.start(configuration)
+    let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)
+    let items = try await client.collection("item", of: Item.self)
+    let all = (0..<250).map { Item(id: $0, owner: $0 % 2 == 0 ? "ann" : "bob") }
+    try await client.write(all.map { .put($0, in: "item") }, wait: .signed)
+    #expect(try await items.list().reduce(into: []) { $0.append($1) } == all)
+    let anns = items.list(index: "by-owner", eq: ["owner": "ann"], reverse: true)
+    #expect(try await anns.reduce(into: []) { $0.append($1) } == all.filter { $0.owner == "ann" }.reversed())
+    #expect(try await items.list(gt: ["id": 3], lte: ["id": 5]).reduce(into: []) { $0.append($1.id) } == [4, 5])
+
+    #expect(await code { try await items.put(all[0], if: .absent) } == "CONDITION_FAILED")
+    try await items.put(Item(id: 0, owner: "eve"), if: .unchanged(all[0]), wait: .signed)
+    #expect(await code { try await items.delete(["id": 0], if: .unchanged(all[0])) } == "CONDITION_FAILED")
+
+    let stranger = try await RegistryClient.connect(to: node.addresses[0])
+    #expect(await code { try await stranger.collection("item", of: Item.self).put(all[0]) } == "NOT_AUTHORIZED")
+    await node.stop()
+  }
+
+  @Test func aTypeThatDoesNotFitNamesTheField() async throws {
+    struct Misspelt: Codable { var id: UInt, onwer: String }
+    struct Narrow: Codable { var id: UInt, count: UInt8 }
+    let node = try await DatabaseNode.start(configuration)
+    try await node.collection("item", of: Item.self).put(Item(id: 1, owner: "ann", count: 300))
+    let (misspelt, narrow) = (
+      try await node.collection("item", of: Misspelt.self), try await node.collection("item", of: Narrow.self)
+    )
+    #expect(await #expect(throws: RecordError.self) { try await misspelt.get(["id": 1]) }?.field == "onwer")
+    #expect(await #expect(throws: RecordError.self) { try await narrow.get(["id": 1]) }?.field == "count")
+    let refusal = await #expect(throws: RPCError.self) { try await misspelt.put(Misspelt(id: 2, onwer: "")) }
+    #expect(refusal?.cause?.message.hasPrefix("there is no member onwer") == true)
+    await #expect(throws: RecordError.self) { try await node.collection("items", of: Item.self) }
+    await node.stop()
+  }
+
+  @Test func aClosureCarriesOutAnOperation() async throws {
+    let node = try await DatabaseNode.start(configuration)
+    let items = try await node.collection("item", of: Item.self)
+    try await items.put(Item(id: 1, owner: "ann"))
+    try await withThrowingTaskGroup(of: JSON.self) { group in
+      for _ in 0..<20 { group.addTask { try await node.perform("move", Move(id: 1, by: 2), wait: .signed) } }
+      try await group.waitForAll()
+    }
+    for (move, end) in [(Move(id: 1, by: -41), "too few"), (Move(id: 2, by: 1), "CancellationError()")] {
+      let refusal = await #expect(throws: RPCError.self) { try await node.perform("move", move) }
+      #expect(refusal?.cause?.code == "REFUSED" && refusal?.cause?.message.hasSuffix(end) == true)
+    }
+    #expect(try await items.get(["id": 1])?.count == 40)
+    await node.stop()
+  }
+
+  @Test mutating func aStoreKeepsItsSchemaAndItsPrivacy() async throws {
+    (configuration.listen, configuration.isPrivate) = ([.tcp(host: "127.0.0.1", port: 0)], true)
+    try await DatabaseNode.start(configuration).stop()
+    configuration.isPrivate = false
+    for schema in [Self.schema("other"), Self.schema(more: #", {"name": "new", "type": "uint"}"#)] {
+      var other = configuration
+      other.schema = schema
+      await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
+    }
+    let node = try await DatabaseNode.start(configuration)
+    let stranger = try await RegistryClient.connect(to: node.addresses[0])
+    #expect(await code { try await stranger.call("describe") } == "NOT_AUTHORIZED")
+    await node.stop()
+  }
+}
