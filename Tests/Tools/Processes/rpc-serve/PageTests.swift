@@ -2,7 +2,7 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The page in a real browser, where one is installed. `apt-get install chromium-headless-shell` installs one.
+/// The page in a real browser, where one is installed. On Debian, `scripts/setup` installs one.
 @Suite(.timeLimit(.minutes(5))) struct PageTests {
   private static let browser = ["chromium-headless-shell", "chromium", "google-chrome"].first { name in
     (try? Command("which", [name]).run().status) == 0
