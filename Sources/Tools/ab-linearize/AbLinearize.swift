@@ -7,8 +7,10 @@ struct AbLinearize: ToolCommand {
     commandName: "ab-linearize",
     abstract: "Merge logs into one order.",
     version: Version.current,
-    subcommands: [
-      OrderCommand.self, CausalCommand.self, ReadCommand.self, ViewCommand.self, AppendCommand.self, ClockCommand.self,
-      FollowCommand.self, ExplainCommand.self, GraphCommand.self, StatusCommand.self,
+    subcommands: [OrderCommand.self, StatusCommand.self, ExplainCommand.self, GraphCommand.self, FollowCommand.self],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Classic Autobase",
+        subcommands: [AppendCommand.self, ViewCommand.self, ReadCommand.self, CausalCommand.self, ClockCommand.self])
     ])
 }

@@ -8,10 +8,18 @@ struct HcDrive: ToolCommand {
     commandName: "hc-drive",
     abstract: "Signed folders of files.",
     version: Version.current,
-    subcommands: [
-      CreateCommand.self, ImportCommand.self, PutCommand.self, LinkCommand.self, RemoveCommand.self, ListCommand.self,
-      CatCommand.self, GetCommand.self, InfoCommand.self, DiffCommand.self, VerifyCommand.self, FreeCommand.self,
-      ServeCommand.self, PublishCommand.self, PinCommand.self, VersionsCommand.self, TagCommand.self,
-      DeleteCommand.self,
+    subcommands: [PublishCommand.self, GetCommand.self, ListCommand.self, VersionsCommand.self, TagCommand.self],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "More",
+        subcommands: [
+          CatCommand.self, InfoCommand.self, DiffCommand.self, VerifyCommand.self, PinCommand.self, DeleteCommand.self,
+        ]),
+      CommandGroup(
+        name: "Own drive",
+        subcommands: [
+          CreateCommand.self, ImportCommand.self, PutCommand.self, LinkCommand.self, RemoveCommand.self,
+          FreeCommand.self, ServeCommand.self,
+        ]),
     ])
 }

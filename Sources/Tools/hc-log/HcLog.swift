@@ -8,9 +8,13 @@ struct HcLog: ToolCommand {
     commandName: "hc-log",
     abstract: "Signed append-only logs.",
     version: Version.current,
-    subcommands: [
-      CreateCommand.self, AppendCommand.self, CatCommand.self, ListCommand.self, InfoCommand.self, VerifyCommand.self,
-      ProofCommand.self, TruncateCommand.self, ClearCommand.self, ReplicateCommand.self, ExportCommand.self,
-      ImportCommand.self, StreamCommand.self, ConfirmCommand.self,
+    subcommands: [CreateCommand.self, AppendCommand.self, CatCommand.self, ListCommand.self, ReplicateCommand.self],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "More",
+        subcommands: [
+          InfoCommand.self, VerifyCommand.self, ProofCommand.self, ExportCommand.self, ImportCommand.self,
+          StreamCommand.self, TruncateCommand.self, ClearCommand.self, ConfirmCommand.self,
+        ])
     ])
 }

@@ -8,8 +8,13 @@ struct HdbView: ToolCommand {
     commandName: "hdb-view",
     abstract: "Read the database of ordered logs.",
     version: Version.current,
-    subcommands: [
-      ApplyCommand.self, GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, HistoryCommand.self,
-      DiffCommand.self, WatchCommand.self, SchemaCommand.self, InfoCommand.self, NodesCommand.self,
+    subcommands: [GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, WatchCommand.self],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "More",
+        subcommands: [
+          HistoryCommand.self, DiffCommand.self, InfoCommand.self, NodesCommand.self, SchemaCommand.self,
+          ApplyCommand.self,
+        ])
     ])
 }

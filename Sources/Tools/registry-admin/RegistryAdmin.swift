@@ -8,13 +8,19 @@ struct RegistryAdmin: ToolCommand {
     commandName: "registry-admin",
     abstract: "Set up, run and examine a node of the registry, or of your own database.",
     version: Version.current,
-    subcommands: [
-      InitCommand.self, RunCommand.self, StatusCommand.self, InviteCommand.self, AddWriterCommand.self,
-      RemoveWriterCommand.self,
-      RotateCommand.self, RecoverQuorumCommand.self, ConfirmCommand.self, RecomputeCommand.self, PrivacyCommand.self,
-      MakeTokenCommand.self,
-      BackupCommand.self,
-      RestoreCommand.self,
-      AdoptCommand.self, SchemaCommand.self, DoctorCommand.self, ConfigCommand.self, StageOptionsCommand.self,
+    subcommands: [RunCommand.self, StatusCommand.self, InviteCommand.self, BackupCommand.self, DoctorCommand.self],
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Setup",
+        subcommands: [
+          InitCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self, ConfigCommand.self,
+          StageOptionsCommand.self,
+        ]),
+      CommandGroup(
+        name: "Membership",
+        subcommands: [AddWriterCommand.self, RemoveWriterCommand.self, RotateCommand.self, ConfirmCommand.self]),
+      CommandGroup(
+        name: "Recovery",
+        subcommands: [RestoreCommand.self, AdoptCommand.self, RecoverQuorumCommand.self, RecomputeCommand.self]),
     ])
 }

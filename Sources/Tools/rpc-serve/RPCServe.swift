@@ -19,6 +19,7 @@ struct RPCServe: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "rpc-serve",
     abstract: "Serve a registry, or commands, over encrypted connections.",
+    discussion: "Most nodes need only --listen, --http, --drives and --rights.",
     version: Version.current)
 
   @OptionGroup var location: StoreLocation

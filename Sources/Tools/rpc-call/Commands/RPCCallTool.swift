@@ -20,6 +20,10 @@ struct RPCCallTool: ToolCommand {
       rpc-call --server <server> ... --ping
       rpc-call --make-identity <file>
       """,
+    discussion: """
+      Common methods: put-entry, get-entry, list-entries, delete-entry, status.
+      In a database of your own, the name of a collection takes the place of entry.
+      """,
     version: Version.current)
 
   @Option(
