@@ -13,8 +13,13 @@ package final class RecordCollection: Sendable {
     /// The name, with dots for a field inside others.
     package let path: String
     package let type: String
+    private let names: [String]
 
-    package func value(in record: Value) -> Value { path.split(separator: ".").reduce(record) { $0[String($1)] } }
+    init(path: String, type: String) {
+      (self.path, self.type, names) = (path, type, path.split(separator: ".").map(String.init))
+    }
+
+    package func value(in record: Value) -> Value { names.reduce(record) { $0[$1] } }
   }
 
   package struct Index: Sendable {

@@ -25,7 +25,10 @@ extension SchemaCommand {
       let store = try location.openNode(isReadOnly: true)
       let (newest, signed) = try store.read {
         let node = try RegistryNode(store)
-        return (try node.ownDefinition(refusal: "a registry keeps no description"), try node.definition())
+        return (
+          try node.ownDefinition(refusal: "the schema of a registry is built in, and cannot be edited"),
+          try node.definition()
+        )
       }
       let output = Output.standard()
       try output.line(DescriptionFile.text(newest.description))

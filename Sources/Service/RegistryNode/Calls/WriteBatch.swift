@@ -109,7 +109,7 @@ package struct WriteBatch {
       try applyOperations(on: changes)
       try rule.check(changes, in: node.records)
     }
-    if let write { waiting.append(write) } else { try appendEach(changes) }
+    waiting.append(try write ?? gate.admit(.change(first)))
     if mayBeRefused { issueTicket() }
   }
 

@@ -23,6 +23,9 @@ struct Reading {
     else { return }
     throw ToolError(
       .temporary, "the index \(entry.name) is new, and does not have all older records at length \(length)",
-      hint: "a running node adds them; `hdb-view scan \(collection.name)` reads all records")
+      hints: [
+        "`hdb-view scan \(collection.name)` reads all records",
+        "`registry-admin schema set` adds them; if it was interrupted, run it again with the present description",
+      ])
   }
 }
