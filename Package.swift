@@ -230,11 +230,11 @@ let package = Package(
       "Tools/Shared/ReplicationToolKit",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
-        "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
+        "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     library(
       "Tools/Shared/ViewToolKit",
-      ["Replication", "Transport", "Registry", "RegistryNode", "ToolKit", "TransportToolKit", argumentParser]),
+      ["Registry", "RegistryClient", "RegistryNode", "ToolKit", "TransportToolKit", argumentParser]),
     library(
       "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
     library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),
@@ -288,7 +288,7 @@ let package = Package(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", deque,
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.

@@ -24,7 +24,7 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
   /// Why the connection was closed; nil while it is open.
   public private(set) var closeReason: TransportError?
 
-  let settings: TransportSettings
+  private(set) var settings: TransportSettings
   let address: TransportAddress
   let eventLoop: any EventLoop
   private let link: any ConnectionLink
@@ -319,6 +319,12 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
     let isOwed = session?.isAnswerOwed == true
     if isOwed || isAnswerOwed { lastOwed = now }
     isAnswerOwed = isOwed
+  }
+
+  /// Changes how long the peer may be silent, counted from now.
+  package func limitSilence(to milliseconds: UInt64) {
+    (settings.idleTimeoutMilliseconds, lastOwed) = (milliseconds, now)
+    armAlarm()
   }
 
   /// When the peer has been silent for too long.

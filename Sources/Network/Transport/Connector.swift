@@ -97,7 +97,7 @@ public enum Connector {
         channel.eventLoop.makeCompletedFuture {
           var generator = SystemRandomNumberGenerator()
           let stream = SecureStream(
-            role: .initiator, keyPair: keyPair, expectedRemote: serverKey,
+            role: .initiator, keyPair: keyPair, expectedRemote: settings.acceptsAnyKey ? nil : serverKey,
             maximumFrameCount: settings.maximumFrameByteCount, using: &generator)
           let connection = Connection(
             link: SocketLink(channel), on: channel.eventLoop, address: address, stream: stream, settings: settings,

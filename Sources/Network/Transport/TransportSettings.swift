@@ -27,6 +27,8 @@ public struct TransportSettings: Sendable {
   package var persistenceMilliseconds: UInt64 = 0
   /// The time to make a connection through a random NAT, if that is longer than the usual one.
   package var punchMilliseconds: UInt64 = 0
+  /// Whether a server at a socket may prove another key than the one that was asked for.
+  package var acceptsAnyKey = false
 
   /// The default settings.
   public init() {}

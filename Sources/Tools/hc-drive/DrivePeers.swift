@@ -7,6 +7,7 @@ import HypercoreCrypto
 import Hyperdrive
 import ModelToolKit
 import Registry
+import RegistryClient
 import RegistryNode
 import Replication
 import ReplicationToolKit
@@ -14,15 +15,14 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
+import ViewToolKit
 
 /// Fetches blocks from peers into the store. What is stored already is not asked for again, so a download that was cut
 /// continues where it stopped.
 final class DrivePeers {
   private let store: Corestore
   private let storeDirectory: String
-  private let dht: DHTOptions
-  private let keyPair: KeyPair
-  private let timeoutMilliseconds: Int64
+  private let nodes: RemoteNodes
   /// The version that is read, whose logs must not follow a later truncation.
   private let version: ModelVersion?
   private let lender: Lender
@@ -37,41 +37,28 @@ final class DrivePeers {
   var obstacle: () -> (any Error)? = { nil }
 
   init(
-    _ options: PeerOptions, _ store: Corestore, in storeDirectory: String, drive: Fixed32, _ version: ModelVersion?,
-    _ member: StoreMember?
-  ) throws {
-    self.version = version
-    let own = member.map { member in { try member.link(options.forLinks()) } }
+    _ named: [ServerArgument], over nodes: RemoteNodes, _ store: Corestore, in storeDirectory: String, drive: Fixed32,
+    _ version: ModelVersion?, _ member: StoreMember?
+  ) {
+    (self.named, self.nodes, self.store, self.storeDirectory) = (named, nodes, store, storeDirectory)
+    (self.version, hasNode, dials) = (version, member != nil, Dials(named: named.map(\.peer)))
+    let own = member?.lazyClient(timeoutMilliseconds: nodes.timeoutMilliseconds)
     lender = Lender(
-      drive,
-      nodes: [own].compactMap(\.self)
-        + options.peers.map { peer in { try NodeLink([peer], options.forLinks(), persists: false) } }
-    )
-    hasNode = member != nil
-    (named, dht) = (options.peers, options.dht)
-    dials = Dials(named: named.map(\.peer))
-    keyPair = try Identity.keyPair() ?? store.keyPair(named: "replicate")
-    self.store = store
-    self.storeDirectory = storeDirectory
-    timeoutMilliseconds = try Settings.timeoutMilliseconds(options.timeout)
+      drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
   }
 
   /// Adds the peers that announce a drive in the DHT.
   func search(for key: Fixed32, _ text: String) throws {
-    let loop = try TransportLoop.forTool()
-    defer { waiting { await loop.shutdown() } }
-    do throws(ToolError) {
-      // A server on this store has nothing that the store lacks.
-      let known = Set(named.map(\.key) + [keyPair.publicKey])
-      let found = try loop.announcers(
-        of: key, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), persists: named.isEmpty
-      ).filter { !known.contains($0.key) }
+    // A server on this store has nothing that the store lacks.
+    let known = Set(named.map(\.key) + [try nodes.connections().keyPair.publicKey])
+    do {
+      let found = try nodes.announcers(of: key, persists: named.isEmpty).filter { !known.contains($0.key) }
       dials = Dials(named: named.map(\.peer), found: found.map(\.peer), searched: [key])
       guard named.isEmpty, found.isEmpty else { return }
       failure = ToolError(
         .temporary, "no peer announces the drive \(text) in the DHT",
         hint: "`hc-drive serve --dht NODES` announces drives; --peer KEY@ADDRESS names a peer")
-    } catch {
+    } catch let error as ToolError {
       if named.isEmpty { failure = error } else { Messages.warning(error.message) }
     }
   }
@@ -128,7 +115,7 @@ final class DrivePeers {
     var before = try missing()
     while let node = lender.lend(before) {
       if !node.isOfStore {
-        (failure, dials) = (nil, Dials(named: [node.server.peer]))
+        (failure, dials) = (nil, Dials(named: [node.server]))
         do {
           try replicate(log, policy, text, byteCount: byteCount, acceptsGaps: false)
           return true
@@ -149,7 +136,7 @@ final class DrivePeers {
     let goal = ReplicationGoal(log, text: text, isExplicit: true, policy: policy)
     let job = ReplicationJob(
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
-      timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), now: TransportLoop.now, byteCount: byteCount)
+      timeoutMilliseconds: nodes.timeoutMilliseconds, now: TransportLoop.now, byteCount: byteCount)
     job.isDownload = true
     if let pin = version.map({ log.key == $0.drive ? $0.list : $0.contents }) {
       job.replicator.core(log.discoveryKey)?.forkLimit = pin.fork
@@ -173,9 +160,11 @@ final class DrivePeers {
     let termination = try Signals.catchTermination()
     defer { Signals.release() }
     do {
+      let connections = try nodes.connections()
       try NetworkReplication(
-        job: job, keyPair: keyPair, listen: [], connect: [], dht: dht, allowed: [], isLive: false,
-        timeoutMilliseconds: timeoutMilliseconds, storeDirectory: storeDirectory
+        job: job, keyPair: connections.keyPair, listen: [], connect: [], dht: nodes.dht, allowed: [], isLive: false,
+        timeoutMilliseconds: Int64(clamping: nodes.timeoutMilliseconds), storeDirectory: storeDirectory,
+        over: connections
       ) { _ in }.run(termination: termination) {}
     } catch let error as ToolError {
       failure = error

@@ -9,6 +9,7 @@ import Replication
 import StoreToolKit
 import ToolKit
 import TransportToolKit
+import ViewToolKit
 
 /// A drive in a store, and the peers that have what the store lacks.
 struct OpenDrive {
@@ -38,7 +39,13 @@ struct OpenDrive {
   ) throws {
     let reference = options.drive
     var peers = try peers?.completed(for: reference)
-    let model = try reference.model(in: options.location, asking: peers)
+    let remote = try peers?.remoteNodes()
+    // Peers may admit only the key of this store. Nobody knows that of a store which does not exist yet.
+    remote?.defaultKeyPair = { try? options.location.open(isReadOnly: true).keyPair(named: "replicate") }
+    var model: FoundModel?
+    if case .model(let text) = reference.target {
+      model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
+    }
     if let nodes = model?.nodes, let named = peers?.peers {
       peers?.peers = nodes + named.filter { !$0.lacksKey && !nodes.contains($0) }
     }
@@ -66,8 +73,9 @@ struct OpenDrive {
     // The nodes have the files of a version that this store has published and given up.
     let needsPeers = try pinned != nil || !drive.isOwn || store.isInDoubt(about: drive.log)
     var isNewest = false
-    if let peers, !peers.peers.isEmpty || hasPeers && needsPeers {
-      let found = try DrivePeers(peers, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
+    if let peers, let remote, !peers.peers.isEmpty || hasPeers && needsPeers {
+      let found = try DrivePeers(
+        peers.peers, over: remote, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
       self.peers = found
       if searches, try pinned.map({ try !drive.isWhole(at: $0.version.list) }) ?? true {
         try found.search(for: key, text)

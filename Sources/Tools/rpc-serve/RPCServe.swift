@@ -4,7 +4,6 @@ import ByteCoding
 import Corestore
 import HTTP
 import ModelHub
-import ModelToolKit
 import RegistryCalls
 import RegistryNode
 import RegistryToolKit
@@ -161,8 +160,7 @@ struct RPCServe: ToolCommand {
     defer { service.stop() }
     daemon.dht = (try nodes.isChosen || callsOnly ? nodes : dht.or(host?.joined?.dht).serverNodes(), udp.port)
     if let web, let path, let host {
-      let link = NodeLink.Options(dht: dht, timeoutMilliseconds: TimeScale.scaled(UInt64(60_000)))
-      let hub = Hub(.init(directory: path, link: link, uploadByteCount: http.uploadByteCount), access: web.access)
+      let hub = Hub(.init(directory: path, uploadByteCount: http.uploadByteCount), access: web.access)
       daemon.sideServer = { try HTTPSide(host, service, book).listen(web, hub: hub, reporter, on: $0) }
     }
     try daemon.run(host, extra: service, keyPair: keyPair, configuration) { readiness.announce() }

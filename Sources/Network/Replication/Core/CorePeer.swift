@@ -108,6 +108,9 @@ public final class CorePeer {
   /// Whether the channel is open on both sides.
   var isActive: Bool { isOpen && !isClosed }
 
+  /// Whether the other side says that it waits for new blocks; nil until it has sent its state.
+  package var isDownloading: Bool? { hasSynced ? remote.downloading : nil }
+
   var hasRequests: Bool { !queue.isEmpty || sections.hasRequests }
 
   /// Whether the peer still announces a block that it could not prove under our head.

@@ -41,8 +41,10 @@ final class FrontDesk: RPCService, @unchecked Sendable {
       return RPCOutcome(.failure(.refused("Not authorized: the registry is private", .notAuthorized)))
     }
     guard let method, method.isAnsweredWithPeers, let copies = host.driver.copies else { return extra?.answer(call) }
-    return RPCOutcome(
-      copies.answer(method, call.request.value, from: call.connectionID, isOfStore: isOfStore, at: TransportLoop.now))
+    let result = copies.answer(
+      method, call.request.value, from: call.connectionID, isOfStore: isOfStore, at: TransportLoop.now
+    ) { call.reply($0.mapError { RPCError($0) }) }
+    return result.map { RPCOutcome($0) } ?? .deferred
   }
 
   private func askNode(_ calls: [RPCCall]) -> [RPCOutcome] {

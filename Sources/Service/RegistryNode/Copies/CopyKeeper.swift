@@ -44,6 +44,7 @@ package final class CopyKeeper {
   /// Nil as long as the node has nothing to do with drives, as most have not.
   private var stock: Stock?
   private var guests = Guests()
+  private var held = HeldCalls()
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
   /// What a plan depends on, beside the view.
@@ -124,6 +125,10 @@ package final class CopyKeeper {
   func expire(at now: UInt64) -> Bool {
     guard let time = nextDeadline, time <= now else { return false }
     (self.now, lastTurn, nextDeadline) = (now, now, nil)
+    defer {
+      held.answer(at: now)
+      wake(at: held.nextDeadline)
+    }
     guard !node.store.isWrittenByOthers else {
       wake(at: now + Self.lookMilliseconds)
       return false
@@ -241,28 +246,57 @@ package final class CopyKeeper {
   /// - Parameters:
   ///   - caller: tells one connection from others. Many readers may have one key.
   ///   - isOfStore: whether the caller works on the store of this node.
+  ///   - later: gets the answer if the caller lets the node wait for a better one.
+  /// - Returns: nil in that case.
   package func answer(
-    _ method: NodeMethod, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64
-  ) -> Result<[UInt8], RegistryFailure> {
+    _ method: NodeMethod, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64,
+    later: @escaping (Result<[UInt8], RegistryFailure>) -> Void
+  ) -> Result<[UInt8], RegistryFailure>? {
     self.now = now
-    do {
-      guard keepsFiles || isOfStore && method == .lendBlocks else {
-        throw RegistryFailure.refused("The node keeps no files: it runs without --drives", .noDrives)
-      }
-      guard method == .lendBlocks else { return .success(try hold(request).json.utf8()) }
-      return .success([try lend(request, to: caller, isWhole: isOfStore).rawValue])
-    } catch let error as DecodingError {
-      return .failure(.undecodable("\(error)"))
-    } catch {
-      return .failure(RegistryFailure(error))
+    guard keepsFiles || isOfStore && method == .lendBlocks else {
+      return .failure(.refused("The node keeps no files: it runs without --drives", .noDrives))
     }
+    var reader = Reader(request.span.bytes)
+    let question: () throws -> (reply: [UInt8], isOpen: Bool)
+    do throws(DecodingError) {
+      if method == .lendBlocks {
+        let loan = try request.isEmpty ? nil : LoanRequest(from: &reader)
+        held.endLoan(of: caller)
+        wake(at: now)
+        question = { [unowned self] in
+          let answer = try lend(loan, to: caller, isWhole: isOfStore)
+          return ([answer.rawValue], answer == .notYet)
+        }
+      } else {
+        let id = VersionID(try reader.buffer())
+        question = { [unowned self] in
+          let reply = try hold(id)
+          return (reply.json.utf8(), !reply.isEnough && reply.obstacle == nil)
+        }
+      }
+    } catch { return .failure(.undecodable("\(error)")) }
+    func look() -> (answer: HeldCalls.Answer, isOpen: Bool) {
+      do {
+        let (reply, isOpen) = try question()
+        return (.success(reply), isOpen)
+      } catch {
+        let failure = RegistryFailure(error)
+        return (.failure(failure), FailureCode(failure.code) == .notYet)
+      }
+    }
+    // Callers of earlier releases name no time.
+    let ((answer, isOpen), patience) = (look(), (try? reader.uint()) ?? 0)
+    guard isOpen,
+      held.add(for: patience, at: now, reader: method == .lendBlocks ? caller : nil, look: look, reply: later)
+    else { return answer }
+    wake(at: held.nextDeadline)
+    return nil
   }
 
-  private func hold(_ request: [UInt8]) throws -> HoldReply {
-    var reader = Reader(request.span.bytes)
-    guard let id = VersionID(try reader.buffer()), let item = catalogue.items.values.first(where: { $0.key.id == id }),
-      let queue = stock?.queue
-    else { throw RegistryFailure.refused("The version is not signed yet", .notYet) }
+  private func hold(_ id: VersionID?) throws -> HoldReply {
+    guard let id, let item = catalogue.items.values.first(where: { $0.key.id == id }), let queue = stock?.queue else {
+      throw RegistryFailure.refused("The version is not signed yet", .notYet)
+    }
     let holders = try holders()
     // Anybody may call, and must not be able to fill a small disk with versions that are safe elsewhere.
     if !item.standing.isFinished || holders.isShort(item.standing), guests.hold(id, of: item.version.drive, at: now) {
@@ -273,17 +307,16 @@ package final class CopyKeeper {
     return HoldReply(item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.turnCount)
   }
 
-  private func lend(_ bytes: [UInt8], to reader: Fixed32, isWhole: Bool) throws -> LoanRequest.Answer {
-    let request = try bytes.isEmpty ? nil : LoanRequest(decoding: bytes)
-    defer { wake(at: now) }
+  private func lend(_ request: LoanRequest?, to reader: Fixed32, isWhole: Bool) throws -> LoanRequest.Answer {
     if let answer = guests.answer(request, of: reader, at: now) { return answer }
     if let drive = guests.endLoan(of: reader) { stock?.unswept.insert(drive) }
     guard let request else { return .ready }
     let isNamed =
       try catalogue.byDrive[request.drive] != nil
       || node.base.reading { try node.records.definition().isRegistry && node.view.get(driveKey: request.drive) != nil }
-    guard isNamed, logs.hasPeer(for: request.drive) else { return .lacking }
-    try guests.lend(request, to: reader, in: node.store, isWhole: isWhole, at: now)
+    guard isNamed, logs.hasPeer(for: request.drive, besides: reader) else { return .lacking }
+    guard try guests.lend(request, to: reader, in: node.store, isWhole: isWhole, at: now) else { return .notYet }
+    wake(at: now)
     // A reader of this store asks for blocks of a copy when it has found them damaged.
     if isWhole, !request.blocks.isEmpty { damaged(request.drive) }
     return .notYet

@@ -1,3 +1,4 @@
+import ByteCoding
 package import JSON
 import Registry
 
@@ -60,6 +61,16 @@ package struct HoldReply: Sendable, Equatable {
   package let holders: [String]
   package let lacking: [String]
   package let obstacle: String?
+
+  package var isEnough: Bool { holders.count >= needed }
+
+  /// - Parameter milliseconds: how long the node may wait for enough copies before it replies.
+  package static func request(_ id: VersionID, waiting milliseconds: UInt64) -> [UInt8] {
+    Writer.bytes {
+      $0.buffer(id.bytes)
+      $0.uint(milliseconds)
+    }
+  }
 
   var json: JSON {
     [

@@ -16,9 +16,13 @@ final class DriveLogs {
   }
 
   private struct Peer {
+    /// The beginning of the handshake's hash.
+    let connection: Fixed32?
     var isNode = false
     /// The discovery keys of the logs that it has opened, or tried to.
     var named: Set<Fixed32> = []
+
+    init(_ stream: ReplicationStream) { connection = Fixed32(Array(stream.handshakeHash.prefix(32))) }
   }
 
   static let everything = [0..<maximumSafeInteger]
@@ -98,7 +102,7 @@ final class DriveLogs {
   /// - Returns: whether that is news.
   func heard(of log: Fixed32, on stream: ReplicationStream) -> Bool {
     let id = ObjectIdentifier(stream)
-    if peers[id] == nil { peers[id] = Peer() }
+    if peers[id] == nil { peers[id] = Peer(stream) }
     // Any caller can name logs.
     guard peers[id]?.named.count ?? 0 < (peers[id]?.isNode == true ? 1 << 16 : 1 << 10) else { return false }
     return peers[id]?.named.insert(log).inserted == true
@@ -107,7 +111,7 @@ final class DriveLogs {
   /// - Returns: whether that is news.
   func isNode(at stream: ReplicationStream) -> Bool {
     guard peers[ObjectIdentifier(stream)]?.isNode != true else { return false }
-    peers[ObjectIdentifier(stream), default: Peer()].isNode = true
+    peers[ObjectIdentifier(stream), default: Peer(stream)].isNode = true
     for log in active.keys.sorted(by: <) { replicator.offer(log, on: stream) }
     return true
   }
@@ -117,8 +121,9 @@ final class DriveLogs {
 
   func isNamed(_ log: Fixed32) -> Bool { peers.values.contains { $0.named.contains(log) } }
 
-  /// Whether any peer might have a drive.
-  func hasPeer(for drive: Fixed32) -> Bool {
-    peers.values.contains(where: \.isNode) || isNamed(discoveryKey(of: drive))
+  /// Whether any peer might have a drive, besides the reader who asks for it.
+  func hasPeer(for drive: Fixed32, besides reader: Fixed32) -> Bool {
+    let log = discoveryKey(of: drive)
+    return peers.values.contains { $0.isNode || $0.connection != reader && $0.named.contains(log) }
   }
 }

@@ -15,7 +15,7 @@ struct Guests {
   private var loans: [Fixed32: Loan] = [:]
 
   var hasLoans: Bool { !loans.isEmpty }
-  var nextDeadline: UInt64? { (holds.values.map(\.endTime) + loans.values.map(\.endTime)).min() }
+  var nextDeadline: UInt64? { (holds.values.map(\.endTime) + loans.values.map(\.nextDeadline)).min() }
   var lentDrives: [Drive] { loans.sorted { $0.key < $1.key }.map(\.value.drive) }
 
   /// The blocks of contents that readers wait for; nil when none reads the drive.
@@ -37,11 +37,14 @@ struct Guests {
   }
 
   /// Does nothing while too many others have a loan. The reader asks again.
+  ///
+  /// - Returns: whether the reader has its loan.
   mutating func lend(
     _ request: LoanRequest, to reader: Fixed32, in store: Corestore, isWhole: Bool, at now: UInt64
-  ) throws {
-    guard loans.count < Self.loanCount, !store.isWrittenByOthers else { return }
+  ) throws -> Bool {
+    guard loans.count < Self.loanCount, !store.isWrittenByOthers else { return false }
     loans[reader] = try Loan(request, in: store, isWhole: isWhole, at: now)
+    return true
   }
 
   /// - Returns: the drive of the loan.

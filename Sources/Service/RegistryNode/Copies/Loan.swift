@@ -15,6 +15,9 @@ package struct LoanRequest: Equatable, Sendable {
   package let blocks: [Range<UInt64>]
 
   package init(drive: Fixed32, blocks: [Range<UInt64>]) { (self.drive, self.blocks) = (drive, blocks) }
+
+  /// With the time for which the node may wait instead of answering ``Answer/notYet``.
+  package func encoded(waiting milliseconds: UInt64) -> [UInt8] { encoded() + Writer.bytes { $0.uint(milliseconds) } }
 }
 
 extension LoanRequest: CompactCodable {
@@ -57,6 +60,9 @@ final class Loan {
     drive = try Drive(key: request.drive, in: store)
     (endTime, moved) = (now + Self.leaseMilliseconds, (0, now))
   }
+
+  /// When its answer changes, or it ends, unless something happens.
+  var nextDeadline: UInt64 { answer == .notYet ? moved.time + Self.patienceMilliseconds : endTime }
 
   func renew(at now: UInt64) { endTime = now + Self.leaseMilliseconds }
 

@@ -5,8 +5,11 @@ import JSON
 import ModelToolKit
 import Registry
 import RegistryCalls
+import RegistryClient
 import RegistryHTTP
 import RegistryNode
+import ToolKit
+import ViewToolKit
 
 /// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has
 /// its files.
@@ -50,13 +53,16 @@ struct Changes {
       request.answer(["url": .string(request.address(name)), "name": .string(name)])
     } catch let error as HubError where error == exists {
       request.transfer.answer(error.response(address: request.address(name)))
+    } catch let refusal as NodeClient.Refusal where refusal.code?.httpStatus == 409 {
+      // Here, clients take that status to mean that the model exists.
+      throw HubError.bad(refusal.toolError.message)
     }
   }
 
   func delete() throws {
     let name = try model().name
     try shelf.read { try $0.require(name) }
-    try shelf.access(for: request.caller).link().deleteModel(name)
+    try shelf.access(for: request.caller).deleteModel(name)
     request.answer([:])
   }
 
@@ -99,7 +105,7 @@ struct Changes {
     try access.retrying { registry -> Void? in
       let operation = try decide(registry)
       try request.transfer.checkWaiting()
-      return try access.link().carryOut(operation, text) ? () : nil
+      return try access.carryOut(operation, text) ? () : nil
     }
     request.answer([:])
   }
@@ -159,10 +165,10 @@ struct Changes {
   ) throws -> VersionID {
     var options = Publication.Options()
     (options.branch, options.message, options.author) = (branch, message, request.caller?.grant.name ?? "")
-    options.onWait = { [transfer = request.transfer] _ in try transfer.checkWaiting() }
-    let publication = try Publication(name, options, shelf.access(for: request.caller))
+    var publisher = try Publisher(name, options, shelf.access(for: request.caller))
+    publisher.onWait = { [transfer = request.transfer] _ in try transfer.checkWaiting() }
     let update = try DriveUpdate(of: name, branch: branch, shelf, uploads)
-    return try publication.run { parent, registry in
+    return try publisher.run { parent, registry in
       let (files, sources) = try plan(parent, registry)
       return try update.write(files, from: sources, parent: parent?.version)
     }.id

@@ -3,12 +3,14 @@ package import HTTP
 import HubProtocol
 import Hypercore
 import JSON
-package import ModelToolKit
+import ModelToolKit
 import Registry
 import RegistryCalls
+import RegistryClient
 package import RegistryHTTP
 import RegistryNode
 import ToolKit
+import ViewToolKit
 
 /// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
 ///
@@ -17,12 +19,11 @@ import ToolKit
 package final class Hub: Sendable {
   package struct Settings: Sendable {
     package let directory: String
-    package let link: NodeLink.Options
     /// The most that unfinished uploads may take.
     package let uploadByteCount: UInt64
 
-    package init(directory: String, link: NodeLink.Options, uploadByteCount: UInt64) {
-      (self.directory, self.link, self.uploadByteCount) = (directory, link, uploadByteCount)
+    package init(directory: String, uploadByteCount: UInt64) {
+      (self.directory, self.uploadByteCount) = (directory, uploadByteCount)
     }
   }
 
@@ -156,16 +157,18 @@ package final class Hub: Sendable {
       var response = HubError(denial.status.rawValue, denial.text).response()
       if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
       return response
-    case let failure as NodeLink.Failure where failure.code == .notAuthorized:
-      return HubError(403, failure.reason).response()
+    case let refusal as NodeClient.Refusal where refusal.code == .notAuthorized:
+      return HubError(403, refusal.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
     default:
       let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")
       let statuses: [ExitStatus: Int] = [.temporary: 503, .usage: 400, .refused: 400, .negative: 400]
+      let code = (error as? NodeClient.Refusal)?.code
+      let status = code?.httpStatus ?? statuses[problem.status] ?? 500
       let text = ([problem.message] + problem.hints).joined(separator: "; ")
       // Clients hide most messages, and this one is for the operator.
-      if statuses[problem.status] == nil, !(error is HTTPTransfer.Gone) { Messages.warning("hub: \(text)") }
-      return HubError(statuses[problem.status] ?? 500, text).response()
+      if status == 500, !(error is HTTPTransfer.Gone) { Messages.warning("hub: \(text)") }
+      return HubError(status, text).response()
     }
   }
 }

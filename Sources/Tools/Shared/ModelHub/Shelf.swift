@@ -1,12 +1,13 @@
 import Autobase
+import ByteCoding
 import Corestore
-import Glibc
 import HubProtocol
 import Hypercore
 import HypercoreCrypto
 import ModelToolKit
 import Pipelines
 import Registry
+import RegistryClient
 import RegistryNode
 import Synchronization
 import ToolKit
@@ -17,11 +18,17 @@ final class Shelf: @unchecked Sendable {
   private static let readerCount = 4
   /// Clients ask for each file of a version by itself.
   private static let listingCount = 4
+  private static let clientCount = 16
+  private static let timeoutMilliseconds = TimeScale.scaled(UInt64(60_000))
 
   let settings: Hub.Settings
   /// A reader is opened when it is first needed.
   private let readers = Monitor([StoreMember?](repeating: nil, count: readerCount))
   private let listings = Mutex([Listing]())
+  /// By the key of the caller, since the node takes rights from the key of a connection. Nil stands for the store's own.
+  private let clients = Mutex([Fixed32?: NodeClient]())
+  /// For callers without a token.
+  private let stranger = KeyPair.random()
   /// The signed length at which waiting for more was in vain.
   private let stuckLength = Mutex(UInt64?.none)
 
@@ -40,17 +47,22 @@ final class Shelf: @unchecked Sendable {
   /// have cached, so this rather waits for blocks that are on their way.
   func read<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
     let end = TransportLoop.now + TimeScale.scaled(UInt64(5_000))
+    var watcher: StoreWatcher?
     while true {
       do {
         return try borrow { member in
-          var registry = try SignedRegistry(member, waits: false)
+          var registry = try SignedRegistry(member, waitingWith: nil)
           if registry.isBehind, registry.length != stuckLength.withLock({ $0 }) {
-            registry = try SignedRegistry(member)
+            registry = try SignedRegistry(member) { [self] in try client(of: member, as: nil) }
             if registry.isBehind { stuckLength.withLock { [length = registry.length] in $0 = length } }
           }
           return try body(registry)
         }
-      } catch LogError.blockNotAvailable where TransportLoop.now < end { usleep(50_000) }
+      } catch LogError.blockNotAvailable where TransportLoop.now < end {
+        // The first time, the commit may have come before the watcher.
+        _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
+        watcher = watcher ?? StoreWatcher(directory: settings.directory)
+      }
     }
   }
 
@@ -68,9 +80,23 @@ final class Shelf: @unchecked Sendable {
   /// A reader of its own and the way to the node, for a request that changes something.
   func access(for caller: Permits.Bearer?) throws -> RegistryAccess {
     let member = try StoreMember(directory: settings.directory)
-    let access = RegistryAccess(.store(member), options: settings.link, member: member)
-    access.caller = caller?.keyPair ?? .random()
-    return access
+    return RegistryAccess(.store(member) { [self] in try client(of: member, as: caller?.keyPair ?? stranger) })
+  }
+
+  /// All requests of a caller share one.
+  private func client(of member: StoreMember, as caller: KeyPair?) throws -> NodeClient {
+    try clients.withLock { clients in
+      if let known = clients[caller?.publicKey] { return known }
+      if clients.count == Self.clientCount { clients = [:] }
+      let client = try member.client(timeoutMilliseconds: Self.timeoutMilliseconds, as: caller)
+      clients[caller?.publicKey] = client
+      return client
+    }
+  }
+
+  /// A node gives one loan to each connection, so each download needs its own.
+  func lender(of drive: Fixed32) -> Lender {
+    Lender(drive, nodes: [{ [self] in try borrow { try $0.client(timeoutMilliseconds: Self.timeoutMilliseconds) } }])
   }
 
   func openToWrite() throws -> Corestore {

@@ -168,8 +168,7 @@ final class VersionFiles {
       let log = try store.get(key: version.contents.key)
       try store.write { for range in damaged.map({ $0..<$0 + 1 }).joiningNeighbours() { try log.clear(range) } }
     }
-    let link = { [shelf] in try shelf.borrow { try $0.link(shelf.settings.link) } }
-    lender = lender ?? Lender(version.drive, nodes: [link])
+    lender = lender ?? shelf.lender(of: version.drive)
     if lender?.lend(blocks) == nil { lender = nil }
     return lender != nil
   }

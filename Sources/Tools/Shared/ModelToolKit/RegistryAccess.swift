@@ -1,70 +1,75 @@
 import Autobase
-import ByteCoding
-package import HypercoreCrypto
-import Registry
+package import ByteCoding
+import Glibc
+import JSON
+package import Registry
+package import RegistryClient
 package import RegistryNode
+import RegistryToolKit
 import ToolKit
+import Transport
 package import ViewToolKit
 
-/// Reads the registry and calls it, in the same place.
-package final class RegistryAccess {
+/// Reads the registry and changes it, in the same place.
+package struct RegistryAccess {
   package enum Place {
-    case store(StoreMember)
-    case remote(NodeLink)
+    /// The client is made when it is first needed: a user who only reads need not have the secrets of the store.
+    case store(StoreMember, client: () throws -> NodeClient)
+    /// - Parameter proven: where to read, if the user has named the registry by its key.
+    case remote(NodeClient, RemoteNodes, proven: RemoteRegistry?)
   }
 
   package let place: Place
-  private let options: NodeLink.Options
-  private let member: StoreMember?
-  private let proven: RemoteRegistry?
-  /// For whom the node of the store is called; nil for the user of the store.
-  package var caller: KeyPair?
-  private var ownLink: NodeLink?
+  private let view: Fixed32?
 
-  /// - Parameter proven: where to read, if the user has named the registry by its key.
-  package init(_ place: Place, options: NodeLink.Options, member: StoreMember?, proven: RemoteRegistry? = nil) {
-    (self.place, self.options, self.member, self.proven) = (place, options, member, proven)
-  }
+  /// - Parameter view: its key, if the user does not take a node's word for it.
+  package init(_ place: Place, view: Fixed32? = nil) { (self.place, self.view) = (place, view) }
 
   package func read() throws -> SignedRegistry {
-    if let proven { return try SignedRegistry(proven, proven.find()) }
-    return switch place {
-    case .store(let member): try SignedRegistry(member, view: options.view)
-    case .remote(let link): try SignedRegistry(link, beside: link.servers)
+    switch place {
+    case .store(let member, let client): try SignedRegistry(member, view: view, waitingWith: client)
+    case .remote(_, _, let proven?): try SignedRegistry(proven, proven.find())
+    case .remote(let client, let nodes, nil): try SignedRegistry(client, beside: client.servers, nodes, view: view)
     }
   }
 
-  package func link() throws -> NodeLink {
+  package func client() throws -> NodeClient {
     switch place {
-    case .remote(let link): return link
-    case .store(let member):
+    case .remote(let client, _, _): return client
+    case .store(let member, let client):
       guard member.isRunning else {
         throw ToolError(
           .temporary, "the node of this store is not running",
           hint: "start it, or name another with --server KEY@ADDRESS")
       }
-      let link = try ownLink ?? member.link(options, as: caller)
-      ownLink = link
-      return link
+      return try client()
     }
   }
 
-  /// Whether the store is that of a node of this registry, which then keeps what is published from it.
-  package func isOfStore() throws -> Bool {
-    guard case .remote(let link) = place else { return true }
-    return try member != nil && member?.node.base.key == link.status().baseKey
-  }
+  private func nodeStatus() -> JSON? { try? JSON(parsing: client().call(NodeMethod.nodeStatus.rawValue)) }
 
   /// The members, as far as a running node knows which of them are down.
   package func holders() throws -> Holders {
     let (status, live): (Status, LiveStatus?) =
       switch place {
-      case .store(let member): (try member.current { try $0.status() }, member.live())
-      case .remote(let link): (try link.status(), (try? link.nodeStatus()).map { LiveStatus($0) })
+      case .store(let member, _): (try member.current { try $0.status() }, member.live())
+      case .remote(let client, _, _): (try client.status(), nodeStatus().map { LiveStatus($0) })
       }
     let members = (status.writers ?? []).filter { !$0.isRemoved }
     return Holders(live?.nodes ?? [], members: members.map(\.key), indexerCount: members.count(where: \.isIndexer))
   }
+
+  /// What the node waits for, as a hint; none if it does not say.
+  func waits() -> [String] {
+    guard let status = nodeStatus(), let place = try? client().place else { return [] }
+    let texts = ((status["problems"]?.array ?? []) + (status["waiting"]?.array ?? [])).compactMap { $0["text"]?.string }
+    var names = NamesByKey()
+    for node in LiveStatus(status).nodes ?? [] { node.name.map { names.add($0, for: [node.key]) } }
+    var seen: Set<String> = []
+    return texts.filter { seen.insert($0).inserted }.prefix(4).map { "\(place) reports: " + names.beside($0) }
+  }
+
+  // MARK: Changes
 
   /// Repeats an attempt as long as other changes come between its reading and its writing.
   package func retrying<R>(_ attempt: (SignedRegistry) throws -> R?) throws -> R {
@@ -75,10 +80,56 @@ package final class RegistryAccess {
       stale = registry.isBehind ? stale + 1 : 0
       guard stale < 3 else {
         throw ToolError(
-          .temporary, "an earlier change of the model waits for a majority, so this one was not made",
-          hints: try link().waits())
+          .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits())
       }
     }
     throw ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
+  }
+
+  /// Has an operation stored, and returns its ticket.
+  func submit(_ operation: ModelOperation) throws -> [UInt8] {
+    // A member that has just joined is in doubt until other nodes have passed on its card.
+    let (client, end) = (try client(), TransportLoop.now + 3 * CardExchange.Settings().renewalMilliseconds)
+    while true {
+      do { return try client.call(ModelOperation.method, operation.encoded()) } catch let refusal as NodeClient.Refusal
+        where refusal.code == .memberInDoubt && TransportLoop.now < end
+      { usleep(50_000) }
+    }
+  }
+
+  /// Has an operation carried out and signed.
+  ///
+  /// - Returns: false when another change came first.
+  package func carryOut(_ operation: ModelOperation, _ text: String) throws -> Bool {
+    try signing(text) { _ = try $0.call(NodeMethod.outcome.rawValue, submit(operation)) }
+  }
+
+  /// Deletes an entry with its versions, and waits until that is signed.
+  package func deleteModel(_ name: String) throws {
+    _ = try signing("the deletion") { client in
+      _ = try client.call("delete-entry", EntryName(name).encoded())
+      // Another node would not know which write to wait for.
+      _ = try client.call(RegistryMethod.waitSigned, client.call(NodeMethod.status.rawValue))
+    }
+  }
+
+  /// Runs calls that write and wait for signatures, and says what is known when they do not come.
+  private func signing(_ text: String, _ body: (NodeClient) throws -> Void) throws -> Bool {
+    func unsigned(_ cause: String?) -> ToolError {
+      // A node that waits for signatures answers nothing, but can still say why.
+      let waits = waits()
+      let cause = (waits.isEmpty ? cause : nil) ?? "it waits for a majority of the indexers"
+      return ToolError(
+        .temporary, "\(text) is not signed, and may still take effect: \(cause)",
+        hints: waits + ["the same command finds that out, and does what is left"])
+    }
+    do { try body(client()) } catch let refusal as NodeClient.Refusal where refusal.code == .conditionFailed {
+      return false
+    } catch let refusal as NodeClient.Refusal where refusal.code == .notSigned {
+      throw unsigned(nil)
+    } catch let silence as NodeClient.NoAnswer {
+      throw unsigned(silence.toolError.message)
+    }
+    return true
   }
 }

@@ -1,22 +1,22 @@
 import Autobase
 package import ByteCoding
 import Corestore
-import Glibc
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
 package import Registry
+package import RegistryClient
 import RegistryNode
 import StoreToolKit
 package import ToolKit
-import Transport
-package import TransportToolKit
+package import Transport
+import TransportToolKit
 package import ViewToolKit
 
 /// The registry as a majority has signed it: in the store, or read from nodes with a proof of each block.
 package struct SignedRegistry {
   /// How long to wait for the signatures of what a node has already, which may be an acknowledged version.
-  private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
+  package static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
 
   package let notes: ModelNotes
   package let entries: RegistryView
@@ -36,10 +36,10 @@ package struct SignedRegistry {
 
   /// - Parameters:
   ///   - key: that of the view which the user expects.
-  ///   - waits: whether to wait a moment for the signatures of what the node has.
-  package init(_ member: StoreMember, view key: Fixed32? = nil, waits: Bool = true) throws {
+  ///   - client: leads to the running node, to wait a moment for the signatures of what it has; nil not to wait.
+  package init(_ member: StoreMember, view key: Fixed32? = nil, waitingWith client: (() throws -> NodeClient)?) throws {
     var signed = Checkout(key: Fixed32(), length: 0)
-    let isBehind = try Self.awaitSignatures(waits: waits && member.isRunning) {
+    let isBehind = try Self.awaitSignatures(at: client != nil && member.isRunning ? client : nil) {
       try member.current { node in
         let view = try node.base.view(RegistryView.name)
         signed = Checkout(key: view.key, length: view.signedLength)
@@ -56,46 +56,43 @@ package struct SignedRegistry {
     }
   }
 
-  /// - Parameter peers: others that may have a newer state than the node of `link`.
-  package init(_ link: NodeLink, beside peers: [ServerArgument]) throws {
-    let key = link.options.view
-    var status = try link.status()
+  /// - Parameters:
+  ///   - peers: others that may have a newer state than the node of `client`.
+  ///   - key: that of the view which the user expects.
+  package init(_ client: NodeClient, beside peers: [PeerAddress], _ nodes: RemoteNodes, view key: Fixed32?) throws {
+    var status = try client.status()
+    var servers: [ServerArgument] {
+      ([client.server] + peers.filter { $0 != client.server }).map { ServerArgument($0) }
+    }
     if let key, key != status.viewKey {
-      let servers = [link.server] + peers.filter { $0 != link.server }
-      guard
-        let old = try? SparseView(
-          key: key, peers: servers, dht: link.options.dht, directory: nil,
-          timeoutMilliseconds: Int64(clamping: link.timeoutMilliseconds), isVerbose: false, mayHaveEnded: true
-        ).manifest()
-      else { throw Self.stranger(status.viewKey, of: link.place) }
-      let registry = try RemoteRegistry(.formerView(old), link.options.forReading(servers))
+      guard let old = try? nodes.view(key, at: servers, mayHaveEnded: true).manifest() else {
+        throw Self.stranger(status.viewKey, of: client.place)
+      }
+      let registry = try RemoteRegistry(.formerView(old), .init(servers, nodes, awaitsSignatures: true))
       try self.init(registry, registry.find())
       return
     }
     var first: Status? = status
-    let isBehind = try Self.awaitSignatures(waits: true) {
-      status = try first.take() ?? link.status()
+    let isBehind = try Self.awaitSignatures(at: { client }) {
+      status = try first.take() ?? client.status()
       return (status.viewLength, status.signedLength)
     }
     let view =
       try status.signedLength == 0 && key == nil
-      ? nil
-      : SparseView(
-        key: key ?? status.viewKey, peers: [link.server] + peers.filter { $0 != link.server }, dht: link.options.dht,
-        directory: nil,
-        timeoutMilliseconds: Int64(clamping: link.timeoutMilliseconds), isVerbose: false, mayHaveEnded: false
-      )
-    let log: any ReadableLog = try view?.log() ?? MemoryLog()
+      ? nil : nodes.view(key ?? status.viewKey, at: servers, mayHaveEnded: false)
+    // A view that was open before may hear of its new head after the status.
+    _ = view?.hasGrown(to: status.signedLength, within: Self.patienceMilliseconds)
+    let log: any ReadableLog = view?.log() ?? MemoryLog()
     // A prologue proves nothing by itself: the node says how much of it a majority has confirmed.
-    let isPrologue = try isBehind && view?.manifest()?.start == log.length
+    let isPrologue = isBehind && view?.manifest()?.start == log.length
     try self.init(log, at: isPrologue ? min(status.signedLength, log.length) : log.length, isBehind: isBehind) { name in
-      try key != nil ? nil : EntryResult(decoding: link.call("get-entry", EntryName(name).encoded())).entry
+      try key != nil ? nil : EntryResult(decoding: client.call("get-entry", EntryName(name).encoded())).entry
     }
   }
 
   package init(_ registry: RemoteRegistry, _ found: RemoteRegistry.Found) throws {
     let log: any ReadableLog = try registry.view(of: found)?.log(at: found.view.length) ?? MemoryLog()
-    try self.init(log, at: log.length, isBehind: found.isBehind) { _ in withExtendedLifetime(registry) { nil } }
+    try self.init(log, at: log.length, isBehind: found.isBehind) { _ in nil }
   }
 
   package init(_ proof: ProofFile) throws {
@@ -109,14 +106,16 @@ package struct SignedRegistry {
   }
 
   /// - Returns: whether they have not come.
-  private static func awaitSignatures(waits: Bool, _ lengths: () throws -> (all: UInt64, signed: UInt64)) throws -> Bool
-  {
+  private static func awaitSignatures(
+    at client: (() throws -> NodeClient)?, _ lengths: () throws -> (all: UInt64, signed: UInt64)
+  ) throws -> Bool {
     var now = try lengths()
     let (goal, end) = (now.all, TransportLoop.now + patienceMilliseconds)
     while now.signed < min(goal, now.all) {
-      guard waits, TransportLoop.now < end else { return true }
-      usleep(5_000)
+      guard let client, case let asked = TransportLoop.now, asked < end else { return true }
+      try? client().awaitSignatures(within: end - asked)
       now = try lengths()
+      if now.signed < min(goal, now.all) { NodeClient.pause(since: asked) }
     }
     return false
   }
@@ -145,12 +144,7 @@ package struct SignedRegistry {
       hint: "`hc-drive versions \(Remedy.word(name))` lists them; of an id, give at least five digits")
   }
 
-  package func version(_ name: String, _ id: VersionID) throws -> ModelVersion {
-    do { if let version = try notes.version(name, id) { return version } } catch let error as DecodingError {
-      throw ToolError(.incompatible, "the version \(name)@\(id.short) cannot be read: \(error)")
-    }
-    throw ToolError(.negative, "\(name) has no version \(id.short)")
-  }
+  package func version(_ name: String, _ id: VersionID) throws -> ModelVersion { try notes.requireVersion(name, id) }
 
   package func noVersions(_ name: String) throws -> ToolError {
     guard try entries.get(name) != nil || unsignedEntry(name) != nil else {

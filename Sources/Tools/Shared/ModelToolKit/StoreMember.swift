@@ -7,6 +7,7 @@ import Hypercore
 package import HypercoreCrypto
 package import Hyperdrive
 package import Registry
+package import RegistryClient
 package import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -76,13 +77,25 @@ package struct StoreMember {
     }
   }
 
-  /// The way to the running node.
+  /// A client of the running node, with a connection of its own.
   ///
   /// - Parameter keyPair: that of a caller whose rights count; by default those of the store.
-  package func link(_ options: NodeLink.Options, as keyPair: KeyPair? = nil) throws -> NodeLink {
+  package func client(timeoutMilliseconds: UInt64, as keyPair: KeyPair? = nil) throws -> NodeClient {
     let socket = try StoreSocket(.tools, of: node.store, directory: directory)
     let server = PeerAddress(publicKey: try RegistryNode.serverKey(in: node.store), address: .unix(path: socket.path))
-    return try NodeLink([ServerArgument(server)], options, as: keyPair ?? socket.keyPair, socket: socket)
+    let connections = NodeConnections(
+      as: keyPair ?? socket.keyPair, timeoutMilliseconds: timeoutMilliseconds, on: try .forClients())
+    return NodeClient([server], over: connections, socket: socket)
+  }
+
+  /// Gives such a client when it is first needed, and the same one from then on.
+  package func lazyClient(timeoutMilliseconds: UInt64) -> () throws -> NodeClient {
+    var known: NodeClient?
+    return {
+      let made = try known ?? client(timeoutMilliseconds: timeoutMilliseconds)
+      known = made
+      return made
+    }
   }
 }
 

@@ -26,15 +26,18 @@ private final class JobPart: ConnectionPart {
   func closed(_ reason: TransportError) {
     job.lost(connection.peer?.publicKey, dialled: dialled, reason, at: connection.now)
   }
+
+  /// The line outlives the job, and its other users are more patient.
+  func drain(on connection: Connection) {
+    if dialled != nil { connection.limitSilence(to: TransportSettings().idleTimeoutMilliseconds) }
+  }
 }
 
 extension ReplicationJob {
   /// Lets a new connection take part.
   ///
   /// - Parameter dialled: the peer among the ``Dials`` that it leads to.
-  func session(with peer: Peer, on connection: Connection, dialled: PeerAddress? = nil) -> ConnectionRouter {
-    ConnectionRouter([
-      ReplicationPart(replicator, on: connection, with: peer), JobPart(self, on: connection, dialled: dialled),
-    ])
+  func parts(with peer: Peer, on connection: Connection, dialled: PeerAddress? = nil) -> [any ConnectionPart] {
+    [ReplicationPart(replicator, on: connection, with: peer), JobPart(self, on: connection, dialled: dialled)]
   }
 }

@@ -3,6 +3,7 @@ import Corestore
 import Glibc
 import Hypercore
 package import HypercoreCrypto
+package import RegistryClient
 import Synchronization
 package import ToolKit
 package import Transport
@@ -24,17 +25,24 @@ package struct NetworkReplication {
   package let storeDirectory: String
   /// Prints an address that the tool listens on.
   package let announce: @Sendable (TransportAddress) -> Void
-  private let loop: TransportLoop
+  private let connections: NodeConnections
+  /// Whether the connections stay for the caller's other work.
+  private let isGuest: Bool
   private let refusals = PeerWarnings(of: "refused peers")
 
   /// Without `connect` and `announced`, a run that is not live dials the peers that the job has already.
+  ///
+  /// - Parameter shared: the connections for those peers, which outlive the run.
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
     announced: [Fixed32] = [], dht: DHTOptions, dhtPort: UInt16? = nil, allowed: Set<Fixed32>, isLive: Bool,
-    timeoutMilliseconds: Int64,
-    storeDirectory: String, announce: @escaping @Sendable (TransportAddress) -> Void
+    timeoutMilliseconds: Int64, storeDirectory: String, over shared: NodeConnections? = nil,
+    announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
-    loop = try .forTool()
+    let loop = if let shared { shared.loop } else { try TransportLoop.forTool() }
+    connections =
+      shared ?? NodeConnections(as: keyPair, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), on: loop)
+    isGuest = shared != nil
     if listen.contains(.dht) {
       let nodes = try dht.serverNodes()
       guard nodes.isChosen else { throw .noDHT() }
@@ -63,6 +71,8 @@ package struct NetworkReplication {
     self.storeDirectory = storeDirectory
     self.announce = announce
   }
+
+  private var loop: TransportLoop { connections.loop }
 
   /// The peers that announce any of the logs.
   private static func peers(
@@ -98,12 +108,10 @@ package struct NetworkReplication {
     if isLive { Messages.goOnUnread() }
     keeper?.start(makeSession)
     if let keeper { join(keeper) }
-    let dialler = Dialler(job, on: loop, keyPair: keyPair, settings: settings, admits: admits)
+    let dialler = Dialler(job, over: connections, admits: admits)
     wait(termination, done, watcher, dialler)
-    waiting {
-      await keeper?.drain(timeoutMilliseconds: Self.drainMilliseconds)
-      await listener?.drain(timeoutMilliseconds: Self.drainMilliseconds)
-    }
+    if let keeper { waiting { await keeper.drain(timeoutMilliseconds: Self.drainMilliseconds) } }
+    if let listener { waiting { await listener.drain(timeoutMilliseconds: Self.drainMilliseconds) } }
     close()
     if job.connectionCount == 0, case .failed(let error)? = job.end { throw error }
   }
@@ -150,7 +158,7 @@ package struct NetworkReplication {
     return settings
   }
 
-  private var makeSession: PeerKeeper.MakeSession { { [job] in job.session(with: $0, on: $1) } }
+  private var makeSession: PeerKeeper.MakeSession { { [job] in ConnectionRouter(job.parts(with: $0, on: $1)) } }
 
   private func startListening(_ settings: TransportSettings, _ keeper: PeerKeeper?) throws -> Listener? {
     guard !listen.isEmpty else { return nil }
@@ -207,19 +215,16 @@ package struct NetworkReplication {
     }
   }
 
-  /// Ends the replication on its thread, then stops the thread.
+  /// Ends the replication on its thread, then stops the thread unless it has other work.
   private func close() {
-    let loop = loop
-    let job = job
-    waiting {
-      await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-        loop.execute {
-          job.close()
-          continuation.resume()
-        }
-      }
-      await loop.shutdown()
+    connections.perform { [self] in
+      job.noteLengths()
+      if isGuest { connections.leave(job) }
+      job.close()
     }
+    guard !isGuest else { return }
+    connections.close()
+    waiting { [loop] in await loop.shutdown() }
   }
 
   private static var now: UInt64 { TransportLoop.now }

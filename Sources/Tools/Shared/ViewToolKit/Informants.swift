@@ -1,152 +1,102 @@
 import Autobase
 import ByteCoding
 import Corestore
-import Dispatch
-import Glibc
 import Hypercore
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
+import RegistryClient
 import RegistryNode
 import Replication
-import Synchronization
 import ToolKit
 import Transport
 import TransportToolKit
 
-/// The connections of a reader to nodes that it does not trust: it asks them where they are, and reads logs from those that
-/// do not say. The store in memory and its replication belong to the event loop.
-final class Informants: @unchecked Sendable {
+/// Nodes that a reader does not trust: it asks them where they are, and reads logs from those that do not say.
+/// The store in memory and its replication belong to the event loop.
+final class Informants {
   struct Answer: Sendable {
     let server: ServerArgument
     /// Nil from a node of another program, or of an earlier release.
     let reply: StateReply?
   }
 
-  private struct Line: @unchecked Sendable {
-    let server: ServerArgument
-    let connection: Connection
-    let client: RPCClient
-    let stream: ReplicationStream
-  }
-
   /// How long to wait for blocks that none may have.
   private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
 
-  private let loop: TransportLoop
+  private let connections: NodeConnections
   private let store: Corestore
   private let replicator: StoreReplicator
-  private let timeoutMilliseconds: UInt64
-  private let keyPair: KeyPair
-  private var lines: [Task<Result<Line, TransportError>, Never>] = []
+  private var lines: [NodeLine]
 
-  init(_ servers: [ServerArgument], on loop: TransportLoop, timeoutMilliseconds: UInt64) throws {
-    (self.loop, self.timeoutMilliseconds, store) = (loop, timeoutMilliseconds, try Corestore.inMemory())
-    (replicator, keyPair) = (StoreReplicator(store: store), try Identity.keyPair() ?? .random())
-    var settings = TransportSettings(patienceMilliseconds: timeoutMilliseconds)
-    if servers.count == 1 { settings.persistenceMilliseconds = timeoutMilliseconds }
-    lines = servers.map { server in Task.detached { [self, settings] in await connect(to: server, settings) } }
-  }
-
-  func close() {
-    for line in lines { Task.detached { try? await line.value.get().connection.execute { $0.close() } } }
-  }
-
-  private func connect(to server: ServerArgument, _ settings: TransportSettings) async -> Result<Line, TransportError> {
-    let made = Mutex<Line?>(nil)
-    do throws(TransportError) {
-      _ = try await Connector.connect(
-        on: loop, to: server.address, serverKey: server.key, keyPair: keyPair, settings: settings
-      ) { [self] peer, connection in
-        let (client, calls) = RPCClient.share(connection, serverKey: server.key)
-        let logs = ReplicationPart(replicator, on: connection, with: peer)
-        let line = Line(server: server, connection: connection, client: client, stream: logs.stream)
-        made.withLock { $0 = line }
-        return ConnectionRouter([calls, logs])
-      }
-    } catch {
-      // The refusal of a wrong key names the right one.
-      guard server.lacksKey, case .secureStream(.unexpectedRemoteKey(_, let key)) = error else {
-        return .failure(error)
-      }
-      return await connect(to: ServerArgument(PeerAddress(publicKey: key, address: server.address)), settings)
+  init(_ servers: [ServerArgument], over connections: NodeConnections) throws {
+    (self.connections, store) = (connections, try Corestore.inMemory())
+    replicator = StoreReplicator(store: store)
+    lines = connections.perform {
+      servers.map { connections.line(to: $0.peer, persists: servers.count == 1, acceptsAnyKey: $0.lacksKey) }
     }
-    return made.withLock { $0.map(Result.success) ?? .failure(.closed) }
+  }
+
+  deinit {
+    nonisolated(unsafe) let replicator = replicator
+    connections.loop.execute { [connections] in connections.leave(replicator) }
   }
 
   /// The answers of those that can be reached, which is at least one.
   func ask() throws(ToolError) -> [Answer] {
-    let results = Shared(Mutex([Result<Answer, ToolError>?](repeating: nil, count: lines.count)))
-    let finished = DispatchSemaphore(value: 0)
-    for (index, line) in lines.enumerated() {
-      Task.detached { [self] in
-        let result = await answer(on: line.value)
-        results.value.withLock { $0[index] = result }
-        finished.signal()
-      }
+    let results = connections.survey(isUseful: { (try? $0.get()) != nil }) { [self] in
+      // One that was never reached is not waited for again.
+      lines = lines.map { if case .ended = $0.state { connections.line(to: $0.server) } else { $0 } }
+      return lines.map(ask)
     }
-    func answers() -> [Answer] { results.value.withLock { $0 }.compactMap { try? $0?.get() } }
-    let start = DispatchTime.now()
-    var deadline = start + .milliseconds(Int(clamping: timeoutMilliseconds))
-    for _ in lines {
-      guard finished.wait(timeout: deadline) == .success else { break }
-      if !answers().isEmpty { deadline = min(deadline, .grace(forAnswersSince: start)) }
-    }
-    if !answers().isEmpty { return answers() }
-    for case .failure(let error)? in results.value.withLock({ $0 }) { throw error }
-    throw ToolError(.temporary, "no node answered within \(timeoutMilliseconds) ms")
+    let answers = results.compactMap { try? $0?.get() }
+    if !answers.isEmpty { return answers }
+    for case .failure(let error)? in results { throw error }
+    throw ToolError(.temporary, "no node answered within \(connections.timeoutMilliseconds) ms")
   }
 
-  private func answer(on line: Result<Line, TransportError>) async -> Result<Answer, ToolError> {
-    guard case .success(let line) = line else {
-      return line.mapError(ToolError.init).map { Answer(server: $0.server, reply: nil) }
-    }
-    do throws(RPCError) {
-      let bytes = try await line.client.call(
-        NodeMethod.proveState.rawValue, [], timeoutMilliseconds: timeoutMilliseconds)
-      return .success(Answer(server: line.server, reply: try? StateReply(decoding: bytes)))
-    } catch {
-      if FailureCode(error.cause?.code) == .notAuthorized {
-        return .failure(.notAuthorized(keyPair, at: line.server.place, error.cause?.message ?? ""))
+  private func ask(_ line: NodeLine) -> () -> Result<Answer, ToolError>? {
+    let reply = line.call(NodeMethod.proveState.rawValue, timeoutMilliseconds: connections.timeoutMilliseconds)
+    return { [connections] in
+      let server = ServerArgument(line.server)
+      if case .unreachable(let reason) = line.state { return .failure(ToolError(reason)) }
+      switch reply() {
+      case nil: return nil
+      case .success(let bytes): return .success(Answer(server: server, reply: try? StateReply(decoding: bytes)))
+      case .failure(let error) where FailureCode(error.cause?.code) == .notAuthorized:
+        return .failure(.notAuthorized(connections.keyPair, at: server.place, error.cause?.message ?? ""))
+      case .failure(let error) where line.isOver || error.code == .timeoutExceeded:
+        return .failure(NodeClient.NoAnswer.silent(line.server, error).toolError)
+      case .failure: return .success(Answer(server: server, reply: nil))
       }
-      let isClosed = await withCheckedContinuation { result in
-        loop.execute { result.resume(returning: line.stream.isClosed) }
-      }
-      guard isClosed || error.code == .timeoutExceeded else { return .success(Answer(server: line.server, reply: nil)) }
-      return .failure(ToolError(.temporary, "\(line.server.place) does not answer: \(error.message)"))
     }
   }
 
   /// Reads logs, and fetches what was missing for that, until nothing is or nothing more arrives.
   ///
   /// - Parameter body: runs on the event loop, and says whether its result is final.
-  func read<R>(_ body: @escaping (inout WriterLogs?) throws -> (result: R, isFinal: Bool)) throws -> R {
-    nonisolated(unsafe) let body = body
-    var (last, end) = ([Fixed32: Set<UInt64>](), UInt64.max)
-    while true {
-      nonisolated(unsafe) var outcome: Result<(result: R, missing: [Fixed32: Set<UInt64>]), any Error>?
-      let done = DispatchSemaphore(value: 0)
-      loop.execute { [self] in
-        outcome = Result {
-          var logs = Optional(WriterLogs(store))
-          let (result, isFinal) = try body(&logs)
-          var missing = isFinal ? [:] : logs?.missing ?? [:]
-          for (key, blocks) in missing {
-            let log = try replicator.core(discoveryKey(of: key))?.log ?? store.get(key: key)
-            replicator.activate(log, policy: blocks.isEmpty ? .head : .ranges(blocks.sorted(by: >).map { $0..<$0 + 1 }))
-          }
-          replicator.flush()
-          // A peer closes the channel of a log that it lacks.
-          missing = missing.filter { replicator.core(discoveryKey(of: $0.key))?.status.peers.isEmpty == false }
-          return (result, missing)
-        }
-        done.signal()
-      }
-      done.wait()
-      guard let (result, missing) = try outcome?.get() else { continue }
-      if missing != last { (last, end) = (missing, TransportLoop.now + Self.patienceMilliseconds) }
-      if missing.isEmpty || TransportLoop.now >= end { return result }
-      usleep(5_000)
+  func read<R>(_ body: @escaping (inout WriterLogs?) throws -> (result: R?, isFinal: Bool)) throws -> R? {
+    var (result, last) = (R?.none, [Fixed32: Set<UInt64>]?.none)
+    func look() throws -> [Fixed32: Set<UInt64>]? {
+      for line in lines { line.replicate(replicator) }
+      var logs = Optional(WriterLogs(store))
+      let outcome = try body(&logs)
+      result = outcome.result
+      let missing = try (outcome.isFinal ? [:] : logs?.missing ?? [:]).filter { try fetch($1, of: $0) }
+      return missing == last ? nil : missing
     }
+    while let missing = try connections.wait(within: Self.patienceMilliseconds, for: look), !missing.isEmpty {
+      last = missing
+    }
+    return result
+  }
+
+  /// - Returns: whether a peer may have them. It closes the channel of a log that it lacks.
+  private func fetch(_ blocks: Set<UInt64>, of key: Fixed32) throws -> Bool {
+    let policy: DownloadPolicy = blocks.isEmpty ? .head : .ranges(blocks.sorted(by: >).map { $0..<$0 + 1 })
+    let core = try replicator.core(discoveryKey(of: key)) ?? replicator.activate(store.get(key: key), policy: policy)
+    core.downloadPolicy = policy
+    replicator.flush()
+    return !core.peers.isEmpty
   }
 }

@@ -34,9 +34,7 @@ package struct ProofFile {
   package init(_ registry: RemoteRegistry) throws {
     let found = try registry.find()
     let view = try registry.view(of: found)
-    self.init(try registry.chain(to: found).map(\.bytes), found.state, try view?.log()) { indexes in
-      try withExtendedLifetime(registry) { try view?.excerpt(indexes) }
-    }
+    self.init(try registry.chain(to: found).map(\.bytes), found.state, view?.log()) { try view?.excerpt($0) }
   }
 
   /// Begins a proof with what the store of a node has. Call it while reading.

@@ -4,9 +4,10 @@ import Glibc
 package import Hypercore
 import HypercoreCrypto
 import Registry
+import RegistryClient
 import RegistryNode
 import ToolKit
-package import Transport
+import Transport
 package import TransportToolKit
 
 /// A registry as a reader finds it by a key alone: the newest state that nodes prove, and its view (docs/formats/chain.md).
@@ -21,18 +22,14 @@ package final class RemoteRegistry {
   package struct Options {
     /// When there are none, the nodes that announce the key in the DHT.
     package var servers: [ServerArgument]
-    package var dht: DHTOptions
-    package var timeoutMilliseconds: UInt64
-    /// The store that keeps the blocks of the view.
-    package var directory: String?
-    package var isVerbose = false
+    package let nodes: RemoteNodes
     /// Whether an older state will do, since the user reads at a given length.
     package var isPast = false
     /// Whether to wait a moment for the signatures of what the nodes have.
-    package var awaitsSignatures = false
+    package let awaitsSignatures: Bool
 
-    package init(_ servers: [ServerArgument], _ dht: DHTOptions, timeoutMilliseconds: UInt64) {
-      (self.servers, self.dht, self.timeoutMilliseconds) = (servers, dht, timeoutMilliseconds)
+    package init(_ servers: [ServerArgument], _ nodes: RemoteNodes, awaitsSignatures: Bool = false) {
+      (self.servers, self.nodes, self.awaitsSignatures) = (servers, nodes, awaitsSignatures)
     }
   }
 
@@ -55,27 +52,24 @@ package final class RemoteRegistry {
 
   private let name: Name
   private let options: Options
-  private let loop: TransportLoop
   private var informants: Informants?
-  private var sparse: SparseView?
+  private var viewKey: Fixed32?
   private var seen: SeenState?
   /// Whether a node has proved or offered a state, so that it may have a better one in a moment.
   private var isAnswered = false
   private var hasWarned = false
 
-  package init(_ name: Name, _ options: Options, on loop: TransportLoop? = nil) throws {
-    (self.name, self.options, self.loop) = (name, options, try loop ?? .forTool())
-    try self.loop.find(options.servers, in: options.dht)
+  package init(_ name: Name, _ options: Options) throws {
+    (self.name, self.options) = (name, options)
+    _ = try options.nodes.connections(to: options.servers)
     if case .base(_, _?) = name { return }
     seen = try SeenState.read(key)
   }
 
-  deinit { disconnect() }
-
   /// The next reading looks for nodes anew.
   package func disconnect() {
-    informants.take()?.close()
-    sparse.take()?.close()
+    informants = nil
+    options.nodes.disconnect()
   }
 
   private var key: Fixed32 {
@@ -122,10 +116,10 @@ package final class RemoteRegistry {
     var servers = options.servers
     if servers.isEmpty {
       let topic = if case .formerView = name { FormerViews.signpost(of: key) } else { key }
-      servers = try loop.announcers(of: topic, in: options.dht, timeoutMilliseconds: options.timeoutMilliseconds)
+      servers = try options.nodes.announcers(of: topic)
       guard !servers.isEmpty else { throw ToolError.notAnnounced(key, option: "--peer") }
     }
-    let new = try Informants(servers, on: loop, timeoutMilliseconds: options.timeoutMilliseconds)
+    let new = try Informants(servers, over: options.nodes.connections())
     informants = new
     return new
   }
@@ -225,15 +219,11 @@ package final class RemoteRegistry {
 
   /// The view of a state, which is remembered from now on; nil while it is empty.
   package func view(of found: Found) throws -> SparseView? {
-    if sparse?.key != found.view.key { sparse.take()?.close() }
-    if found.view.length > 0, sparse == nil {
-      sparse = try SparseView(
-        key: found.view.key, peers: found.servers, dht: options.dht, directory: options.directory,
-        timeoutMilliseconds: Int64(clamping: options.timeoutMilliseconds), isVerbose: options.isVerbose,
-        mayHaveEnded: true, on: loop)
-    }
+    let (nodes, new) = (options.nodes, found.view.key)
+    if let old = exchange(&viewKey, with: new), old != new { nodes.close(view: old) }
+    let sparse = try found.view.length == 0 ? nil : nodes.view(new, at: found.servers, mayHaveEnded: true)
     try sparse?.awaitLength(found.view.length)
-    if case .formerView(let old) = name, try sparse?.manifest()?.start ?? 0 < old.start {
+    if case .formerView(let old) = name, sparse?.manifest()?.start ?? 0 < old.start {
       throw ToolError(.temporary, "the nodes do not know the indexers of the view \(KeyIdentifier.encode(key)) yet")
     }
     remember(found)

@@ -1,18 +1,16 @@
 import Autobase
 package import CompactEncoding
 import Corestore
-import Dispatch
-import Glibc
 package import Hypercore
 import HypercoreCrypto
 import ProtomuxRPC
 import Registry
+import RegistryClient
 import RegistryNode
 import Replication
-import Synchronization
 import ToolKit
-package import Transport
-package import TransportToolKit
+import Transport
+import TransportToolKit
 
 /// A view that is read from other nodes. Its head is fetched when it is opened, and each block when it is first read.
 ///
@@ -20,54 +18,39 @@ package import TransportToolKit
 /// the data.
 package final class SparseView: @unchecked Sendable {
   package let key: Fixed32
-  private let loop: TransportLoop
-  private let timeoutMilliseconds: Int64
-  private let hasOneNamedPeer: Bool
-  private let isVerbose: Bool
-  private let keyPair: KeyPair
   /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
+  private let connections: NodeConnections
+  private let isVerbose: Bool
+  private var hasHead = false
 
   // The following properties belong to the event loop.
-  private var store: Corestore?
-  private var replicator: CoreReplicator?
-  private var connections: [Connection] = []
-  private var connectionCount = 0
-  private var pending: [Int: (ToolError) -> Void] = [:]
-  private var nextPending = 0
-  private var fetchedCount = 0
-  private var fetchedByteCount = 0
+  private let store: StoreReplicator
+  private let core: CoreReplicator
+  /// The last one that had the view.
+  private var line: NodeLine?
 
-  /// Connects to the peers, and fetches the newest head of the view from one of them.
-  ///
-  /// - Parameters:
-  ///   - peers: when there are none, the nodes that announce the view in the DHT.
-  ///   - directory: the store that keeps the fetched blocks; nil to keep them only in memory.
-  ///   - mayHaveEnded: whether a view will do that its indexers have left.
-  /// - Throws: ``ToolError`` with status 3 when no peer can be reached or none has the view, 4 when all reachable peers
-  ///   have other keys; ``ReplacedView``.
-  package init(
-    key: Fixed32, peers: [ServerArgument], dht: DHTOptions, directory: String?, timeoutMilliseconds: Int64,
-    isVerbose: Bool, mayHaveEnded: Bool, on shared: TransportLoop? = nil
-  ) throws {
-    loop = try shared ?? .forTool()
-    try loop.find(peers, in: dht)
-    self.key = key
-    self.timeoutMilliseconds = timeoutMilliseconds
-    hasOneNamedPeer = peers.count == 1
-    (self.isVerbose, keyPair) = (isVerbose, try Identity.keyPair() ?? .random())
-    try ask("the store") { [self] done in
-      done(Result { try open(directory) })
+  /// - Parameter directory: the store that keeps the fetched blocks; nil to keep them only in memory.
+  init(_ key: Fixed32, over connections: NodeConnections, directory: String?, isVerbose: Bool) throws {
+    (self.key, self.connections, self.isVerbose) = (key, connections, isVerbose)
+    (store, core) = try connections.perform {
+      var settings = StoreReplicationSettings()
+      settings.opensStoredLogs = false
+      let logs = try directory.map { try Corestore(directory: $0) } ?? Corestore.inMemory()
+      let store = StoreReplicator(store: logs, settings: settings)
+      return (store, store.activate(try logs.get(key: key), policy: .head))
     }
-    let answers = try peers.isEmpty ? search(dht) : survey(peers)
+  }
+
+  /// See ``RemoteNodes/view(_:at:mayHaveEnded:)``. After the first time, the head follows the peers by itself.
+  func open(at peers: [ServerArgument], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [ServerArgument]) throws {
+    let answers = try peers.isEmpty ? search(announcers) : survey(peers, persists: peers.count == 1)
     guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
-    let length: UInt64 = try ask("the head of the view") { [self] done in
-      replicator?.update { [self] _ in done(.success(self.length)) }
-      replicator?.flush()
-    }
+    if !hasHead { try fetch("the head of the view") { [core] done in core.update { _ in done() } } }
+    let length = log().length
     guard length > 0 else { throw absence(answers) }
     if !mayHaveEnded { try checkPresence(answers, length) }
-    if isVerbose { Messages.note("the view has \(counted(length, "block"))") }
+    if !exchange(&hasHead, with: true), isVerbose { Messages.note("the view has \(counted(length, "block"))") }
   }
 
   private func absence(_ answers: [PeerAnswer]) -> ToolError {
@@ -83,64 +66,41 @@ package final class SparseView: @unchecked Sendable {
 
   /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
   private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
-    guard let manifest = try manifest(), ViewIdentity.isOfView(manifest) else { return }
+    guard let manifest = manifest(), ViewIdentity.isOfView(manifest) else { return }
     let seen = try SeenState.read(key)
     func leave(for successor: Fixed32, teller: String?) throws {
-      try ask("the store") { [self] done in
-        done(Result { try replicator?.log.setUserData(ReplacedView.successorKey, successor.bytes) ?? () })
-      }
+      try connections.perform { [core] in try core.log.setUserData(ReplacedView.successorKey, successor.bytes) }
       throw ReplacedView(key: key, successor: successor, teller: teller, manifest: manifest)
     }
     if let seen, seen.view != key { try leave(for: seen.view, teller: nil) }
     let answers = withStatus(answers)
     for answer in answers { try answer.successor(of: manifest).map { try leave(for: $0, teller: "\(answer.peer)") } }
-    if let seen, try !hasGrown(to: seen.length, within: 2_000) {
+    if let seen, !hasGrown(to: seen.length, within: 2_000) {
       throw seen.refusal(key, found: "\(length) blocks of the view, not \(seen.length)")
     }
     if length > seen?.length ?? 0 { SeenState(view: key, length: length).write(key) }
-    guard !answers.contains(where: { $0.confirms(key) }) else { return }
-    doubt = (manifest, answers.compactMap { $0.hint(key) })
+    doubt = answers.contains { $0.confirms(key) } ? nil : (manifest, answers.compactMap { $0.hint(key) })
   }
 
   /// Waits until a peer has sent a head of at least this length.
-  package func hasGrown(to goal: UInt64, within milliseconds: Int64) throws -> Bool {
-    let end = TransportLoop.now + UInt64(clamping: milliseconds)
-    while try log().length < goal {
-      guard TransportLoop.now < end else { return false }
-      usleep(10_000)
-    }
-    return true
+  package func hasGrown(to goal: UInt64, within milliseconds: UInt64) -> Bool {
+    connections.wait(within: milliseconds) { [core] in core.log.length < goal ? nil : true } ?? false
   }
 
   func awaitLength(_ goal: UInt64) throws {
-    guard try !hasGrown(to: goal, within: timeoutMilliseconds) else { return }
-    throw ToolError(.temporary, "the head of the view did not arrive within \(timeoutMilliseconds) ms")
+    if !hasGrown(to: goal, within: connections.timeoutMilliseconds) { throw lateness(of: "the head of the view") }
   }
 
-  func close() { loop.execute { [self] in for connection in exchange(&connections, with: []) { connection.close() } } }
+  func close() { connections.perform { [self] in connections.leave(store) } }
 
-  /// The number of blocks, all of which are signed.
-  private var length: UInt64 { replicator?.log.length ?? 0 }
-
-  private func open(_ directory: String?) throws {
-    let store = try directory.map { try Corestore(directory: $0) } ?? Corestore.inMemory()
-    let replicator = CoreReplicator(try store.get(key: key))
-    replicator.downloadPolicy = .head
-    self.store = store
-    self.replicator = replicator
-  }
-
-  // MARK: Connections
+  // MARK: Peers
 
   /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
-  private func search(_ dht: DHTOptions) throws -> [PeerAnswer] {
-    func announcers(of log: Fixed32) throws -> [ServerArgument] {
-      try loop.announcers(of: log, in: dht, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds))
-    }
-    let peers = try announcers(of: key)
+  private func search(_ announcers: (Fixed32) throws -> [ServerArgument]) throws -> [PeerAnswer] {
+    let peers = try announcers(key)
     let direct = peers.isEmpty ? nil : Result { try survey(peers) }
     if case .success(let answers)? = direct, answers.contains(where: { $0.holding != .lacks }) { return answers }
-    let others = try announcers(of: FormerViews.signpost(of: key))
+    let others = try announcers(FormerViews.signpost(of: key))
     if !others.isEmpty { return try survey(others) }
     if let direct { return try direct.get() }
     throw ToolError(
@@ -148,200 +108,124 @@ package final class SparseView: @unchecked Sendable {
       hint: "the nodes of a registry announce its key and that of its view; --peer KEY names a node")
   }
 
-  /// Connects to the peers, and returns the answers of those that were reached, which is at least one.
-  private func survey(_ peers: [ServerArgument]) throws -> [PeerAnswer] {
-    let results = Shared(Mutex([Result<PeerAnswer, TransportError>?](repeating: nil, count: peers.count)))
-    let finished = DispatchSemaphore(value: 0)
-    for (index, peer) in peers.enumerated() {
-      Task.detached { [self] in
-        let result = await connect(to: peer)
-        results.value.withLock { $0[index] = result }
-        finished.signal()
-      }
+  /// The answers of the peers that were reached, which is at least one.
+  private func survey(_ peers: [ServerArgument], persists: Bool = false) throws -> [PeerAnswer] {
+    let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
+      peers.map { offer(on: connections.line(to: $0.peer, persists: persists)) }
     }
-    func answers() -> [PeerAnswer] { results.value.withLock { $0 }.compactMap { try? $0?.get() } }
-    let start = DispatchTime.now()
-    var deadline = start + .milliseconds(Int(clamping: timeoutMilliseconds))
-    var left = peers.count
-    while left > 0, finished.wait(timeout: deadline) == .success {
-      left -= 1
-      guard answers().contains(where: { $0.holding != .lacks }) else { continue }
-      deadline = min(deadline, .grace(forAnswersSince: start))
+    let answers = zip(peers, results).compactMap { peer, result in
+      (try? result?.get()).map { PeerAnswer(peer: peer, holding: $0) }
     }
-    if !answers().isEmpty { return answers() }
+    if !answers.isEmpty { return answers }
     var failures: [ToolError] = []
-    for case .failure(let error)? in results.value.withLock({ $0 }) { failures.append(ToolError(error)) }
+    for case .failure(let error)? in results { failures.append(ToolError(error)) }
     // A temporary error is more useful, since another peer may be reachable later.
-    if let failure = failures.first(where: { $0.status != .integrity }) ?? (left == 0 ? failures.first : nil) {
-      throw failure
-    }
-    throw ToolError(.temporary, "no peer answered within \(timeoutMilliseconds) ms")
+    throw failures.first { $0.status != .integrity } ?? (failures.count == peers.count ? failures.first : nil)
+      ?? ToolError(.temporary, "no peer answered within \(connections.timeoutMilliseconds) ms")
   }
 
-  private func connect(to peer: ServerArgument) async -> Result<PeerAnswer, TransportError> {
-    let (holdings, tell) = AsyncStream.makeStream(of: PeerAnswer.Holding.self)
-    do throws(TransportError) {
-      _ = try await Connector.connect(
-        on: loop, to: peer.address, serverKey: peer.key, keyPair: keyPair, settings: settings
-      ) { [self] _, connection in
-        guard let replicator else { preconditionFailure("the store is opened before connections are made") }
-        let session = SparseSession(replicator, connection)
-        connections.append(connection)
-        connectionCount += 1
-        if isVerbose { Messages.note("connected to \(peer)") }
-        session.onClose = { [self] reason in ended(reason) }
-        session.onHolding = { tell.yield($0) }
-        return session
-      }
-    } catch {
-      return .failure(error)
+  /// Opens the view on a line, and returns a function that says what the peer does with it once that is known.
+  private func offer(on line: NodeLine) -> () -> Result<PeerAnswer.Holding, TransportError>? {
+    var stream: ReplicationStream?
+    line.whenDialled { [self] in
+      let count = store.streams.count
+      stream = line.replicate(store)
+      if isVerbose, store.streams.count > count { Messages.note("connected to \(line.server)") }
+      if let stream { store.offer(core.log.discoveryKey, on: stream) }
     }
-    var first = holdings.makeAsyncIterator()
-    return .success(PeerAnswer(peer: peer, holding: await first.next() ?? .lacks))
+    return { [self] in
+      if case .dialling = line.state { return nil }
+      if case .unreachable(let reason) = line.state { return .failure(reason) }
+      guard let peer = stream?.peer(of: core) else { return .success(.lacks) }
+      self.line = line
+      // Other programs than our nodes may wait for blocks of a view long after it has ended.
+      let isNode = line.offeredProtocols.contains(CardExchange.protocolName)
+      return peer.isDownloading.map { .success(isNode && $0 ? .follows : .keeps) }
+    }
   }
 
-  /// Adds the status of its registry to the answer of each peer that does not follow the view.
+  /// Adds the status of its registry to the answer of each peer that does not follow the view. Nodes of other programs do
+  /// not tell.
   private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
-    waiting(for: { [self] in
-      let tasks = answers.map { answer in Task { answer.holding == .follows ? answer : await self.withStatus(answer) } }
-      var answers: [PeerAnswer] = []
-      for task in tasks { answers.append(await task.value) }
-      return answers
-    })
-  }
-
-  /// Nodes of other programs do not tell.
-  private func withStatus(_ answer: PeerAnswer) async -> PeerAnswer {
-    var answer = answer
-    let client = try? await RPCClient.connect(
-      on: loop, to: answer.peer.address, serverKey: answer.peer.key, keyPair: keyPair, settings: settings)
-    defer { client?.close() }
-    do throws(RPCError) {
-      let reply = try await client?.call("status", [], timeoutMilliseconds: UInt64(timeoutMilliseconds))
-      answer.status = reply.flatMap { try? Status(decoding: $0) }
-    } catch {
-      guard let cause = error.cause, FailureCode(cause.code) == .notAuthorized else { return answer }
-      answer.refusal = .notAuthorized(keyPair, at: answer.peer.place, cause.message)
+    var answers = answers
+    let asked = answers.indices.filter { answers[$0].holding != .follows }
+    let servers = asked.map { answers[$0].peer.peer }
+    let replies = connections.survey(isUseful: { _ in false }) { [connections] in
+      servers.map { connections.line(to: $0).call("status", timeoutMilliseconds: connections.timeoutMilliseconds) }
     }
-    return answer
-  }
-
-  private var settings: TransportSettings {
-    var settings = TransportSettings()
-    settings.connectTimeoutMilliseconds = UInt64(timeoutMilliseconds)
-    settings.handshakeTimeoutMilliseconds = UInt64(timeoutMilliseconds)
-    if hasOneNamedPeer { settings.persistenceMilliseconds = UInt64(timeoutMilliseconds) }
-    return settings
-  }
-
-  private func ended(_ reason: TransportError) {
-    connectionCount -= 1
-    guard connectionCount == 0 else { return }
-    let failures = pending
-    pending = [:]
-    for fail in failures.values { fail(ToolError(.temporary, "the connection to the last peer ended: \(reason)")) }
-  }
-
-  // MARK: Requests to the loop
-
-  /// Runs `body` on the loop, and waits until it calls `done`.
-  private func ask<R: Sendable>(
-    _ what: String, _ body: @escaping @Sendable (_ done: @escaping (Result<R, any Error>) -> Void) -> Void
-  ) throws -> R {
-    let answer = Shared(Mutex<Result<R, any Error>?>(nil))
-    let isAnswered = DispatchSemaphore(value: 0)
-    loop.execute { [self] in
-      let number = nextPending
-      nextPending += 1
-      let finish: (Result<R, any Error>) -> Void = { [self] result in
-        pending[number] = nil
-        let isFirst = answer.value.withLock { held in
-          if held != nil { return false }
-          held = result
-          return true
-        }
-        if isFirst { isAnswered.signal() }
+    for (index, reply) in zip(asked, replies) {
+      answers[index].status = (try? reply?.get()).flatMap { try? Status(decoding: $0) }
+      guard case .failure(let error)? = reply, let cause = error.cause, FailureCode(cause.code) == .notAuthorized else {
+        continue
       }
-      pending[number] = { finish(.failure($0)) }
-      body(finish)
+      answers[index].refusal = .notAuthorized(connections.keyPair, at: answers[index].peer.place, cause.message)
     }
-    let limit = DispatchTime.now() + .milliseconds(Int(clamping: timeoutMilliseconds))
-    guard isAnswered.wait(timeout: limit) == .success else {
-      throw ToolError(.temporary, "\(what) did not arrive within \(timeoutMilliseconds) ms")
+    return answers
+  }
+
+  // MARK: Blocks
+
+  /// Runs `ask` on the loop, and waits until it calls `done`.
+  private func fetch(_ what: String, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
+    var (isAsked, isDone) = (false, false)
+    let result: Void? = try connections.wait(within: connections.timeoutMilliseconds) { [self] in
+      if !exchange(&isAsked, with: true) {
+        ask { isDone = true }
+        core.flush()
+      }
+      guard !isDone, core.peers.isEmpty else { return isDone ? () : nil }
+      let reason = if case .ended(let reason)? = line?.state { reason } else { TransportError.closed }
+      throw ToolError(.temporary, "the connection to the last peer ended: \(reason)")
     }
-    guard let result = answer.value.withLock({ $0 }) else { preconditionFailure("signalled without an answer") }
-    return try result.get()
+    if result == nil { throw lateness(of: what) }
+  }
+
+  private func lateness(of what: String) -> ToolError {
+    ToolError(.temporary, "\(what) did not arrive within \(connections.timeoutMilliseconds) ms")
   }
 
   /// The block at `index`. Fetches it if it is not stored.
   func block(at index: UInt64) throws -> [UInt8] {
-    try ask("block \(index)") { [self] done in
-      guard let replicator else { return }
-      do {
-        if let block = try replicator.log.get(index) { return done(.success(block)) }
-      } catch {
-        return done(.failure(error))
+    var block: Result<[UInt8], any Error> = .success([])
+    try fetch("block \(index)") { [self] done in
+      if let stored = try? core.log.get(index) {
+        block = .success(stored)
+        return done()
       }
-      replicator.get(index) { [self] result in
-        switch result {
-        case .success:
-          let block = Result { try replicator.log.block(at: index) }
-          note(index, try? block.get().count)
-          done(block)
-        case .failure(let error): done(.failure(ToolError(.temporary, "block \(index) cannot be fetched: \(error)")))
-        }
+      core.get(index) { [self] result in
+        block = result.mapError { ToolError(.temporary, "block \(index) cannot be fetched: \($0)") }
+          .flatMap { _ in Result { try core.log.block(at: index) } }
+        if isVerbose, let count = try? block.get().count { Messages.note("fetched block \(index), \(count) bytes") }
+        done()
       }
-      replicator.flush()
     }
-  }
-
-  private func note(_ index: UInt64, _ count: Int?) {
-    guard let count else { return }
-    fetchedCount += 1
-    fetchedByteCount += count
-    if isVerbose { Messages.note("fetched block \(index), \(count) bytes") }
+    return try block.get()
   }
 
   package func treeHash(at length: UInt64) throws -> Fixed32 {
     // The proof of the last block brings the roots.
     if length > 0 { _ = try block(at: length - 1) }
-    return try ask("the tree") { [self] done in
-      guard let replicator else { return }
-      done(Result { try replicator.log.treeHash(at: length) })
-    }
+    return try connections.perform { [core] in try core.log.treeHash(at: length) }
   }
 
   /// The head with blocks that were read.
   func excerpt(_ indexes: Set<UInt64>) throws -> Excerpt {
-    try Excerpt(
-      decoding: ask("the proof") { [self] done in
-        guard let replicator else { return }
-        done(Result { try Excerpt(of: replicator.log, blocks: indexes).encoded() })
-      })
+    try Excerpt(decoding: connections.perform { [core] in try Excerpt(of: core.log, blocks: indexes).encoded() })
   }
 
-  package func manifest() throws -> Manifest? {
-    try ask("the manifest") { [self] done in done(.success(replicator?.log.manifest)) }
-  }
+  package func manifest() -> Manifest? { connections.perform { [core] in core.log.manifest } }
 
-  /// - Parameter given: an earlier length.
-  package func log(at given: UInt64? = nil) throws -> SparseLog {
-    let length: UInt64 = try ask("the length") { [self] done in done(.success(self.length)) }
-    return SparseLog(self, length: given ?? length)
+  /// - Parameter length: an earlier one. All blocks are signed.
+  package func log(at length: UInt64? = nil) -> SparseLog {
+    SparseLog(self, length: length ?? connections.perform { [core] in core.log.length })
   }
 
   package func tell() {
     guard isVerbose else { return }
-    let text: String? = try? ask("the count") { [self] done in
-      done(.success("fetched \(fetchedCount) of \(counted(length, "block")), \(fetchedByteCount) bytes"))
-    }
-    if let text { Messages.note(text) }
+    let (length, traffic) = connections.perform { [core] in (core.log.length, core.traffic) }
+    Messages.note(
+      "fetched \(traffic.blocksDownloaded) of \(counted(length, "block")), \(traffic.bytesDownloaded) bytes")
   }
-}
-
-final class Shared<Value: ~Copyable & Sendable>: Sendable {
-  let value: Value
-  init(_ value: consuming Value) { self.value = value }
 }
 
 /// One state of a view, whose blocks are fetched when they are read.

@@ -74,15 +74,14 @@ struct DeleteCommand: ParsableCommand {
   }
 
   private func delete(_ name: String, _ id: VersionID?, _ access: RegistryAccess) throws {
-    let link = try access.link()
     guard let id else {
-      try link.deleteModel(name)
+      try access.deleteModel(name)
       guard try access.read().has(name) else { return }
       throw ToolError(.temporary, "\(name) is still there: another change may have made it again", hint: "run it again")
     }
     try access.retrying { signed -> Void? in
       try refuseBranch(of: id, name, signed)
-      return try link.carryOut(.deleteVersion(name: name, id), "the deletion") ? () : nil
+      return try access.carryOut(.deleteVersion(name: name, id), "the deletion") ? () : nil
     }
   }
 }

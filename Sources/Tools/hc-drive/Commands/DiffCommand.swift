@@ -3,6 +3,7 @@ import Hyperdrive
 import JSON
 import Registry
 import ToolKit
+import ViewToolKit
 
 struct DiffCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -31,9 +32,9 @@ struct DiffCommand: ParsableCommand {
   /// Nil when numbers name states of the drive. A tag may be a number, too, and comes first.
   private func ofModel() throws -> [(MirrorStep.Kind, String)]? {
     guard case .model(let name) = drive.drive.target else { return nil }
+    let (peers, nodes) = (try peers.completed(for: drive.drive), try peers.remoteNodes())
     func version(_ revision: String) throws -> ModelVersion? {
-      try ModelLookup(text: "\(name)@\(revision)", location: drive.location, peers: peers.completed(for: drive.drive))
-        .find()
+      try ModelLookup(text: "\(name)@\(revision)", location: drive.location, peers: peers, over: nodes).find()
         .pinned?.version
     }
     let before: ModelVersion?

@@ -5,8 +5,10 @@ import HypercoreCrypto
 import Hyperdrive
 import ModelToolKit
 import Registry
+import RegistryClient
 import StoreToolKit
 import ToolKit
+import TransportToolKit
 
 struct PinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -27,7 +29,7 @@ struct PinCommand: ParsableCommand {
     let access = try registry.open(peersAreNodes: false)
     let signed = try access.read()
     let name = try signed.has(name) ? name : ModelName.plain(name)
-    let publication = try version.publication(of: name, access)
+    let publisher = try version.publisher(of: name, access)
     let entry = try signed.entries.get(name) ?? signed.unsignedEntry(name)
     guard let reference = drive ?? entry.flatMap({ DriveReference(argument: KeyIdentifier.encode($0.driveKey)) }) else {
       throw ToolError(
@@ -35,11 +37,11 @@ struct PinCommand: ParsableCommand {
     }
     var (opening, peers) = (DriveOptions(), registry.peers)
     (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
-    if case .remote(let link) = access.place { peers.servers = link.servers }
+    if case .remote(let client, _, _) = access.place { peers.servers = client.servers.map { ServerArgument($0) } }
     let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true)
     try checkFork(of: open.drive, name, signed)
     if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
-    let result = try publication.run(open, source: ModelVersion.pinned, registry.location, access)
+    let result = try publisher.run(open, source: ModelVersion.pinned, registry.location, access)
     try version.report(result, of: name, options)
   }
 

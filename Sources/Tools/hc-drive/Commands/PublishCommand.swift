@@ -1,4 +1,5 @@
 import ArgumentParser
+import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
@@ -6,6 +7,7 @@ import HypercoreCrypto
 import Hyperdrive
 import ModelToolKit
 import Registry
+import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -33,17 +35,23 @@ struct PublishCommand: ParsableCommand {
   func run() throws {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
-    let publication = try version.publication(of: name, access)
-    let (isMember, former) = (try access.isOfStore(), try formerDrive(access.read()))
+    let publisher = try version.publisher(of: name, access)
+    let (isMember, former) = (try isMember(access), try formerDrive(access.read()))
     let (open, published) = try importFolder(inPlace: !isMember)
     defer { withExtendedLifetime(published) {} }
-    let result = try publication.run(open, source: ModelVersion.published, registry.location, access)
+    let result = try publisher.run(open, source: ModelVersion.published, registry.location, access)
     if let former { Messages.note("the entry no longer names the drive \(KeyIdentifier.encode(former))") }
     try version.report(result, of: name, options)
     guard !isMember else { return }
     // The nodes have it now. Hashes are enough to know a large file again.
     let log = try open.drive.contents()
     try open.store.free(open.drive.unusedBlocks() + log.filedBlocks().map(\.blocks), of: log)
+  }
+
+  /// Whether the store is that of a node of this registry, which then keeps what is published from it.
+  private func isMember(_ access: RegistryAccess) throws -> Bool {
+    guard case .remote(let client, _, _) = access.place else { return true }
+    return try StoreMember(registry.location).map { try $0.node.base.key == client.status().baseKey } ?? false
   }
 
   /// The drive of an entry without versions, which the first one replaces.

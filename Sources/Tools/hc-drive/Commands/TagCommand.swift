@@ -57,7 +57,7 @@ struct TagCommand: ParsableCommand {
       if present?.id == target, !signed.isBehind || present?.isTag == true { return () }
       hasTried = true
       let move = ModelOperation.Move(ref, isTag: isFixed, from: present?.id, to: target)
-      return try access.link().carryOut(.moveRefs(name: name, [move]), "the change of \(ref)") ? () : nil
+      return try access.carryOut(.moveRefs(name: name, [move]), "the change of \(ref)") ? () : nil
     }
     Messages.note(target.map { "\(name)@\(ref) is \($0.short)" } ?? "\(name)@\(ref) is deleted")
   }

@@ -3,6 +3,7 @@ import Corestore
 import HypercoreCrypto
 import ModelToolKit
 import Registry
+import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -34,35 +35,48 @@ struct FoundModel {
 
 /// Finds what `model:NAME[@REVISION]` names: in the registry of the store, or else in that of other nodes.
 struct ModelLookup {
-  let text: String
-  let location: StoreLocation
-  /// The nodes to ask.
-  let peers: PeerOptions?
+  private let text: String
+  private let location: StoreLocation
+  /// The nodes to ask, and the way to them.
+  private let peers: PeerOptions?
+  private let nodes: RemoteNodes?
+
+  init(text: String, location: StoreLocation, peers: PeerOptions?, over nodes: RemoteNodes? = nil) throws {
+    (self.text, self.location, self.peers, self.nodes) = (text, location, peers, try nodes ?? peers?.remoteNodes())
+  }
+
+  private func remote(_ member: StoreMember?) throws -> RemoteRegistry? {
+    try nodes.flatMap { try peers?.remote(member, over: $0) }
+  }
 
   func find() throws -> FoundModel {
     let (member, asked) = (try StoreMember(location), peers.flatMap { $0.peers.isEmpty ? nil : $0 })
-    if let remote = try peers?.remote(member) {
+    if let remote = try remote(member) {
       let found = try remote.find()
       var model = try require(in: SignedRegistry(remote, found))
       model.nodes = found.servers
       return model
     }
     guard let member else {
-      if let asked { return try ask(asked) }
+      if let asked, let nodes { return try ask(asked, over: nodes) }
       throw ToolError(
         .negative, "the store holds no registry in which to look up \(text)",
         hints: ["--store names another store", "--peer KEY@ADDRESS asks a node of the registry"])
     }
     if case let other = try member.current({ try $0.records.definition() }), !other.isRegistry {
-      if let asked { return try ask(asked) }
+      if let asked, let nodes { return try ask(asked, over: nodes) }
       throw noRegistry("the store holds the database \(other.name)")
     }
-    let registry = try SignedRegistry(member, view: asked == nil ? peers?.view?.key : nil)
+    let registry = try SignedRegistry(
+      member, view: asked == nil ? peers?.view?.key : nil,
+      waitingWith: member.lazyClient(timeoutMilliseconds: SignedRegistry.patienceMilliseconds))
     let name = try registry.split(text).name
     // What a node that is not running has of versions can be of any age.
     let isOld = try !member.isRunning && registry.notes.has(name)
-    if let asked, try isOld || asked.view != nil || !registry.has(name) && registry.unsignedEntry(name) == nil {
-      return try ask(asked)
+    if let asked, let nodes,
+      try isOld || asked.view != nil || !registry.has(name) && registry.unsignedEntry(name) == nil
+    {
+      return try ask(asked, over: nodes)
     }
     let found = try require(in: registry)
     if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
@@ -75,7 +89,7 @@ struct ModelLookup {
     if let path = options.source { return try require(in: SignedRegistry(ProofFile(path: path, peers.registry))) }
     guard let path = options.target else { return try find() }
     let member = try StoreMember(location)
-    let remote = try peers.remote(member)
+    let remote = try remote(member)
     guard let proof = try remote.map(ProofFile.init) ?? (peers.peers.isEmpty ? member?.current(ProofFile.init) : nil)
     else {
       throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
@@ -126,16 +140,19 @@ struct ModelLookup {
       hint: "name the drive by its key, or a node of a registry with --peer KEY@ADDRESS")
   }
 
-  private func ask(_ options: PeerOptions) throws -> FoundModel {
+  private func ask(_ options: PeerOptions, over nodes: RemoteNodes) throws -> FoundModel {
     var (failure, answering) = (ToolError?.none, ServerArgument?.none)
     for (position, peer) in options.peers.enumerated() {
       do {
-        let link = try NodeLink([peer], options.forLinks(), persists: options.peers.count == 1)
-        try checkKind(link)
-        let registry = try SignedRegistry(link, beside: Array(options.peers[position...]))
+        let client = try nodes.client([peer], persists: options.peers.count == 1)
+        try checkKind(client)
+        let others = options.peers[position...].map(\.peer)
+        let registry = try SignedRegistry(client, beside: others, nodes, view: options.view?.key)
         if let found = try find(in: registry) { return found }
         answering = peer
-      } catch let error as ToolError where options.peers.count > 1 && error.status != .usage {
+      } catch let other where options.peers.count > 1 {
+        guard let error = other as? ToolError ?? (other as? NodeClient.NoAnswer)?.toolError, error.status != .usage
+        else { throw other }
         // A later peer that is down must not hide what an earlier one has said.
         failure = failure?.status == .negative ? failure : error
         Messages.warning(error.message)
@@ -150,17 +167,17 @@ struct ModelLookup {
   }
 
   /// Tells a node of a registry from other peers.
-  private func checkKind(_ link: NodeLink) throws {
-    do { _ = try link.call("get-entry", EntryName(text).encoded()) } catch let failure as NodeLink.Failure
+  private func checkKind(_ client: NodeClient) throws {
+    do { _ = try client.call("get-entry", EntryName(text).encoded()) } catch let failure as NodeClient.Refusal
       where failure.code == .otherSchema
     {
-      throw noRegistry("\(link.place) serves another database")
-    } catch let failure as NodeLink.Failure where failure.code == .notAuthorized {
+      throw noRegistry("\(client.place) serves another database")
+    } catch let failure as NodeClient.Refusal where failure.code == .notAuthorized {
       throw failure.toolError
-    } catch  where link.connectionCount > 0 {
+    } catch  where client.connectionCount > 0 {
       throw ToolError(
         .temporary,
-        "\(link.place) does not say which drive \(text) has: \((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
+        "\(client.place) does not say which drive \(text) has: \((error as? any ToolErrorConvertible)?.toolError.message ?? "\(error)")",
         hint: "--peer must name a node of the registry, which `rpc-serve` runs")
     }
   }

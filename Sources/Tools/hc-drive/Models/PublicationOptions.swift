@@ -7,6 +7,8 @@ import Hyperdrive
 import JSON
 import ModelToolKit
 import Registry
+import RegistryClient
+import RegistryNode
 import Replication
 import StoreToolKit
 import ToolKit
@@ -34,16 +36,17 @@ struct PublicationOptions: ParsableArguments {
     }
   }
 
-  func publication(of name: String, _ access: RegistryAccess) throws -> Publication {
+  func publisher(of name: String, _ access: RegistryAccess) throws -> Publisher {
     var options = Publication.Options()
     (options.message, options.tags, options.branch) = (message, tags, branch)
     options.author = author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
+    var publisher = try Publisher(name, options, access)
     var progress: Progress?
-    options.onWait = { count in
+    publisher.onWait = { count in
       if progress == nil { progress = Progress("copied", unit: .bytes) }
       progress?.advance(by: count)
     }
-    return try Publication(name, options, access)
+    return publisher
   }
 
   func report(_ result: Publication.Outcome, of name: String, _ output: OutputOptions) throws {
@@ -65,18 +68,19 @@ struct PublicationOptions: ParsableArguments {
   }
 }
 
-extension Publication {
+extension Publisher {
   /// Publishes the state of a drive, and serves that to the node unless it has the same store.
-  func run(_ open: OpenDrive, source: String, _ location: StoreLocation, _ access: RegistryAccess) throws -> Outcome {
+  func run(
+    _ open: OpenDrive, source: String, _ location: StoreLocation, _ access: RegistryAccess
+  ) throws -> Publication.Outcome {
     var version = try Self.describe(open)
     version.source = source
-    let link = try access.link()
-    if !link.isOfStore {
+    if case .remote(let client, _, _) = access.place {
       let (store, key) = (try location.open(), open.drive.key)
       let (replicator, drive) = (StoreReplicator(store: store), try Drive(key: key, in: store))
       replicator.admits = { _, _ in false }
       for log in [drive.log, try drive.contents()] { replicator.activate(log, policy: .none) }
-      link.replicator = replicator
+      client.serve(replicator)
     }
     return try run { _, _ in version }
   }

@@ -18,16 +18,14 @@ struct RegistryOptions: ParsableArguments {
   ///
   /// - Parameter peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
   func open(peersAreNodes: Bool = true) throws -> RegistryAccess {
-    let member = try StoreMember(location)
-    if let remote = try peers.remote(member) {
-      let link = try NodeLink(remote.servers(), peers.forLinks())
-      return RegistryAccess(.remote(link), options: link.options, member: member, proven: remote)
+    let (member, nodes) = (try StoreMember(location), try peers.remoteNodes())
+    if let remote = try peers.remote(member, over: nodes) {
+      return RegistryAccess(.remote(try nodes.client(remote.servers()), nodes, proven: remote))
     }
     var servers = peers.servers + (peersAreNodes || member == nil && peers.servers.isEmpty ? peers.peers : [])
     if servers.isEmpty, member?.isRunning != true { servers = try ServerArgument.list(in: Settings()) }
     if !servers.isEmpty {
-      let link = try NodeLink(servers, peers.forLinks())
-      return RegistryAccess(.remote(link), options: link.options, member: member)
+      return RegistryAccess(.remote(try nodes.client(servers), nodes, proven: nil), view: peers.view?.key)
     }
     guard let member else {
       throw ToolError(
@@ -35,7 +33,8 @@ struct RegistryOptions: ParsableArguments {
         hint: "use --server KEY@ADDRESS or HYPERTOOLS_SERVER, or --store with the store of a node")
     }
     guard case let definition = try member.current({ try $0.records.definition() }), !definition.isRegistry else {
-      return RegistryAccess(.store(member), options: try peers.forLinks(), member: member)
+      let client = member.lazyClient(timeoutMilliseconds: nodes.timeoutMilliseconds)
+      return RegistryAccess(.store(member, client: client), view: peers.view?.key)
     }
     throw ToolError(.negative, "the store holds the database \(definition.name), which is no registry")
   }

@@ -76,14 +76,6 @@ struct DriveReference: ExpressibleByArgument, Hashable {
     }
   }
 
-  /// Nil unless it is `model:NAME`.
-  ///
-  /// - Parameter peers: the nodes to ask for a model that the store does not have.
-  func model(in location: StoreLocation, asking peers: PeerOptions?) throws -> FoundModel? {
-    guard case .model(let text) = target else { return nil }
-    return try ModelLookup(text: text, location: location, peers: peers).find()
-  }
-
   /// The namespace that holds a drive with a name.
   static func folder(_ name: String, in store: Corestore) -> Corestore {
     name.utf8.split(separator: UInt8(ascii: "/")).reduce(store) { $0.namespace(Array($1)) }

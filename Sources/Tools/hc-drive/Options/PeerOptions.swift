@@ -46,7 +46,7 @@ struct PeerOptions: ParsableArguments {
 
   /// The registry that `--base` names; nil without that option, or when the running node of the store belongs to it and no
   /// other node is named.
-  func remote(_ member: StoreMember?) throws -> RemoteRegistry? {
+  func remote(_ member: StoreMember?, over remote: RemoteNodes) throws -> RemoteRegistry? {
     guard let name = registry.name else { return nil }
     var nodes = servers + peers.filter { !servers.contains($0) }
     if nodes.isEmpty, member?.node.base.key == registry.base?.key, member?.isRunning == true, registry.system == nil {
@@ -57,12 +57,12 @@ struct PeerOptions: ParsableArguments {
       throw ToolError(
         .usage, "no node of the registry is named", hint: "--peer HOST:PORT names one, and --dht NODES finds them")
     }
-    return try RemoteRegistry(name, forLinks().forReading(nodes))
+    return try RemoteRegistry(name, .init(nodes, remote, awaitsSignatures: true))
   }
 
-  func forLinks() throws -> NodeLink.Options {
-    NodeLink.Options(
-      dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)), view: view?.key)
+  /// A command makes this once.
+  func remoteNodes() throws -> RemoteNodes {
+    RemoteNodes(dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
   }
 
   /// The same options, with the nodes among the peers: they serve the registry, and may serve its drives. For a model,

@@ -38,10 +38,12 @@ struct Fetching {
 
   /// - Parameter location: keeps the fetched blocks, if the user has named a store.
   func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
-    var options = RemoteRegistry.Options(
-      nodes.peers, nodes.dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
-    options.directory = location?.isNamed == true ? try location?.resolve().path : nil
-    (options.isVerbose, options.isPast) = (isVerbose, isPast)
+    let remote = RemoteNodes(
+      dht: nodes.dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
+    remote.directory = location?.isNamed == true ? try location?.resolve().path : nil
+    remote.isVerbose = isVerbose
+    var options = RemoteRegistry.Options(nodes.peers, remote)
+    options.isPast = isPast
     return options
   }
 }

@@ -60,10 +60,7 @@ final class RemoteView {
 
   private static func way(to key: Fixed32, _ options: RemoteRegistry.Options) throws -> Way {
     do {
-      let view = try SparseView(
-        key: key, peers: options.servers, dht: options.dht, directory: options.directory,
-        timeoutMilliseconds: Int64(clamping: options.timeoutMilliseconds), isVerbose: options.isVerbose,
-        mayHaveEnded: options.isPast)
+      let view = try options.nodes.view(key, at: options.servers, mayHaveEnded: options.isPast)
       guard let (manifest, hints) = view.doubt else { return .named(view) }
       // Nodes of other programs do not say, but their logs do. A mirror has none.
       if let registry = try? RemoteRegistry(.formerView(manifest), options), (try? registry.find()) != nil {
@@ -110,13 +107,13 @@ final class RemoteView {
   func current(_ encryption: EncryptionOptions) throws -> ViewState {
     let key: Fixed32
     switch way {
-    case .named(let named): (view, key, length) = (named, named.key, try named.log().length)
+    case .named(let named): (view, key, length) = (named, named.key, named.log().length)
     case .proven(let registry):
       let found = try registry.find()
       (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
     }
     let (view, cipher) = (view, try view.flatMap { try encryption.cipher($0.manifest()) })
-    let log: any ReadableLog = try view?.log(at: length) ?? MemoryLog()
+    let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
     return try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
       try view?.treeHash(at: $0) ?? MerkleTree().hash
     }
@@ -124,16 +121,16 @@ final class RemoteView {
 
   /// Returns when the view has grown, or after a second: a view that has ended tells nobody.
   func wait(milliseconds: Int) throws {
-    let span = Int64(min(milliseconds, 1_000))
+    let span = UInt64(clamping: min(milliseconds, 1_000))
     guard let view else { return _ = usleep(UInt32(span) * 1_000) }
-    guard try !view.hasGrown(to: length + 1, within: span), case .named(let old) = way else { return }
-    guard old.doubt == nil, let manifest = try old.manifest(), ViewIdentity.isOfView(manifest) else { return }
+    guard !view.hasGrown(to: length + 1, within: span), case .named(let old) = way else { return }
+    guard old.doubt == nil, let manifest = old.manifest(), ViewIdentity.isOfView(manifest) else { return }
     way = .proven(try RemoteRegistry(.formerView(manifest), options))
   }
 
   /// Runs `body`, and again with new connections while nodes come and go.
   func persisting<R>(_ body: () throws -> R) throws -> R {
-    let end = TransportLoop.now + options.timeoutMilliseconds
+    let end = TransportLoop.now + options.nodes.timeoutMilliseconds
     while true {
       do { return try body() } catch let error as ToolError where error.status == .temporary {
         guard let registry, TransportLoop.now < end else { throw error }

@@ -1,5 +1,6 @@
 import HypercoreCrypto
 import ProtomuxRPC
+import RegistryClient
 import Synchronization
 import ToolKit
 import Transport

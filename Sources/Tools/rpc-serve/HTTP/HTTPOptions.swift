@@ -1,5 +1,6 @@
 import ArgumentParser
 import RegistryHTTP
+import RegistryNode
 import ToolKit
 import Transport
 import TransportToolKit

@@ -12,7 +12,7 @@ final class Publisher {
   /// The names that the model can have.
   let modelNames: [String]
   /// The one that is under way.
-  var publication: Publication?
+  var publication: PublisherRun?
 
   private unowned let world: World
   private var generator: SeededGenerator
@@ -31,7 +31,7 @@ final class Publisher {
     for position in files.indices where position == changed || Int.random(in: 0..<4, using: &generator) == 0 {
       files[position] = Bool.random(using: &generator) ? UInt64.random(in: 0..<6, using: &generator) : generator.next()
     }
-    publication = Publication(self, at: node, world)
+    publication = PublisherRun(self, at: node, world)
     publication?.proceed()
   }
 

@@ -1,7 +1,6 @@
+import RegistryClient
 import TestSupport
 import Testing
-
-@testable import rpc_call
 
 @Suite struct ServerRotationTests {
   @Test func nextServerIsAsked() {

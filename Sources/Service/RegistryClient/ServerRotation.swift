@@ -1,26 +1,26 @@
 /// Chooses the server to call: one stays in use until it fails, then the next in the list follows.
 ///
 /// Source: docs/formats/wire.md §12.4.
-struct ServerRotation: Sendable {
-  private(set) var current: Int
+package struct ServerRotation: Sendable {
+  package private(set) var current: Int
   /// Failures since the last answer.
-  private(set) var failureCount = 0
+  package private(set) var failureCount = 0
   /// Those of them that were more than a timeout.
-  private(set) var hardFailureCount = 0
+  package private(set) var hardFailureCount = 0
 
   private let count: Int
   private var excluded: Set<Int> = []
   private var tried: Set<Int> = []
 
-  init(count: Int, startingAt start: Int) {
+  package init(count: Int, startingAt start: Int) {
     precondition(0..<count ~= start, "a rotation starts at one of its servers")
     self.count = count
     current = start
   }
 
-  var isExhausted: Bool { excluded.count == count }
+  package var isExhausted: Bool { excluded.count == count }
 
-  mutating func answered() {
+  package mutating func answered() {
     (failureCount, hardFailureCount) = (0, 0)
     tried = []
   }
@@ -28,7 +28,7 @@ struct ServerRotation: Sendable {
   /// Notes that the current server failed, and moves on to the next.
   ///
   /// - Parameter isFinal: whether never to call the failed server again.
-  mutating func failed(isFinal: Bool, isTimeout: Bool = false) {
+  package mutating func failed(isFinal: Bool, isTimeout: Bool = false) {
     failureCount += 1
     if !isTimeout { hardFailureCount += 1 }
     tried.insert(current)
@@ -40,7 +40,7 @@ struct ServerRotation: Sendable {
   /// How long to wait before calling the current server, in milliseconds: 0 if it has not failed since the last
   /// answer. Otherwise the time doubles with each failure from 100 ms to 2 s, and is shortened by a random amount of
   /// up to half.
-  func delayMilliseconds(using generator: inout some RandomNumberGenerator) -> UInt64 {
+  package func delayMilliseconds(using generator: inout some RandomNumberGenerator) -> UInt64 {
     guard tried.contains(current) else { return 0 }
     let longest = min(UInt64(100) << UInt64(min(failureCount - 1, 10)), 2_000)
     return UInt64.random(in: longest / 2...longest, using: &generator)

@@ -1,0 +1,123 @@
+import ByteCoding
+import Glibc
+package import HypercoreCrypto
+package import ProtomuxRPC
+package import RegistryCalls
+package import Replication
+import Synchronization
+package import Transport
+
+/// Calls one of several nodes of a database, and the next one when that is gone. Its methods block, and several threads may
+/// use it at once.
+package final class NodeClient: @unchecked Sendable {
+  /// A node has answered a call with an error.
+  package struct Refusal: Error {
+    /// Nil for the node of the caller's own store.
+    package let server: PeerAddress?
+    package let caller: KeyPair
+    package let method: String
+    package let error: RPCError
+
+    package var code: FailureCode? { FailureCode(error.cause?.code ?? error.code?.rawValue) }
+    /// In the node's words.
+    package var reason: String { error.cause?.message ?? error.message }
+  }
+
+  package enum NoAnswer: Error {
+    case unreachable(TransportError)
+    /// The call may have been carried out. The server is nil for the node of the caller's own store.
+    case silent(PeerAddress?, RPCError)
+  }
+
+  package let servers: [PeerAddress]
+  package let connections: NodeConnections
+
+  private let socket: AnyObject?
+  private let persists: Bool
+  private let onFailover: (NoAnswer) -> Void
+  private let rotation: Mutex<ServerRotation>
+  // These belong to the event loop.
+  private var last: (line: NodeLine?, count: Int) = (nil, 0)
+  private var served: StoreReplicator?
+
+  /// - Parameters:
+  ///   - socket: keeps the address of the node of the caller's own store valid.
+  ///   - persists: whether to repeat a dial of the only server that only timed out.
+  ///   - onFailover: hears why one of several servers is left.
+  package init(
+    _ servers: [PeerAddress], over connections: NodeConnections, socket: AnyObject? = nil, persists: Bool = true,
+    onFailover: @escaping (NoAnswer) -> Void = { _ in }
+  ) {
+    (self.servers, self.connections, self.socket, self.onFailover) = (servers, connections, socket, onFailover)
+    self.persists = persists && servers.count == 1
+    rotation = Mutex(ServerRotation(count: servers.count, startingAt: 0))
+  }
+
+  package var server: PeerAddress { servers[rotation.withLock(\.current)] }
+  package var timeoutMilliseconds: UInt64 { connections.timeoutMilliseconds }
+  package var isOfStore: Bool { socket != nil }
+
+  /// Increases when a call takes another connection, whose node may not have heard of the earlier calls.
+  package var connectionCount: Int { connections.perform { [self] in last.count } }
+
+  /// Offers the logs of a store to each node that is called from now on. The store then belongs to the event loop.
+  package func serve(_ store: StoreReplicator) { connections.perform { [self] in served = store } }
+
+  /// Leaves the node for the next one.
+  package func moveOn() { rotation.withLock { $0.failed(isFinal: false) } }
+
+  /// Makes a call that may be made twice.
+  ///
+  /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
+  package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
+    var problems: [NoAnswer] = []
+    repeat {
+      let (line, result) = attempt(method, request, within: timeoutMilliseconds)
+      do { return try result.get() } catch {
+        let named = isOfStore ? nil : server
+        guard [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
+          throw Refusal(server: named, caller: connections.keyPair, method: method, error: error)
+        }
+        let problem: NoAnswer = connections.perform {
+          if case .unreachable(let reason) = line.state { return .unreachable(reason) }
+          line.close()
+          return .silent(named, error)
+        }
+        problems.append(problem)
+        moveOn()
+        if servers.count > 1 { onFailover(problem) }
+      }
+    } while problems.count < servers.count
+    // A wrong key is the least useful reason: the other nodes may answer later.
+    throw problems.first { if case .unreachable(.secureStream(.unexpectedRemoteKey)) = $0 { false } else { true } }
+      ?? problems[0]
+  }
+
+  private func attempt(
+    _ method: String, _ request: [UInt8], within milliseconds: UInt64
+  ) -> (NodeLine, Result<[UInt8], RPCError>) {
+    let (line, result) = connections.perform { [self] in
+      let line = connections.line(to: server, persists: persists)
+      line.whenDialled { [self] in
+        guard !line.isOver else { return }
+        if last.line !== line { last = (line, last.count + 1) }
+        if let served { line.replicate(served) }
+      }
+      return (line, line.call(method, request, timeoutMilliseconds: milliseconds))
+    }
+    return (line, connections.wait(for: result))
+  }
+
+  package func status() throws -> Status { try Status(decoding: call(NodeMethod.status.rawValue)) }
+
+  /// Returns when the node says that all it has is signed, when it cannot say so, or when the time is over.
+  package func awaitSignatures(within milliseconds: UInt64) {
+    _ = attempt(RegistryMethod.waitSigned, [], within: milliseconds)
+  }
+
+  /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of
+  /// earlier releases answer at once.
+  package static func pause(since start: UInt64) {
+    usleep(1_000 * UInt32(5 - min(5, TransportLoop.now - start)))
+  }
+}

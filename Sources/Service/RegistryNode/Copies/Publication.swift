@@ -1,0 +1,148 @@
+import ByteCoding
+package import Registry
+
+/// Makes a state of a drive a version: the nodes hear of it, a majority fetches it, and only then does a branch name it.
+///
+/// If another publisher was first, the version is put again as the child of that one. No file travels twice for that.
+///
+/// A state machine without I/O or a clock: the caller does what ``step`` says, and reports what came of it.
+package struct Publication {
+  package typealias Named = (id: VersionID, version: ModelVersion)
+  /// The version that the branch names now.
+  package typealias Outcome = (id: VersionID, version: ModelVersion, isNew: Bool)
+
+  package struct Options {
+    package var (message, author, branch) = ("", "", ModelOperation.main)
+    package var tags: [String] = []
+
+    package init() {}
+  }
+
+  package enum Step {
+    /// Give the signed view to ``Publication/read(_:at:holders:make:)``.
+    case read
+    /// Have a node store the operation, then call ``Publication/stored()``.
+    case put(ModelOperation, VersionID)
+    /// Ask the node to hold the version, and give its replies to ``Publication/heard(_:)``.
+    case hold(VersionID)
+    /// Have the operation carried out and signed, then call ``Publication/moved(hasHeld:)``.
+    case move(ModelOperation, VersionID)
+    case done(Outcome)
+  }
+
+  package enum Failure: Error {
+    case fixedTag(String, model: String)
+    case tooLarge(fileCount: Int)
+    case noVersion(VersionID, model: String)
+    case unreadable(VersionID, model: String, reason: String)
+  }
+
+  package let name: String
+  package private(set) var step = Step.read
+  private let options: Options
+  private var plan: (outcome: Outcome, moves: [ModelOperation.Move])?
+  private var tried: [Named] = []
+  private var drive: Fixed32?
+
+  /// After this time, the publisher of an unfinished version is taken to have given up.
+  private static let abandonedMilliseconds: UInt64 = 24 * 3_600_000
+
+  package init(_ name: String, _ options: Options) { (self.name, self.options) = (name, options) }
+
+  /// Whether the version that is under way is a new one.
+  package var isNew: Bool { plan?.outcome.isNew == true }
+
+  /// The version that the branch names.
+  package func head(in notes: ModelNotes) throws -> VersionID? {
+    let head = try notes.ref(name, options.branch)
+    if head?.isTag == true { throw Failure.fixedTag(options.branch, model: name) }
+    return head?.id
+  }
+
+  package static func checkSize(_ byteCount: Int, fileCount: Int) throws {
+    if byteCount > RegistryMethod.maximumWriteSize { throw Failure.tooLarge(fileCount: fileCount) }
+  }
+
+  // MARK: Events
+
+  /// - Parameters:
+  ///   - time: milliseconds since 1970.
+  ///   - make: gives the new version for its parent. The drive must have its files when it returns.
+  package mutating func read(
+    _ notes: ModelNotes, at time: @autoclosure () -> UInt64, holders: () throws -> Holders,
+    make: (Named?) throws -> ModelVersion
+  ) throws {
+    // The reply to an earlier attempt can have been lost.
+    if let done = try tried.first(where: { try notes.standing(name, $0.id)?.isFinished == true }) {
+      return step = .done((done.id, done.version, true))
+    }
+    let head = try head(in: notes)
+    let parent = try (head ?? notes.ref(name, ModelOperation.main)?.id).map { ($0, try notes.requireVersion(name, $0)) }
+    var version = try make(parent)
+    drive = version.drive
+    if let (id, old) = parent, old.hasSameFiles(as: version),
+      version.source == ModelVersion.published || old.drive == version.drive,
+      try old.drive == version.drive || notes.standing(name, id).map(holders().isShort) == false
+    {
+      plan = ((id, old, false), try moves(to: id, from: head, notes))
+    } else {
+      (version.message, version.author) = (options.message, options.author)
+      (version.parent, version.time) = (parent?.0, max(time(), (parent?.1.time ?? 0) + 1))
+      let bytes = version.encoded()
+      let id = VersionID(of: bytes)
+      plan = ((id, version, true), try moves(to: id, from: head, notes))
+      try Self.checkSize(
+        ModelOperation.putVersion(name: name, version: bytes).encoded().count, fileCount: version.files.count)
+      tried.append((id, version))
+    }
+    changedNode()
+  }
+
+  /// The calls go to another node now, or over another connection. The node that has taken the version may be gone with it.
+  package mutating func changedNode() {
+    guard let (id, version, isNew) = plan?.outcome else { return }
+    step = isNew ? .put(.putVersion(name: name, version: version.encoded()), id) : .hold(id)
+  }
+
+  package mutating func stored() { if case .put(_, let id) = step { step = .hold(id) } }
+
+  package mutating func heard(_ reply: HoldReply) {
+    guard reply.isEnough, let (outcome, moves) = plan else { return }
+    step = moves.isEmpty ? .done(outcome) : .move(.moveRefs(name: name, moves), outcome.id)
+  }
+
+  /// - Parameter hasHeld: false when another change came first.
+  package mutating func moved(hasHeld: Bool) {
+    step = if hasHeld, let plan { .done(plan.outcome) } else { .read }
+  }
+
+  private func moves(to id: VersionID, from head: VersionID?, _ notes: ModelNotes) throws -> [ModelOperation.Move] {
+    var moves = head == id ? [] : [ModelOperation.Move(options.branch, from: head, to: id)]
+    for tag in Set(options.tags).sorted() {
+      let present = try notes.ref(name, tag)
+      guard present == nil || present?.id == id && present?.isTag == true else {
+        throw Failure.fixedTag(tag, model: name)
+      }
+      if present == nil { moves.append(ModelOperation.Move(tag, isTag: true, from: nil, to: id)) }
+    }
+    return moves
+  }
+
+  /// Deletions of what this drive's earlier attempts have left, and of what other publishers have given up.
+  package func leftovers(in notes: ModelNotes, at time: UInt64) throws -> [ModelOperation] {
+    try notes.standings(of: name).filter { !$0.standing.isFinished }.compactMap { id, _ in
+      let version = try notes.requireVersion(name, id)
+      let isOwn = version.drive == drive && version.source == ModelVersion.published
+      return isOwn || version.time + Self.abandonedMilliseconds < time ? .deleteVersion(name: name, id) : nil
+    }
+  }
+}
+
+extension ModelNotes {
+  package func requireVersion(_ name: String, _ id: VersionID) throws -> ModelVersion {
+    do { if let version = try version(name, id) { return version } } catch let error as DecodingError {
+      throw Publication.Failure.unreadable(id, model: name, reason: "\(error)")
+    }
+    throw Publication.Failure.noVersion(id, model: name)
+  }
+}

@@ -1,0 +1,43 @@
+import ProtomuxRPC
+import RegistryCalls
+package import RegistryClient
+package import ToolKit
+import Transport
+import TransportToolKit
+
+/// A node, for messages.
+private func words(for server: PeerAddress?) -> String {
+  server.map { ServerArgument($0).place } ?? "the node of this store"
+}
+
+extension NodeClient {
+  package var place: String { words(for: isOfStore ? nil : server) }
+}
+
+extension NodeClient.NoAnswer: ToolErrorConvertible {
+  package var toolError: ToolError {
+    switch self {
+    case .unreachable(let reason): ToolError(reason)
+    case .silent(let server, let error):
+      ToolError(.temporary, "\(words(for: server)) does not answer: \(error.message)")
+    }
+  }
+}
+
+extension NodeClient.Refusal: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let (place, status) = (words(for: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity)
+    return switch code {
+    case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
+    case .unknownMethod:
+      ToolError(
+        .incompatible, "\(place) does not know \(method)",
+        hint: "versions need nodes of 0.2.0 or later, and the address at which they listen for peers")
+    case .noDrives:
+      ToolError(
+        .refused, "\(place) keeps no files: it runs without --drives",
+        hint: "start it with --drives, or use another node")
+    default: ToolError(code == .otherSchema ? .negative : status, "\(place) refuses \(method): \(reason)")
+    }
+  }
+}
