@@ -25,6 +25,37 @@ import Testing
     return cluster
   }
 
+  /// A command that opens the store applies a tip with a change of the indexers again, and numbers its records from 0.
+  /// No length shows that.
+  @Test func tipThatAnotherProcessHasRenumberedIsReadAgain() throws {
+    var cluster = try StoreCluster(3)
+    try cluster.bases[0].append(cluster.addition(of: 1))
+    try cluster.settle([0, 1, 2])
+    let base = cluster.bases[0]
+    let local = try #require(base.local)
+    func keys() throws -> [[UInt8]] { try local.records().map(\.key) }
+    for i in 0..<3 {
+      try base.append(cluster.value("\(i)"))
+      for node in [1, 0] { try cluster.turn(node, from: [0, 1]) }
+    }
+    try base.append(cluster.removal(of: 1))
+    let before = try keys()
+    try Autobase(cluster.stores[0], RecordedApplication(), key: base.key).advance()
+    try #require(try keys() != before)
+    try base.append(cluster.value("next"))
+    #expect(try AppliedTip(local.records()).all == base.tip.all)
+  }
+
+  @Test func gapInTheRecordsOfTheTipIsRepaired() throws {
+    let cluster = try cluster()
+    let (base, expected) = (cluster.bases[0], try blocks(cluster.bases[0]))
+    let local = try #require(base.local)
+    try local.setRecord(local.records()[1].key, nil)
+    let again = try Autobase(cluster.stores[0], RecordedApplication(), key: base.key)
+    try again.advance()
+    #expect(try blocks(again) == expected)
+  }
+
   /// If data besides the signed views is lost or damaged, the base goes back to an intact state, and reaches the same
   /// state again.
   @Test(arguments: ["view", "_system", "both", "record", "boot", "old"])

@@ -46,6 +46,9 @@ struct AppliedTip {
     if boot == other.boot, all == other.all { effects[dropped...] = other.effects[other.dropped...] }
   }
 
+  /// The key of the last record in the store, as far as this tip knows.
+  var lastStoredKey: [UInt8]? { stored.last.map { LinearizerUpdate.recordKey(sequence: $0) } }
+
   private var next: UInt64 { first + UInt64(count) }
   var count: Int { records.count - dropped }
   var isEmpty: Bool { count == 0 }

@@ -102,6 +102,8 @@ extension Autobase {
       // A process that indexes nodes writes the boot record, which may then name other view cores.
       let boot = try? local.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
       if boot != tip.boot { return true }
+      // One that applies the tip again comes to the same lengths, but numbers the records from 0.
+      if let key = tip.lastStoredKey, (try? (local as? StoredWriterLog)?.hasRecord(key)) == false { return true }
       if ((try? local.userData(UserDataKey.recovering)) != nil) != isRecovering { return true }
       if lifeCycle != .loaded, local.keyPair != nil, let reader = readers[local.key],
         local.length != reader.window.length

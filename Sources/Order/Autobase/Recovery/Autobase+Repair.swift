@@ -18,9 +18,10 @@ extension Autobase {
       try earlier.map { BootRecord(key: $0.key, systemLength: $0.length) }
       ?? local.userData(UserDataKey.boot).map { try BootRecord(decoding: $0) }
     let state = try boot.flatMap { boot in try wholeState(boot) }
-    var tip = try AppliedTip(local.records())
-    tip.reset()
-    try tip.store { key, value in try local.setRecord(key, value) }
+    // Without reading them as a tip, since they may be the damage.
+    for (key, _) in try local.records() where LinearizerUpdate.sequence(ofRecordKey: key) != nil {
+      try local.setRecord(key, nil)
+    }
     if let boot, let state {
       try storage.view(key: boot.key)?.reset(to: state.length)
       for view in state.info.views where view.length > 0 { try storage.view(key: view.key)?.reset(to: view.length) }
