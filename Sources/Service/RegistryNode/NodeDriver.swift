@@ -137,6 +137,7 @@ public final class NodeDriver {
   public func start(at now: UInt64) {
     order?.onEvent = { [unowned self] in onEvent?($0) }
     order?.watch.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.watch.card = { [unowned self] in card(of: $0) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.news = { [unowned self] in

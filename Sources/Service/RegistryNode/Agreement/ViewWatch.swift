@@ -12,6 +12,8 @@ import Registry
 ///   until the programs change.
 final class ViewWatch {
   var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
+  /// The last card of a member. Those in the store lag by seconds, in which a new node would take all others for strangers.
+  var card: (Fixed32) -> NodeCard? = { _ in nil }
   private(set) var nextDeadline: UInt64? = 0
   /// The log entries that the check waits for.
   private(set) var wantedBlocks: [FetchedBlock] = []
@@ -60,20 +62,20 @@ final class ViewWatch {
     let sample = end - min(end, Self.sampleLength)
     // A twin core differs before its beginning.
     let start = departure == nil ? max(sample, old.length) : old.key == base.systemKey ? old.length : sample
-    guard start < end, try departure != nil || mayDiffer() else { return }
+    guard start < end, departure != nil || mayDiffer() else { return }
     record.state = .unchecked(start..<end)
     try node.save(record)
     if !base.isIndexer { try base.setAbstains(true) }
   }
 
   /// Nodes of this program compute the same, unless the database leaves operations to others.
-  private func mayDiffer() throws -> Bool {
-    try strangerCount() > 0 || (try? node.records.definition().programs.isEmpty) != true
+  private func mayDiffer() -> Bool {
+    strangerCount() > 0 || (try? node.records.definition().programs.isEmpty) != true
   }
 
   /// The indexers that send no cards.
-  private func strangerCount() throws -> Int {
-    try base.activeIndexers.count { try $0 != node.localKey && node.card(of: $0) == nil }
+  private func strangerCount() -> Int {
+    base.activeIndexers.count { $0 != node.localKey && card($0) == nil }
   }
 
   /// - Parameter claim: the longest head of the system view that a peer has announced.
@@ -116,9 +118,9 @@ final class ViewWatch {
   }
 
   /// JavaScript indexers choose a quorum before they check its signatures, so a wrong one stops them. Ours need to see it.
-  private func abstains(_ record: ViewRecord, isOutnumbered: Bool) throws -> Bool {
+  private func abstains(_ record: ViewRecord, isOutnumbered: Bool) -> Bool {
     guard base.isIndexer else { return isOutnumbered || record.state != .sound }
-    return try isOutnumbered && strangerCount() > base.activeIndexerCount / 2
+    return isOutnumbered && strangerCount() > base.activeIndexerCount / 2
   }
 
   /// Zeros for a database without programs, so that its nodes need no record.
@@ -130,7 +132,7 @@ final class ViewWatch {
 
   /// Checks the next few operations.
   private func check(_ range: Range<UInt64>, at now: UInt64) throws -> ViewRecord.State {
-    guard try base.isIndexer || mayDiffer() else { return .sound }
+    guard base.isIndexer || mayDiffer() else { return .sound }
     var (done, count) = (range.lowerBound, 0)
     do {
       let (batches, replay) = (try base.appliedBatches(in: range, limit: Self.entriesPerStep), try Replay(node))

@@ -5,11 +5,8 @@ import JSON
 import ModelToolKit
 import Registry
 import RegistryCalls
-import RegistryClient
 import RegistryHTTP
 import RegistryNode
-import ToolKit
-import ViewToolKit
 
 /// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has
 /// its files.
@@ -53,9 +50,6 @@ struct Changes {
       request.answer(["url": .string(request.address(name)), "name": .string(name)])
     } catch let error as HubError where error == exists {
       request.transfer.answer(error.response(address: request.address(name)))
-    } catch let refusal as NodeClient.Refusal where refusal.code?.httpStatus == 409 {
-      // Here, clients take that status to mean that the model exists.
-      throw HubError.bad(refusal.toolError.message)
     }
   }
 

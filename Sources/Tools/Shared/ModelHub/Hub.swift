@@ -163,8 +163,8 @@ package final class Hub: Sendable {
     default:
       let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")
       let statuses: [ExitStatus: Int] = [.temporary: 503, .usage: 400, .refused: 400, .negative: 400]
-      let code = (error as? NodeClient.Refusal)?.code
-      let status = code?.httpStatus ?? statuses[problem.status] ?? 500
+      // Not `FailureCode.httpStatus`: the hub's clients take its 409 to mean that a model or a branch exists, and go on.
+      let status = statuses[problem.status] ?? 500
       let text = ([problem.message] + problem.hints).joined(separator: "; ")
       // Clients hide most messages, and this one is for the operator.
       if status == 500, !(error is HTTPTransfer.Gone) { Messages.warning("hub: \(text)") }

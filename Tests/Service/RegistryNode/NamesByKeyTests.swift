@@ -1,10 +1,10 @@
 import CompactEncoding
 import HypercoreCrypto
-import RegistryToolKit
+import RegistryNode
 import Testing
 
 /// Names are added after keys, and nowhere else.
-@Suite struct NodeNamesTests {
+@Suite struct NamesByKeyTests {
   private let key = Blake2b.hash([1])
   private let other = Blake2b.hash([2])
 
