@@ -182,14 +182,18 @@ package final class CopyKeeper {
     if stock.queue.isBusy || !isCurrent { wake(at: now) }
     // While a member may not know the operation, the status names it, and the next plan tries again.
     let operation = DatabaseOperation.model(.noteCopies(corrections))
-    guard !corrections.isEmpty, try OperationGate(node).doubt(about: operation) == nil, !node.base.withholdsFirstNode
-    else { return false }
+    guard !corrections.isEmpty, try gate.doubt(about: operation) == nil, !node.base.withholdsFirstNode else {
+      return false
+    }
     try node.store.write {
       try node.base.advance()
-      try node.append([OperationGate(node).admit(operation)])
+      try node.append([gate.admit(operation)])
     }
     return true
   }
+
+  /// With the cards that the node has heard, as for calls: it stores none of a member whose log it lacks.
+  private var gate: OperationGate { OperationGate(node) { [cards] in cards.exchange.table[$0]?.card } }
 
   private func openStock() throws -> Stock? {
     guard stock == nil, keepsFiles && models.isOpen || !catalogue.items.isEmpty || guests.hasLoans else { return stock }
