@@ -3,7 +3,9 @@ import Corestore
 import Hypercore
 import Hyperdrive
 import ModelToolKit
+import ProtomuxRPC
 import Registry
+import RegistryClient
 import RegistryNode
 import Replication
 import StoreToolKit
@@ -44,7 +46,12 @@ struct OpenDrive {
     remote?.defaultKeyPair = { try? options.location.open(isReadOnly: true).keyPair(named: "replicate") }
     var model: FoundModel?
     if case .model(let text) = reference.target {
-      model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
+      do {
+        model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
+      } catch NodeClient.NoAnswer.silent(_?, let error) where error.code == .channelClosed {
+        // A node keeps one connection with each of its peers, and a server on this store may have that.
+        model = try ModelLookup(text: text, location: options.location, peers: peers).find()
+      }
     }
     if let nodes = model?.nodes, let named = peers?.peers {
       peers?.peers = nodes + named.filter { !$0.lacksKey && !nodes.contains($0) }

@@ -127,7 +127,7 @@ package struct RegistryAccess {
       return false
     } catch let refusal as NodeClient.Refusal where refusal.code == .notSigned {
       throw unsigned(nil)
-    } catch let silence as NodeClient.NoAnswer {
+    } catch let silence as NodeClient.NoAnswer where silence.toolError.status == .temporary {
       throw unsigned(silence.toolError.message)
     }
     return true

@@ -18,11 +18,13 @@ package final class StorePrograms: LinePrograms {
   /// for good, so a new description cannot help them.
   private static let mendedEnding = ".mended"
 
-  package init(folder: String) { self.folder = folder }
+  package static func folder(ofStore directory: String) -> String { directory + "/programs" }
+
+  package init(ofStore directory: String) { folder = Self.folder(ofStore: directory) }
 
   package convenience init?(of store: Corestore) {
     guard let directory = (store.context.storage as? SQLiteStorage)?.directory else { return nil }
-    self.init(folder: directory + "/programs")
+    self.init(ofStore: directory)
   }
 
   package func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON {
@@ -61,7 +63,7 @@ package final class StorePrograms: LinePrograms {
     var (file, owner) = (stat(), stat())
     guard stat(path, &file) == 0, access(path, X_OK) == 0 else {
       throw CannotApply.program(
-        "the operation \(program.operation) needs the executable \(path): \(String(cString: strerror(errno)))")
+        "the operation \(program.operation) needs the executable \(path): \(System.reason(errno))")
     }
     let identity = [Int(truncatingIfNeeded: file.st_ino), file.st_ctim.tv_sec, file.st_ctim.tv_nsec]
     if let known = files[program.fileName], known.identity == identity, known.path == path { return known }

@@ -128,19 +128,24 @@ package final class RemoteRegistry {
     let nodes = try connected()
     let answers: [Informants.Answer]
     do { answers = try nodes.ask() } catch {
-      disconnect()
+      // The lines stay: a view may be read over them all the same.
+      informants = nil
       throw error
     }
     isAnswered = answers.contains { $0.reply != nil }
     let links = answers.flatMap { $0.reply?.offer.checkedLinks ?? [] }
     let offered = answers.map { $0.reply.flatMap { try? Excerpt(decoding: $0.offer.state) }.flatMap(SignedState.init) }
     let (states, start) = (offered.compactMap(\.self), options.isPast ? anchor : seen?.core.map(Anchor.core) ?? anchor)
+    let viewKey = if case .formerView = name { key } else { Fixed32?.none }
     var isUnsure = false
     func best(_ logs: inout WriterLogs?) throws -> (result: SignedState?, isFinal: Bool) {
       let trail = try start.trail(links, states.map(\.head), &logs)
-      // A node that says where it is also serves the cores that it has left.
+      // A node that says where it is also serves the cores that it has left. The view itself is no system core, and its
+      // reader needs the one channel that a line has for it.
       let heads =
-        states.isEmpty ? try trail.ends.compactMap { try logs?.head(of: $0.key) }.compactMap(SignedState.init) : states
+        states.isEmpty
+        ? try trail.ends.filter { $0.key != viewKey }.compactMap { try logs?.head(of: $0.key) }.compactMap(
+          SignedState.init) : states
       let best = heads.filter { trail[$0.head.key] != nil }.max { $1.isLater(than: $0) }
       let signers = best?.head.manifest.signerLogs ?? []
       isUnsure = states.isEmpty && 2 * signers.count { logs?.missing[$0] == nil } <= signers.count

@@ -151,7 +151,8 @@ struct ModelLookup {
         if let found = try find(in: registry) { return found }
         answering = peer
       } catch let other where options.peers.count > 1 {
-        guard let error = other as? ToolError ?? (other as? NodeClient.NoAnswer)?.toolError, error.status != .usage
+        guard other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure,
+          let error = (other as? any ToolErrorConvertible)?.toolError, error.status != .usage
         else { throw other }
         // A later peer that is down must not hide what an earlier one has said.
         failure = failure?.status == .negative ? failure : error

@@ -91,7 +91,7 @@ struct ApplyCommand: ParsableCommand {
     return try ViewBuilder(target, as: log, in: store, programs: programs())
   }
 
-  private func programs() throws -> StorePrograms { StorePrograms(folder: try location.resolve().path + "/programs") }
+  private func programs() throws -> StorePrograms { StorePrograms(ofStore: try location.resolve().path) }
 
   private func report(_ builder: ViewBuilder, in store: Corestore) throws {
     let (key, head) = try builder.head()

@@ -54,12 +54,12 @@ extension Definition {
 
   /// The paths of the programs that a store lacks.
   func missingPrograms(in directory: String) -> [String] {
-    programFiles.map { "\(directory)/programs/\($0)" }.filter { access($0, X_OK) != 0 }
+    programFiles.map { StorePrograms.folder(ofStore: directory) + "/" + $0 }.filter { access($0, X_OK) != 0 }
   }
 
   /// A line for each file that is not the pinned one.
   func wrongPrograms(in directory: String) -> [String] {
-    Set(programs.compactMap(StorePrograms(folder: directory + "/programs").flaw)).sorted()
+    Set(programs.compactMap(StorePrograms(ofStore: directory).flaw)).sorted()
   }
 
   func warnOfMissingPrograms(in directory: String) {

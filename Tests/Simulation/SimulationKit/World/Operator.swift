@@ -68,6 +68,8 @@ final class Operator {
     var settled: Set<Fixed32>?
     for node in world.trusted {
       guard let base = node.process?.node.base else { return nil }
+      // A stranger learns nothing before its own turn to be added.
+      if world.isPrivate, base.info.members == 0 { continue }
       let indexers = Set(try base.status().indexers)
       guard base.info.pendingIndexers.isEmpty, Set(base.info.indexers.map(\.key)) == indexers else { return nil }
       guard settled == nil || settled == indexers else { return nil }
