@@ -21,9 +21,14 @@ package protocol OperationPrograms: AnyObject {
 
   /// Changes when the program is replaced; nil while it is missing.
   func fingerprint(of program: Definition.Program) -> Fixed32?
+
+  /// How often a program that was in use has turned out to be another one.
+  var replacementCount: Int { get }
 }
 
 extension OperationPrograms {
+  package var replacementCount: Int { 0 }
+
   package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool { try again() }
 
   /// The changes that a program makes of a request.

@@ -25,6 +25,7 @@ final class ViewWatch {
   private var departure: UInt64?
   /// Since when the check has lacked blocks.
   private var lackTime: UInt64?
+  private var replacementCount = 0
 
   private static let lookMilliseconds: UInt64 = 1_000
   /// Peers may have cleared the blocks that the node asks for.
@@ -86,6 +87,9 @@ final class ViewWatch {
     let stored = try node.viewRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true
+    // A program may have been replaced, used and put back between two looks.
+    let count = node.application.programs?.replacementCount ?? 0
+    if exchange(&replacementCount, with: count) != count { record.fingerprint = Fixed32() }
     let isChanged = fingerprint != record.fingerprint
     switch record.state {
     case .unchecked(let range): record.state = try check(range, at: now)

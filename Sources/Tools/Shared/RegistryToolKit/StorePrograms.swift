@@ -13,6 +13,7 @@ import ToolKit
 package final class StorePrograms: LinePrograms {
   private let folder: String
   private var files: [String: ProgramFile] = [:]
+  package private(set) var replacementCount = 0
 
   /// A file with this ending takes the place of a program, whatever its hash. Operations that are in the logs name the old pin
   /// for good, so a new description cannot help them.
@@ -63,7 +64,7 @@ package final class StorePrograms: LinePrograms {
     var (file, owner) = (stat(), stat())
     guard stat(path, &file) == 0, access(path, X_OK) == 0 else {
       throw CannotApply.program(
-        "the operation \(program.operation) needs the executable \(path): \(System.reason(errno))")
+        "the operation \(program.operation) needs the executable \(path): \(String(cString: strerror(errno)))")
     }
     let identity = [Int(truncatingIfNeeded: file.st_ino), file.st_ctim.tv_sec, file.st_ctim.tv_nsec]
     if let known = files[program.fileName], known.identity == identity, known.path == path { return known }
@@ -71,7 +72,10 @@ package final class StorePrograms: LinePrograms {
     let isForeign = geteuid() == 0 && stat(folder + "/..", &owner) == 0 && owner.st_uid != 0
     let user = isForeign ? ["setpriv", "--reuid=\(owner.st_uid)", "--regid=\(owner.st_gid)", "--clear-groups"] : []
     let new = ProgramFile(path: path, identity: identity, user: user)
-    files[program.fileName] = new
+    // The hash of the new file is read now, since it may be gone when the next one comes.
+    if case let hash = new.hash, let old = files.updateValue(new, forKey: program.fileName), old.hash != hash {
+      replacementCount += 1
+    }
     return new
   }
 }
