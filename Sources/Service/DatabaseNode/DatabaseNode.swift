@@ -28,8 +28,9 @@ public final class DatabaseNode: DatabaseAccess {
   public struct Configuration: Sendable {
     /// The folder of the store, which is made if it is missing.
     public var directory: String
-    /// The JSON text of a description, hdb-schema(5). An empty store founds that database, unless it joins one; any other store
-    /// must hold it. An empty store with neither founds a registry.
+    /// The JSON text of a description, as for `registry-admin init --schema`.
+    /// An empty store founds that database, unless it joins one; any other store must hold it.
+    /// An empty store with neither founds a registry.
     public var schema: String?
     /// A token of `registry-admin invite`. Later starts do not use it again.
     public var join: String?

@@ -136,7 +136,7 @@ package final class RemoteRegistry {
     let links = answers.flatMap { $0.reply?.offer.checkedLinks ?? [] }
     let offered = answers.map { $0.reply.flatMap { try? Excerpt(decoding: $0.offer.state) }.flatMap(SignedState.init) }
     let (states, start) = (offered.compactMap(\.self), options.isPast ? anchor : seen?.core.map(Anchor.core) ?? anchor)
-    let viewKey = if case .formerView = name { key } else { Fixed32?.none }
+    let namedView = if case .formerView = name { key } else { Fixed32?.none }
     var isUnsure = false
     func best(_ logs: inout WriterLogs?) throws -> (result: SignedState?, isFinal: Bool) {
       let trail = try start.trail(links, states.map(\.head), &logs)
@@ -144,7 +144,7 @@ package final class RemoteRegistry {
       // reader needs the one channel that a line has for it.
       let heads =
         states.isEmpty
-        ? try trail.ends.filter { $0.key != viewKey }.compactMap { try logs?.head(of: $0.key) }.compactMap(
+        ? try trail.ends.filter { $0.key != namedView }.compactMap { try logs?.head(of: $0.key) }.compactMap(
           SignedState.init) : states
       let best = heads.filter { trail[$0.head.key] != nil }.max { $1.isLater(than: $0) }
       let signers = best?.head.manifest.signerLogs ?? []
