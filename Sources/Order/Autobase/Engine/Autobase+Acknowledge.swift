@@ -17,7 +17,7 @@ extension Autobase {
     // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
     if isPendingIndexer { return isWritable && !withholdsFirstNode }
     if isMoveUntold { return isWritable }
-    guard isIndexer, !isFastForwarding else { return false }
+    guard isIndexer, !holdsBack else { return false }
     if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
     let isChanging = info.indexers.count > linearizer.consensus.indexers.count
     let isPending = isChanging || isStalled && openValueCount > 0
@@ -38,7 +38,7 @@ extension Autobase {
     return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil
   }
 
-  var mayVote: Bool { mayAcknowledge && isIndexer && !isFastForwarding }
+  var mayVote: Bool { mayAcknowledge && isIndexer && !holdsBack }
 
   /// For a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
   package var sightings: Sightings? {
@@ -68,14 +68,14 @@ extension Autobase {
   }
 
   /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.
-  private var awaitsViews: Bool {
+  package var awaitsViews: Bool {
     options.downloadsViews && !isWhole && whereabouts.isOfferedWhole[systemKey] == true
   }
 
   /// Whether the local writer's newest node is from before the base moved to another system core. An indexer's next node
   /// is the link to that core. Where indexers were replaced by force, peers must know which core each member uses.
   var isMoveUntold: Bool {
-    guard let digest = signatures.own.digest, digest.value != systemKey, !isFastForwarding else { return false }
+    guard let digest = signatures.own.digest, digest.value != systemKey, !holdsBack else { return false }
     return isIndexer && storage is CorestoreStorage || encryption.length > 0
       || signatures.own.encryption?.value.length ?? 0 > 0
   }

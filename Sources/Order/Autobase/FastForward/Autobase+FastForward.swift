@@ -48,10 +48,14 @@ struct FastForwardState {
 }
 
 extension Autobase {
-  /// Whether the base is collecting a state that indexers signed. Until that is complete, it holds back.
+  /// Whether the base is collecting a state that indexers signed.
   public var isFastForwarding: Bool {
     fastForwardState.running != nil || fastForwardState.isSeeking || fastForwardState.checkpoint != nil
   }
+
+  /// Whether the base neither fetches log entries nor votes, since it is about to skip them. One that gives way skips none,
+  /// and the other indexers would wait for its turns.
+  var holdsBack: Bool { isFastForwarding && fastForwardState.running?.isGivingWay != true }
 
   /// What the running fast-forward waits for, as text for people; nil if none is running.
   public var fastForwardWait: String? {

@@ -37,6 +37,8 @@ struct FastForward {
   /// The length of the head to wait for, and the least that is worth a move.
   private let (awaited, worthwhile): (UInt64, UInt64)
   var staysWhole: Bool
+  /// Whether the base is up to date, and moves only because its views differ.
+  var isGivingWay = false
   /// The core on which the base has chosen the state, and whether its own ordering may get there first.
   var origin: (core: Fixed32, isOnTheWay: Bool)?
 

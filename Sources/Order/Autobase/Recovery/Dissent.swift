@@ -80,6 +80,7 @@ extension Autobase {
   package func giveWay(to state: Checkout, now: UInt64) {
     fastForwardState.running = FastForward(
       .init(core: state.key, isOffered: false), nil, awaited: state.length, self, now: now)
+    fastForwardState.running?.isGivingWay = true
   }
 
   /// Applies all nodes after the signed state again, in one transaction. The local writer then signs the new result, so

@@ -34,7 +34,7 @@ extension Autobase {
   /// fast-forward are dropped, and peers must be asked again afterwards: see ``takeLookupRequest()``.
   public func hint(_ hints: [Hint]) throws {
     guard !isClosed, !storage.isReadOnly else { return }
-    if isFastForwarding {
+    if holdsBack {
       needsLookup = true
       return
     }
@@ -58,7 +58,7 @@ extension Autobase {
   /// Whether to ask peers for writers with new nodes. Reading this resets the request.
   public func takeLookupRequest() -> Bool {
     defer { needsLookup = false }
-    return needsLookup && !isFastForwarding
+    return needsLookup && !holdsBack
   }
 
   /// Maximum number of open writers up to which hints of peers can open more.

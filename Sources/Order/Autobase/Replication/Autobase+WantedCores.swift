@@ -29,11 +29,14 @@ extension Autobase {
       switch cores[index].download {
       case .nothing: cores[index].download = .head(blocks: blocks)
       case .head(let others): cores[index].download = .head(blocks: blocks + others)
-      case .everything: if !blocks.isEmpty { cores[index].download = .head(blocks: blocks + [0..<UInt64(1) << 53]) }
+      case .everything: if !blocks.isEmpty { cores[index].download = .head(blocks: blocks + [0..<Self.endOfLog]) }
       }
     }
     return cores
   }
+
+  /// A range that ends here includes all future blocks.
+  private static let endOfLog: UInt64 = 1 << 53
 
   private var writerCores: [WantedCore] {
     let readers = readers.all
@@ -43,7 +46,7 @@ extension Autobase {
       let isLocal = reader.key == ownLog?.key
       let isActive =
         areFew || isLocal || needsManifest(reader) || isWanted(reader) || headWriters.contains(reader.key)
-      let rests = !isLocal && isFastForwarding
+      let rests = !isLocal && holdsBack
       return WantedCore(
         key: reader.key, role: .writer, download: rests ? .nothing : download(of: reader), isActive: isActive && !rests)
     }
@@ -68,7 +71,7 @@ extension Autobase {
       return .everything
     }
     let signatures = reader.missingBlock.map { [$0..<$0 + 1] } ?? []
-    return .head(blocks: signatures + [reader.start..<UInt64(1) << 53])
+    return .head(blocks: signatures + [reader.start..<Self.endOfLog])
   }
 
   private func isWanted(_ reader: WriterReader) -> Bool {

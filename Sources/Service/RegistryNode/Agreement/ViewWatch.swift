@@ -26,6 +26,7 @@ final class ViewWatch {
   /// Since when the check has lacked blocks.
   private var lackTime: UInt64?
   private var replacementCount = 0
+  private var awaitsViews = false
 
   private static let lookMilliseconds: UInt64 = 1_000
   /// Peers may have cleared the blocks that the node asks for.
@@ -49,7 +50,7 @@ final class ViewWatch {
     if seen.moves != base.fastForwardCount {
       try planCheck()
       // Not at once: a new node between two lines of cores may move with each step.
-      (departure, nextDeadline) = (nil, now + 100)
+      (departure, nextDeadline, awaitsViews) = (nil, now + 100, base.awaitsViews)
     } else if seen.changes != base.changeCount || seen.signed.length != base.signedLength {
       nextDeadline = nextDeadline ?? now + Self.lookMilliseconds
     }
@@ -63,7 +64,7 @@ final class ViewWatch {
     let sample = end - min(end, Self.sampleLength)
     // A twin core differs before its beginning.
     let start = departure == nil ? max(sample, old.length) : old.key == base.systemKey ? old.length : sample
-    guard start < end, departure != nil || mayDiffer() else { return }
+    guard start < end, departure != nil || base.awaitsViews || mayDiffer() else { return }
     record.state = .unchecked(start..<end)
     try node.save(record)
     if !base.isIndexer { try base.setAbstains(true) }
@@ -81,9 +82,11 @@ final class ViewWatch {
 
   /// - Parameter claim: the longest head of the system view that a peer has announced.
   func step(at now: UInt64, claim: () -> Checkout?) throws {
-    guard let time = nextDeadline, time <= now else { return }
+    guard nextDeadline ?? .max <= now || awaitsViews && !base.awaitsViews else { return }
     (nextDeadline, wantedBlocks) = (now + Self.lookMilliseconds, [])
-    guard base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else { return }
+    // A block that it read now would be fetched alone, and the download would stand back for it.
+    awaitsViews = base.awaitsViews
+    guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else { return }
     let stored = try node.viewRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true
