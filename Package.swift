@@ -221,7 +221,7 @@ let package = Package(
       resources: [
         "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
         "database/limits", "database/lookup", "database/models", "database/operations", "database/rule",
-        "database/view",
+        "database/seen", "database/view",
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
       "Tools/Shared/TransportToolKit",

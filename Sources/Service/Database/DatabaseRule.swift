@@ -21,6 +21,8 @@ package struct DatabaseRule {
   package enum Outcome: String { case applied, unknownOperation, undecodable, wrongKeyLength, notRemovable }
 
   package let programs: (any OperationPrograms)?
+  /// All members must have the same. Only tests change it.
+  package var generationLength = SeenWrites.standardGenerationLength
 
   /// How many records one `reindex` writes.
   package static let reindexCount = 500
@@ -40,38 +42,75 @@ package struct DatabaseRule {
     let definition = try view.definition()
     let operation: DatabaseOperation?
     do { operation = try definition.operation(message) } catch { return .undecodable }
-    var outcome = Outcome.applied
+    let outcome = try operation.map { try apply($0, definition, from: origin, to: view, host: host).outcome }
+    view.keepDefinition()
+    return outcome ?? .unknownOperation
+  }
+
+  private func apply(
+    _ operation: DatabaseOperation, _ definition: Definition, from origin: Origin?, to view: DatabaseView,
+    host: some RegistryHost
+  ) throws -> (outcome: Outcome, refusal: WriteRefusal?) {
     do {
-      switch operation {
-      case nil: outcome = .unknownOperation
-      case .addWriter(let bytes), .addPlainWriter(let bytes), .removeWriter(let bytes):
-        guard let key = Fixed32(bytes) else { return .wrongKeyLength }
-        if case .addWriter = operation { try host.addIndexer(key); break }
-        guard host.isRemovable(key) else { return .notRemovable }
-        if case .removeWriter = operation { try host.removeWriter(key) } else { try host.addPlainWriter(key) }
-      case .replaceIndexers(let keys, let system, let length):
-        // After the replacement this operation is applied again, on the new indexers' core, where it has no effect.
-        _ = try host.replaceIndexers(by: keys, from: Checkout(key: system, length: length))
-      case .change(let change): try write([change], to: view)
-      case .write(let changes): try write(changes, to: view)
-      case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
-      case .reindex: try reindex(view)
-      case .model(let operation): try ModelRule(view).apply(operation, from: origin?.ticket.writer)
-      case .setSchema(let parent, let text):
-        if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
-        guard definition.isRegistry || parent == definition.hash else { throw WriteRefusal(.staleSchema) }
-        try replace(definition, by: view.load(text), in: view)
-      }
+      return (try carryOut(operation, definition, from: origin, in: view, host: host), nil)
     } catch let refusal as WriteRefusal {
-      guard let origin else { throw CannotApply.schema("a refused write must be noted with its log entry") }
-      try view.setRefusal(refusal, of: origin.ticket)
-      if case .program = operation, let cause = refusal.cause { try view.onProgramFailure?(origin.ticket, cause) }
+      try note(refusal, of: origin, in: view)
+      if case .program = operation, let origin, let cause = refusal.cause {
+        try view.onProgramFailure?(origin.ticket, cause)
+      }
+      return (.applied, refusal)
     } catch  where error is EncodingError || error is IndexError {
       // A value can be read that cannot be written, such as too large a number in a key.
-      return .undecodable
+      return (.undecodable, nil)
     }
-    view.keepDefinition()
-    return outcome
+  }
+
+  private func note(_ refusal: WriteRefusal, of origin: Origin?, in view: DatabaseView) throws {
+    guard let origin else { throw CannotApply.schema("a refused write must be noted with its log entry") }
+    try view.setRefusal(refusal, of: origin.ticket)
+  }
+
+  private func carryOut(
+    _ operation: DatabaseOperation, _ definition: Definition, from origin: Origin?, in view: DatabaseView,
+    host: some RegistryHost
+  ) throws -> Outcome {
+    switch operation {
+    case .addWriter(let bytes), .addPlainWriter(let bytes), .removeWriter(let bytes):
+      guard let key = Fixed32(bytes) else { return .wrongKeyLength }
+      if case .addWriter = operation { try host.addIndexer(key); break }
+      guard host.isRemovable(key) else { return .notRemovable }
+      if case .removeWriter = operation { try host.removeWriter(key) } else { try host.addPlainWriter(key) }
+    case .replaceIndexers(let keys, let system, let length):
+      // After the replacement this operation is applied again, on the new indexers' core, where it has no effect.
+      _ = try host.replaceIndexers(by: keys, from: Checkout(key: system, length: length))
+    case .change(let change): try write([change], to: view)
+    case .write(let changes): try write(changes, to: view)
+    case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
+    case .reindex: try reindex(view)
+    case .model(let operation): try ModelRule(view).apply(operation, from: origin?.ticket.writer)
+    case .setSchema(let parent, let text):
+      if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
+      guard definition.isRegistry || parent == definition.hash else { throw WriteRefusal(.staleSchema) }
+      try replace(definition, by: view.load(text), in: view)
+    case .once(let once):
+      var seen = SeenWrites(view, generationLength: generationLength)
+      for write in once.writes {
+        let id = WriteID(series: once.series, number: write.number)
+        if let outcome = try seen.outcome(of: id) {
+          // So the ticket of a repeat tells what has become of the first one.
+          if case .refused(let refusal) = outcome { try note(refusal, of: origin, in: view) }
+          continue
+        }
+        var refusal: WriteRefusal?
+        for message in write.messages where refusal == nil {
+          guard let part = try? definition.operation(message), part.changesOnlyRecords else { continue }
+          refusal = try apply(part, definition, from: origin, to: view, host: host).refusal
+        }
+        try seen.add(id, refusal: refusal)
+      }
+      try seen.store()
+    }
+    return .applied
   }
 
   /// The changes that the program of an operation would make now.

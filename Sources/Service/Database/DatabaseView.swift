@@ -14,6 +14,7 @@ package import Hypercore
 /// | `definition` | the text of the ``Definition`` |
 /// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
+/// | `once/…` | see ``SeenWrites`` |
 /// | `model/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
   package let bee: Hyperbee
@@ -110,10 +111,14 @@ package final class DatabaseView {
   /// ended there.
   package func at(_ length: UInt64) throws -> DatabaseView? {
     try bee.log.reading {
-      guard try endsTransaction(at: length) else { return nil }
-      let definition = try definition()
-      return DatabaseView(HyperDB(bee.at(length), definition.database), definition)
+      try endsTransaction(at: length) ? signed(length) : nil
     }
+  }
+
+  /// The same for a length at which an operation is known to have ended, such as a signed one.
+  package func signed(_ length: UInt64) throws -> DatabaseView {
+    let definition = try definition()
+    return DatabaseView(HyperDB(bee.at(length), definition.database), definition)
   }
 
   package func endsTransaction(at length: UInt64) throws -> Bool {
@@ -160,13 +165,13 @@ package final class DatabaseView {
     (earlier, knowledge) = (definition, .none)
   }
 
-  private func note(_ name: String) throws -> [UInt8]? { try bee.get(Self.key(name)).map { $0.value ?? [] } }
+  func note(_ name: String) throws -> [UInt8]? { try bee.get(Self.key(name)).map { $0.value ?? [] } }
 
-  private func setNote(_ name: String, _ value: [UInt8]?) throws {
+  func setNote(_ name: String, _ value: [UInt8]?) throws {
     if let value { try bee.put(Self.key(name), value) } else { try bee.delete(Self.key(name)) }
   }
 
   private static func name(_ ticket: Ticket) -> String { "refused/\(Hex.encode(ticket.writer.bytes))/\(ticket.length)" }
 
-  private static func key(_ name: String) -> [UInt8] { [notePrefix] + name.utf8 }
+  static func key(_ name: String) -> [UInt8] { [notePrefix] + name.utf8 }
 }

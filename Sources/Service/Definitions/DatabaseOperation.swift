@@ -13,6 +13,7 @@ package enum DatabaseOperation: Sendable {
     case removeWriter = 2
     case replaceIndexers = 4
     case write, addPlainWriter, setSchema, reindex
+    case once = 14
 
     package var name: String {
       switch self {
@@ -23,6 +24,7 @@ package enum DatabaseOperation: Sendable {
       case .addPlainWriter: "add-plain-writer"
       case .setSchema: "set-schema"
       case .reindex: "reindex"
+      case .once: "once"
       }
     }
   }
@@ -43,6 +45,15 @@ package enum DatabaseOperation: Sendable {
   case program(Definition.Program, request: [UInt8])
   /// Only the registry has these.
   case model(ModelOperation)
+  case once(OnceOperation)
+
+  /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
+  package var changesOnlyRecords: Bool {
+    switch self {
+    case .change, .write, .program, .model: true
+    default: false
+    }
+  }
 
   package func encoded() throws -> [UInt8] {
     func message(_ id: Common, _ parts: [UInt8]...) -> [UInt8] { prefixed(id.rawValue, Array(parts.joined())) }
@@ -70,6 +81,7 @@ package enum DatabaseOperation: Sendable {
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
+    case .once(let operation): return message(.once, operation.encoded())
     }
   }
 }
@@ -89,6 +101,7 @@ extension Definition {
     case .write: return .write(try changes(from: &reader))
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .reindex: return .reindex
+    case .once: return .once(try reader.value())
     case nil where isRegistry && ModelOperation.Kind(rawValue: id) != nil:
       return .model(try ModelOperation(decoding: message))
     case nil:
@@ -171,6 +184,15 @@ extension Definition {
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .program(let program, let request): return (program.operation, try json(request, of: program))
     case .model(let operation): return (operation.kind.name, operation.json)
+    case .once(let once):
+      let writes = try once.writes.map { write -> JSON in
+        let parts = try write.messages.compactMap { try? self.operation($0) }.filter(\.changesOnlyRecords).map(shown)
+        return [
+          "number": .integer(Int64(write.number)),
+          "operations": .array(parts.map { ["operation": .string($0.name), "request": $0.request] }),
+        ]
+      }
+      return common(.once, ["series": .string(Hex.encode(once.series)), "writes": .array(writes)])
     }
   }
 }

@@ -44,6 +44,8 @@ package enum FailureCode: String, CaseIterable, Sendable {
   case notSigned = "NOT_SIGNED"
   /// The node has not seen the version signed that it is asked to hold.
   case notYet = "NOT_YET"
+  /// A majority of the indexers has not confirmed in time that the node's state is current.
+  case noMajority = "NO_MAJORITY"
 
   case unknownMethod = "UNKNOWN_METHOD"
   /// The call is one for the registry, and the node serves another database.
@@ -65,6 +67,12 @@ package enum FailureCode: String, CaseIterable, Sendable {
   package var kind: Kind { row.kind }
   package var httpStatus: Int { row.httpStatus }
 
+  /// Whether other records might have given the call another answer.
+  package var dependsOnRecords: Bool {
+    [.noSuchEntry, .nameTaken, .conditionFailed, .notUnique, .refused, .noSuchRecord, .preconditionFailed].contains(
+      self)
+  }
+
   private var row: (kind: Kind, httpStatus: Int) {
     switch self {
     case .notAWriter, .notAWriterKey, .lastIndexer, .lastCopy, .tooFewLeft, .tooManyIndexers, .viewDiffers,
@@ -77,7 +85,8 @@ package enum FailureCode: String, CaseIterable, Sendable {
     case .badAnswer: (.refusal, 500)
     // A load balancer may find a node that can write.
     case .notWritable: (.refusal, 503)
-    case .storeError, .storeBusy, .busy, .stopping, .catchingUp, .cannotApply, .notYet: (.temporary, 503)
+    case .storeError, .storeBusy, .busy, .stopping, .catchingUp, .cannotApply, .notYet, .noMajority:
+      (.temporary, 503)
     // Not 503, after which clients and proxies repeat a request: the write is stored.
     case .notSigned: (.temporary, 504)
     case .undecodable, .badRequest, .badEntry, .badKey: (.fault, 400)

@@ -49,6 +49,9 @@ public struct RegistryMethod: Sendable {
   /// The method that answers when all that the node has stored so far is final and signed.
   package static let waitSigned = NodeMethod.waitSigned.rawValue
 
+  /// Whether a method answers only when something is signed.
+  package static func waits(_ name: String) -> Bool { name == waitSigned || name == NodeMethod.outcome.rawValue }
+
   /// Whether a method may change the database that has it.
   package static func writes(_ name: String) -> Bool {
     named(name).map { $0.need != .read } ?? DatabaseMethod.writes(name)

@@ -13,22 +13,23 @@ struct FileList: Sendable {
   private let key: Fixed32
   private let limit: Int
   private let after: DrivePath
+  private let consistency: Consistency
 
-  init(_ text: String, _ query: Parameters) throws(Refusal) {
+  init(_ text: String, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
     guard let key = try? KeyIdentifier.decode(text) else { throw .badRequest("\(text) is not a key") }
     guard let after = try? DrivePath(query["after"] ?? "/", convention: .unix) else {
       throw .badRequest("after is not a path")
     }
-    (self.key, self.after) = (key, after)
+    (self.key, self.after, self.consistency) = (key, after, consistency)
     limit = try query.limit()
   }
 
   static func refusal(_ reason: String) -> Refusal { Refusal(.notFound, "NO_SUCH_DRIVE", reason) }
 
-  var step: Step { .read("http-files") { try response($0.node) } }
+  var step: Step { .read("http-files") { try response($0.node, $0.entries(consistency)) } }
 
-  private func response(_ node: RegistryNode) throws -> HTTPResponse {
-    guard try node.view.get(driveKey: key) != nil else { throw Self.refusal("no entry names this drive") }
+  private func response(_ node: RegistryNode, _ entries: RegistryView) throws -> HTTPResponse {
+    guard try entries.get(driveKey: key) != nil else { throw Self.refusal("no entry names this drive") }
     // Any writer can put the key of a private log into an entry.
     guard try node.store.has(key: key), try Drive.isDrive(node.store.get(key: key, isReadOnly: true), in: node.store)
     else { throw Self.refusal("this node does not have the drive") }

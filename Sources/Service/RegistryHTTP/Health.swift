@@ -16,11 +16,8 @@ enum Health {
   ///
   /// - Parameter withDetails: whether the client may see the texts, which name keys and paths.
   static func readiness(_ status: NodeStatus, withDetails: Bool) -> HTTPResponse {
-    response(obstacles(status).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
+    response(status.obstacles.map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
   }
-
-  /// The problems for which callers should ask another node.
-  static func obstacles(_ status: NodeStatus) -> [NodeWait] { status.problems.filter { $0.gravity == .stopsService } }
 
   private static func response(_ problems: [NodeWait]) -> HTTPResponse {
     guard let first = problems.first else { return .json(["status": "ok"]) }

@@ -49,19 +49,19 @@ enum MethodCall {
 
   var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
 
-  /// - Parameter waits: whether the answer waits until what the node has stored is signed.
-  func step(_ request: HTTPRequest, right: RegistryRights.Need, waits: Bool) throws -> Step {
+  func step(_ request: HTTPRequest, right: RegistryRights.Need, terms: RequestTerms) throws -> Step {
     let call: RegistryService.Call
     switch self {
+    case .command where ![.local, .settled].contains(terms.consistency):
+      throw Refusal.badRequest("a command answers this method, so it has no consistency")
     case .command(let name): return .run(method: name, value: request.body)
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
       throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
     case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
     case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
     }
-    guard need == .read else { return WriteAnswer(waits: waits).step(call) { HTTPResponse(.noContent) } }
-    let step = Step.ask(call) { result in .answering { try response(result.refusing()) } }
-    return waits ? step.untilSigned : step
+    guard need == .read else { return WriteAnswer(terms: terms).step(call) { HTTPResponse(.noContent) } }
+    return Step.ask(call) { result in .answering { try response(result.refusing()) } }.reading(terms.consistency)
   }
 
   private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {

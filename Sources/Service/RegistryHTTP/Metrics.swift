@@ -57,7 +57,7 @@ enum Metrics {
     metrics.add("waits", "What the node waits for.", reasons(status.waits + status.problems))
     metrics.add("problems", "Why an operator must act.", reasons(status.problems))
     metrics.add("healthy", "Whether /health answers with 200.", status.problems.isEmpty ? 1 : 0)
-    metrics.add("ready", "Whether /ready answers with 200.", Health.obstacles(status).isEmpty ? 1 : 0)
+    metrics.add("ready", "Whether /ready answers with 200.", status.obstacles.isEmpty ? 1 : 0)
     let copies = status.live?.copies
     metrics.add("versions", "Versions of models.", copies?.versionCount ?? 0)
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)

@@ -5,6 +5,7 @@ import Registry
 /// The parameters of a query, each given at most once.
 struct Parameters {
   private let values: [ExactText: String]
+  private let known: [String]
   /// The parameters that are not empty: the known ones in their order, then those about fields as they were given.
   let all: [(name: String, value: String)]
 
@@ -30,11 +31,14 @@ struct Parameters {
     }
     let given = parameters.filter { $0.name != "_" && !$0.value.isEmpty }
     all = known.flatMap { name in given.filter { $0.name == name } } + given.filter { !known.contains($0.name) }
-    self.values = values
+    (self.values, self.known) = (values, known)
   }
 
   /// The value of a parameter; nil when it is missing or empty.
   subscript(name: String) -> String? { values[ExactText(name)].flatMap { $0.isEmpty ? nil : $0 } }
+
+  /// The same for a parameter that is known. Otherwise the name is that of a field.
+  func option(_ name: String) -> String? { known.contains(name) ? self[name] : nil }
 
   func number(_ name: String) throws(Refusal) -> UInt64? {
     guard let text = self[name] else { return nil }
@@ -56,7 +60,7 @@ struct Parameters {
 
   /// Whether the client has asked to be answered when its write is signed.
   func waits() throws(Refusal) -> Bool {
-    guard let text = self["wait"] else { return false }
+    guard let text = option("wait") else { return false }
     guard text == "signed" else { throw .badRequest("wait is signed, not \(text)") }
     return true
   }

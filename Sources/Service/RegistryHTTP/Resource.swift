@@ -91,15 +91,23 @@ enum Resource {
     }
   }
 
+  static let consistency = "consistency"
+
   /// Reads a query. Where none can ask for another answer, it is ignored: monitors add parameters of their own.
   func parameters(_ given: [(name: String, value: String)]) throws(Refusal) -> Parameters {
     switch self {
-    case .list(let form) where form.isEntries: try Parameters(given, known: EntryPaths.parameters)
-    case .list(let form): try Parameters(given, known: RecordSelection.parameters, fields: form.fields.map(\.path))
-    case .history: try Parameters(given, known: ["limit", "before"])
-    case .drive: try Parameters(given, known: ["limit", "after"])
+    case .list(let form) where form.isEntries: try Parameters(given, known: EntryPaths.parameters + [Self.consistency])
+    case .list(let form):
+      // A field of that name stays a filter.
+      try Parameters(
+        given,
+        known: RecordSelection.parameters
+          + (form.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency]),
+        fields: form.fields.map(\.path))
+    case .history: try Parameters(given, known: ["limit", "before", Self.consistency])
+    case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
     case .changes: try Parameters(given, known: ["since"])
-    case .record, .call: try Parameters(given, known: ["wait"])
+    case .record, .call: try Parameters(given, known: ["wait", Self.consistency])
     default: try Parameters([], known: [])
     }
   }

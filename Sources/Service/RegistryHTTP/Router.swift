@@ -106,17 +106,21 @@ public struct Router: Sendable {
     if case .ready = resource { return readiness(request) }
     let right = try access.right(of: request, needing: need(request, resource))
     let query = try resource.parameters(target.parameters)
+    let terms = try RequestTerms(request, query, path: target.path)
+    let consistency = terms.consistency
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
-    case .list(let form): return try RecordList(form, query, request.fields, index: index).step
+    case .list(let form):
+      return try RecordList(form, query, request.fields, consistency, index: index).step.reading(consistency)
     case .record(let form, let key):
-      return try RecordRequests(form: form, key: form.key(key), request: request, right: right, waits: query.waits())
+      return try RecordRequests(form: form, key: form.key(key), request: request, right: right, terms: terms)
         .step()
-    case .history(let form, let key): return try RecordHistory(form, key: form.key(key), query).step
+    case .history(let form, let key):
+      return try RecordHistory(form, key: form.key(key), query, consistency).step.reading(consistency)
     case .drive(let key):
       guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
-      return try FileList(key, query).step
+      return try FileList(key, query, consistency).step.reading(consistency)
     case .changes: return try changes(request, query)
     case .status: return Self.status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
@@ -124,7 +128,7 @@ public struct Router: Sendable {
     case .ready: return readiness(request)
     case .metrics: return metrics
     case .graph: return .draw
-    case .call(let name): return try method(name).step(request, right: right, waits: query.waits())
+    case .call(let name): return try method(name).step(request, right: right, terms: terms)
     case .outcome(let writer, let length):
       let ticket = try Ticket(["writer": .string(writer), "length": .integer(Int64(length) ?? 0)])
       return .reply(of: WriteAnswer.outcome(of: ticket))

@@ -28,18 +28,13 @@ extension Step {
 
   static func answering(_ body: () throws -> HTTPResponse) -> Step { continuing { .answer(try body()) } }
 
-  /// The same steps, but an answer that says "done" waits until the write is final and signed.
-  var untilSigned: Step {
-    switch self {
-    case .ask(let call, let next): .ask(call) { next($0).untilSigned }
-    case .answer(let response) where response.status.rawValue < 300:
-      .ask(.init(right: .read, method: RegistryMethod.waitSigned, value: [])) { result in
-        .answering {
-          _ = try result.refusing()
-          return response
-        }
+  /// Answers when all that the node has stored is final and signed.
+  static func whenSigned(_ response: HTTPResponse) -> Step {
+    .ask(.init(right: .read, method: RegistryMethod.waitSigned, value: [])) { result in
+      .answering {
+        _ = try result.refusing()
+        return response
       }
-    default: self
     }
   }
 

@@ -10,8 +10,12 @@ struct ViewState: Equatable, CustomStringConvertible {
   let hash: String?
 
   /// The current state of a node's view.
-  init(_ node: RegistryNode) throws {
+  init(_ node: RegistryNode, _ consistency: Consistency = .local) throws {
     let view = try node.base.view(RegistryView.name)
+    guard consistency == .local else {
+      self.init(length: view.signedLength, hash: nil)
+      return
+    }
     self.init(length: view.length, hash: Self.hash(view.treeHash))
   }
 

@@ -6,18 +6,20 @@ import RegistryNode
 
 /// Answers a write, which the common order may still refuse after the node has stored it.
 struct WriteAnswer {
-  /// Whether the client waits until the write is signed, and so decided.
-  let waits: Bool
+  let terms: RequestTerms
   /// What to say when a condition fails that the client has given in a field of the header.
   var lostRace: String?
 
   /// - Parameter held: makes the answer to a write that has held.
   func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
-    .ask(call) { result in
+    var call = call
+    call.terms = terms.call
+    let waits = terms.waits
+    return .ask(call) { result in
       .continuing {
         let reply = try result.refusing()
         let response = try held()
-        guard !reply.isEmpty else { return waits ? Step.answer(response).untilSigned : .answer(response) }
+        guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
         let link = "<\(path)>; rel=\"status\""

@@ -85,6 +85,10 @@ public final class NodeDriver {
   private(set) var standstill = Standstill()
   /// The last needs that the stage for peers has heard of.
   private var needs: Needs?
+  /// The newest ``MajorityQuestion`` of the calls.
+  private var question: UInt64 = 0
+  /// Called when ``answers`` has changed, in a whole node.
+  var onAnswer: () -> Void = {}
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
   private var retryTime: UInt64?
@@ -147,6 +151,7 @@ public final class NodeDriver {
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
     peers?.onRejection = { [unowned self] in onRejection?($0) }
     peers?.onNews = { [unowned self] in didStore() }
+    cards.onAnswer = { [unowned self] in notes == nil ? onAnswer() : tell(at: $0) }
     // A stage stores what arrives at once, since nothing follows from it in the same process.
     if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
     if let peers { peers.start() } else { for card in cards.introduce() { onEvent?(.introduced(card)) } }
@@ -341,10 +346,12 @@ public final class NodeDriver {
     guard let notes else { return }
     var mine = StageNote(needs: own)
     if let peers {
+      if let asked = notes.read(.calls)?.question, asked > question { ask(asked, at: now) }
+      (mine.answers, mine.isShutOut) = (cards.answers, cards.isShutOut)
       mine.news = peers.news(withOwnLog: (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
-      (mine.waits, mine.holdsWrites) = (stageWaits(at: now), holdTime != nil)
+      (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
       mine.needs = own ?? Needs(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
     }
     notes.write(mine)
@@ -364,7 +371,17 @@ public final class NodeDriver {
     return all
   }
 
+  /// Sends a ``MajorityQuestion`` to the peers, or to the stage that has them.
+  func ask(_ question: UInt64, at now: UInt64) {
+    self.question = question
+    if peers == nil { tell(at: now) } else { cards.ask(question) }
+  }
+
   // MARK: What peers have told
+
+  var answers: [Fixed32: Freshness.Answer] { peers == nil ? notes?.read(.peers)?.answers ?? [:] : cards.answers }
+
+  var isShutOut: Bool { peers == nil ? notes?.read(.peers)?.isShutOut == true : cards.isShutOut }
 
   /// Whether the node is fetching blocks of views that the base could not read.
   public var isFetching: Bool { peers?.fetching.isEmpty == false }

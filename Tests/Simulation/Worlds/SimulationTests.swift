@@ -46,6 +46,13 @@ import Glibc
     }
   }
 
+  /// An indexer that moves to the majority's state again and again must keep its turns, or the others wait for it.
+  @Test func anOddIndexerKeepsItsTurns() {
+    #expect(throws: Never.self, "scripts/simulate --steady --seed 461050 --minutes 0.1") {
+      try SteadyWorld(seed: 461_050, minutes: 0.1).run()
+    }
+  }
+
   /// Equal settings give the same events.
   @Test(arguments: [0, 10]) func runsAreReproducible(dhtNodeCount: Int) throws {
     let settings = WorldSettings(seed: 7, minutes: 0.3, dhtNodeCount: dhtNodeCount)

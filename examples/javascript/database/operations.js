@@ -48,7 +48,13 @@ const common = {
   write: { id: 5, request: c.array(change) },
   'add-plain-writer': { id: 6, request: c.uint8array },
   'set-schema': { id: 7, request: sequence({ parent: c.fixed32, text: c.uint8array }) },
-  reindex: { id: 8, request: c.none }
+  reindex: { id: 8, request: c.none },
+  once: {
+    id: 14,
+    request: sequence({
+      series: c.fixed(16), writes: c.array(sequence({ number: safeUint, messages: c.array(c.uint8array) }))
+    })
+  }
 }
 
 /** The bytes in the id of a version. */

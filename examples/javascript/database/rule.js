@@ -8,6 +8,7 @@ const changes = require('./changes')
 const Definition = require('./definition')
 const models = require('./models')
 const { common, conditions, split } = require('./operations')
+const Seen = require('./seen')
 const View = require('./view')
 
 /**
@@ -52,17 +53,26 @@ module.exports = async function apply (node, view, host, programs = {}) {
   if (!definition) return host.interrupt('This is a registry, and this node was made for another database')
   if (id === undefined || !bytes) return
 
-  const refusal = await carryOut(id, bytes, { node, view, host, programs, definition })
+  const place = { node, view, host, programs, definition }
+  await noteRefusal(await carryOut(node.value, id, bytes, place), place)
+}
+
+/**
+ * @param {Uint8Array | string | null | void} refusal
+ * @param {Place} place
+ */
+async function noteRefusal (refusal, { node, view }) {
   if (refusal) await view.setNote(View.refusalName({ writer: node.from.key, length: node.length }), refusal)
 }
 
 /**
+ * @param {Uint8Array} message
  * @param {number} id
  * @param {Uint8Array} bytes
  * @param {Place} place
  * @returns {Promise<string | null | void>} the refusal
  */
-async function carryOut (id, bytes, place) {
+async function carryOut (message, id, bytes, place) {
   const { builtIn } = place.definition
   const name = Object.keys(builtIn).find((name) => builtIn[name].id === id)
   if (name) {
@@ -71,8 +81,11 @@ async function carryOut (id, bytes, place) {
   }
   const operation = place.definition.operations.get(id)
   if (operation?.program) return runProgram(operation, operation.program, bytes, place)
-  return handlers.write([{ message: place.node.value, condition: conditions.none }], place)
+  return handlers.write([{ message, condition: conditions.none }], place)
 }
+
+/** @type {(id: number) => boolean} */
+const changesOnlyRecords = (id) => id === common.write.id || Object.values(common).every((other) => other.id !== id)
 
 /** @type {Record<string, (request: any, place: Place) => Promise<string | null | void>>} */
 const handlers = {
@@ -99,6 +112,26 @@ const handlers = {
     const refusal = steps && await changes.apply(definition, steps, view)
     if (!steps || refusal || !definition.isRegistry) return refusal
     for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
+  },
+
+  async once ({ series, writes }, place) {
+    const seen = new Seen(place.view, series)
+    for (const { number, messages } of writes) {
+      const first = await seen.outcome(number)
+      if (first) {
+        await noteRefusal(first.refusal, place)
+        continue
+      }
+      let refusal
+      for (const message of messages) {
+        const { id, bytes } = attempt(() => split(message)) ?? {}
+        if (refusal || id === undefined || !bytes || !changesOnlyRecords(id)) continue
+        refusal = await carryOut(message, id, bytes, place)
+      }
+      await noteRefusal(refusal, place)
+      await seen.add(number, refusal)
+    }
+    await seen.store()
   },
 
   async 'set-schema' ({ parent, text }, { definition, view, host }) {

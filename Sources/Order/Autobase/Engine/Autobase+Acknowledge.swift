@@ -60,6 +60,17 @@ extension Autobase {
     }
   }
 
+  /// The system core, and a length of a view beyond which the local writer has signed nothing.
+  ///
+  /// Nil when that says nothing about what is signed: the writer may have lost some of its log, or it has seen a change of the
+  /// indexers, after which others may sign without it.
+  package func signingBound(of name: String) throws -> Checkout? {
+    guard let ownLog, !isRecovering, !ownLog.hasConflict, readers[ownLog.key]?.missing == nil,
+      Set(info.indexers.map(\.key)) == Set(activeIndexers)
+    else { return nil }
+    return Checkout(key: systemKey, length: indexedInfo.length(of: try view(name)))
+  }
+
   /// Whether the local writer is a new indexer that must not write yet, since its first node gives it its vote.
   package var withholdsFirstNode: Bool {
     // From the store, since another process may do the ordering.

@@ -30,7 +30,7 @@ public final class RegistryView {
     self.init(DatabaseView(HyperDB(bee, Definition.registry.database), .registry))
   }
 
-  private init(_ records: DatabaseView) { (self.records, database) = (records, records.initialDatabase) }
+  package init(_ records: DatabaseView) { (self.records, database) = (records, records.initialDatabase) }
 
   /// The name of the view in a base.
   public static let name = "db-view"

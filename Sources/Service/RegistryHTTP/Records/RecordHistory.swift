@@ -14,14 +14,15 @@ struct RecordHistory: Sendable {
   private let form: RecordForm
   private let key: Value
   private let limit: Int
+  private let consistency: Consistency
   private var end: UInt64
   private var changes: [JSON] = []
   private var byteCount = 0
   /// How many more blocks may be read.
   private var blocksLeft = 200_000
 
-  init(_ form: RecordForm, key: Value, _ query: Parameters) throws(Refusal) {
-    (self.form, self.key) = (form, key)
+  init(_ form: RecordForm, key: Value, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
+    (self.form, self.key, self.consistency) = (form, key, consistency)
     limit = try query.limit()
     end = min(try query.number("before") ?? .max, UInt64(Int64.max))
   }
@@ -35,7 +36,7 @@ struct RecordHistory: Sendable {
       return min(2 * work, blocksLeft)
     }
     guard blockCount > 0 else { return .more(step) }
-    let records = service.node.records
+    let records = try service.records(consistency)
     let (found, end) = try records.database().changes(
       of: form.collection.fullName, key, before: end, limit: limit - changes.count, reading: blockCount)
     var history = self

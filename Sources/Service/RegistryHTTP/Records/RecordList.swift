@@ -26,6 +26,9 @@ struct RecordList: Sendable {
   private var scan: (any ListScan)?
   private var source = Source.first(nil)
   private let fields: HTTPFields
+  private let consistency: Consistency
+  /// Whether the node has made sure that it is not just behind the state that the client has named.
+  private var hasCaughtUp = false
   /// Nil once the bee is to answer.
   private var index: Router.IndexSource?
   /// What the address of the next page repeats.
@@ -33,8 +36,11 @@ struct RecordList: Sendable {
 
   static let maximumCheckCount = 200_000
 
-  init(_ form: RecordForm, _ query: Parameters, _ fields: HTTPFields, index: Router.IndexSource?) throws {
-    (self.form, self.fields, self.index) = (form, fields, index)
+  init(
+    _ form: RecordForm, _ query: Parameters, _ fields: HTTPFields, _ consistency: Consistency,
+    index: Router.IndexSource?
+  ) throws {
+    (self.form, self.fields, self.consistency, self.index) = (form, fields, consistency, index)
     selection = try RecordSelection(query, form)
     let flags = try (query.flag("reverse") ? ["reverse"] : []) + [selection.kind.flag].compactMap(\.self)
     parameters =
@@ -47,6 +53,14 @@ struct RecordList: Sendable {
 
   private func look(_ service: RegistryService) throws -> Look {
     var list = self
+    if case .named(let state) = source, state.length > (try ViewState(service.node, consistency).length) {
+      // The client may have the state from another node.
+      guard hasCaughtUp else {
+        list.hasCaughtUp = true
+        return .more(list.step.reading(.settled))
+      }
+      if consistency != .local { throw Refusal(.notFound, "NO_SUCH_STATE", "the state \(state) is not signed") }
+    }
     let (view, state) = try list.open(service.node)
     let query = try scan == nil ? query(in: view, state, service) : selection.queries[0]
     // A page from two states has no tag.
@@ -134,6 +148,9 @@ struct RecordList: Sendable {
       return found
     case .first(let state?):
       do { return try state.database(node) } catch is Refusal { source = .newest }
+    case .first(nil) where consistency != .local:
+      source = .named(try ViewState(node, consistency))
+      return try open(node)
     case .first(nil): source = .first(try ViewState(node))
     case .newest: break
     }

@@ -10,7 +10,7 @@ struct RecordRequests: Sendable {
   let key: Value
   let request: HTTPRequest
   let right: RegistryRights.Need
-  let waits: Bool
+  let terms: RequestTerms
 
   private var collection: RecordCollection { form.collection }
   private var missing: RegistryFailure { .refused("there is no \(form.name(key))", code: form.missingCode) }
@@ -19,13 +19,13 @@ struct RecordRequests: Sendable {
     switch request.method {
     case "PUT": return try write(Change(.put, collection, form.record(request, key: key)))
     case "DELETE": return try write(Change(.delete, collection, key))
-    default: return waits ? get().untilSigned : get()
+    default: return get().reading(terms.consistency)
     }
   }
 
   private func get() -> Step {
     .read("get-\(collection.name)") { service in
-      guard let record = try service.node.records.get(collection, key) else { throw Refusal(missing) }
+      guard let record = try service.records(terms.consistency).get(collection, key) else { throw Refusal(missing) }
       let tag = try form.tag(record)
       guard !EntityTag.isKnown(tag, to: request.fields) else { return HTTPResponse(.notModified, ["ETag": tag]) }
       return .json(try collection.json(record), .ok, ["ETag": tag])
@@ -34,7 +34,8 @@ struct RecordRequests: Sendable {
 
   /// What the call found before it wrote. It is asked and answered on one thread.
   private final class Before: @unchecked Sendable {
-    var exists = false
+    /// A repeat finds nothing, since it does not look.
+    var exists = true
   }
 
   private func write(_ change: Change) throws -> Step {
@@ -51,7 +52,7 @@ struct RecordRequests: Sendable {
       var decided = change
       // What holds here and now must still hold at the place of the write in the common order. Clients of `/entries`
       // that do not wait expect a final answer, and logs that every node of a registry can read.
-      if try checkConditions(found), try !form.isEntries || waits && batch.allKnowConditions() {
+      if try checkConditions(found), try !form.isEntries || terms.waits && batch.allKnowConditions() {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
       guard isPut || found != nil else { throw missing }
@@ -62,7 +63,7 @@ struct RecordRequests: Sendable {
       }
       try batch.append([decided])
     }
-    var answer = WriteAnswer(waits: waits)
+    var answer = WriteAnswer(terms: terms)
     answer.lostRace = "another write of the \(form.name(key)) came first"
     return answer.step(call) {
       guard isPut else { return HTTPResponse(.noContent) }

@@ -10,6 +10,8 @@ package final class CallProgress: @unchecked Sendable {
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
   private var writer: Fixed32?
+  /// The ``MajorityQuestion`` that the call waits for.
+  var question: UInt64?
   /// For a call that writes: what it is about, and the operation if its method takes several.
   package internal(set) var names: [JSON] = []
   package internal(set) var operation: String?
@@ -48,6 +50,9 @@ package final class CallProgress: @unchecked Sendable {
     writer = status.localKey
   }
 
+  /// Makes ``isSigned(by:)`` wait for what the node has at the next question.
+  func forgetGoal() { goal = nil }
+
   /// Whether all that the node had applied at the first question is final and signed.
   package func isSigned(by node: RegistryNode) throws -> Bool {
     if goal == nil { (goal, writer) = (SigningGoal(node.base.info.heads), node.localKey) }
@@ -64,6 +69,12 @@ extension RegistryFailure {
   package static let notSigned = RegistryFailure.refused(
     "The node has stored its writes, but a majority of the indexers has not signed them yet",
     .notSigned)
+
+  static let unconfirmed = RegistryFailure.refused(
+    "A majority of the indexers has not confirmed that the node's state is current", .noMajority)
+
+  static let shutOut = RegistryFailure.refused(
+    "Not writable: the registry is private, and its members do not let this node in", .notWritable)
 
   package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
 

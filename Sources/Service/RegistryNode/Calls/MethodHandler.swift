@@ -60,10 +60,11 @@ enum MethodHandler: Sendable {
       try batch.appendEach([Change(.delete, .entries, RegistryView.key(key.name))])
     },
     "get-entry": .read { service, call in
-      EntryResult(try service.node.view.get((decode(call.value) as EntryName).name)).encoded()
+      EntryResult(try service.entries(call.terms.consistency).get((decode(call.value) as EntryName).name)).encoded()
     },
     "get-entry-by-drive-key": .read { service, call in
-      EntryResult(try service.node.view.get(driveKey: (decode(call.value) as DriveKey).key)).encoded()
+      EntryResult(try service.entries(call.terms.consistency).get(driveKey: (decode(call.value) as DriveKey).key))
+        .encoded()
     },
     "list-entries": .read { service, call in
       let request: ListRequest = try decode(call.value)
@@ -102,7 +103,7 @@ enum MethodHandler: Sendable {
         }, looksAtRecords: true)
     case .get(let collection):
       self = .read { service, call in
-        let record = try service.node.records.get(collection, collection.key(Self.json(call.value)))
+        let record = try service.records(call.terms.consistency).get(collection, collection.key(Self.json(call.value)))
         return try (record.map { try collection.json($0) } ?? .null).utf8()
       }
     case .list(let collection):

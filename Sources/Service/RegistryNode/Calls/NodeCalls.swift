@@ -7,7 +7,8 @@ import Synchronization
 /// Answers the calls of a running node, either at once or after what they need has arrived.
 ///
 /// While another process writes to the store, or another indexer has its turn, calls that write wait, and all others are answered. A call that needs
-/// missing blocks of the view waits until they have arrived, and `wait-signed` until the indexers have signed. Writes
+/// missing blocks of the view waits until they have arrived, `wait-signed` until the indexers have signed, and a fresh
+/// read until a majority has answered. Writes
 /// keep their order, whatever they wait for.
 ///
 /// It does no I/O. Its owner calls ``look()`` after each step of the driver, and ``expire()`` at ``nextDeadline``, all on
@@ -34,6 +35,8 @@ package final class NodeCalls {
   package private(set) var nextDeadline: UInt64?
   /// How long calls wait for blocks and for signatures.
   package var patienceMilliseconds: UInt64 = 30_000
+  /// How long they wait for a majority to confirm the state. Callers give up after ten seconds, and should hear the reason.
+  private static let majorityMilliseconds: UInt64 = 5_000
 
   private let driver: NodeDriver
   private let service: RegistryService
@@ -45,6 +48,10 @@ package final class NodeCalls {
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
   private var signing: [LateCall] = []
+  private var confirming: [LateCall] = []
+  private let majority: MajorityQuestion
+  /// When to ask the majority again. An indexer may have had no connection, or no answer yet.
+  private var questionTime: UInt64 = 0
   private var pending: PendingWrites?
   private var lateCount = 0
   /// Whether the node is stopping. It then hears no more votes.
@@ -57,11 +64,16 @@ package final class NodeCalls {
   private static let replyByteCount = 512 << 10
   /// How often to check whether another process is still writing.
   private static let turnMilliseconds: UInt64 = 5
+  private static let questionMilliseconds: UInt64 = 100
 
   /// - Parameter now: the driver's clock.
   package init(_ driver: NodeDriver, _ service: RegistryService, writeMilliseconds: UInt64, now: @escaping () -> UInt64)
   {
     (self.driver, self.service, self.writeMilliseconds, self.now) = (driver, service, writeMilliseconds, now)
+    majority = MajorityQuestion(driver, now: now())
+    service.majority = majority
+    service.isShutOut = { [unowned driver] in driver.isShutOut }
+    driver.onAnswer = { [weak self] in self?.setAlarm(after: 0) }
     service.membersInDoubt = { [unowned driver] in try driver.membersInDoubt(about: $0) }
     service.card = { [unowned driver] in driver.card(of: $0) }
   }
@@ -143,7 +155,7 @@ package final class NodeCalls {
 
   private func ask(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Answer] {
     let results = zip(calls, respond(to: calls, isReadingOnly)).map { call, result in
-      call.method == RegistryMethod.waitSigned || call.method == "outcome" ? onDisk(result) : result
+      RegistryMethod.waits(call.method) ? onDisk(result) : result
     }
     tellDriver(zip(calls, results).map { ($0.writes, $1) })
     return results
@@ -174,6 +186,7 @@ package final class NodeCalls {
       case .failure(let error):
         if case .store = error { failure = error }
         if case .missingBlock = error { isCatchingUp = true }
+        if writes, error == .notSigned { hasWritten = true }
       }
     }
     if failure != nil || hasWritten { driver.callsWrote(failure) }
@@ -188,7 +201,9 @@ package final class NodeCalls {
   // MARK: Waiting
 
   /// Number of calls that wait for another process, for the disk, for blocks or for signatures.
-  package var waitingCount: Int { writing.count + fetching.count + signing.count + (pending?.callCount ?? 0) }
+  package var waitingCount: Int {
+    writing.count + fetching.count + signing.count + confirming.count + (pending?.callCount ?? 0)
+  }
 
   /// The batch that the node is working on. Can be read from any thread.
   package var batch: (count: Int, start: UInt64)? { current.withLock { $0 } }
@@ -198,6 +213,7 @@ package final class NodeCalls {
     if !writing.isEmpty { answer([LateCall]()) }
     retryFetching()
     answerSigned()
+    answerConfirmed()
   }
 
   private func hasTime(_ late: LateCall) -> Bool { late.start + patienceMilliseconds > now() }
@@ -216,17 +232,20 @@ package final class NodeCalls {
     switch result {
     case .failure(.busy):
       writing.append(late)
-      setAlarm()
+      setAlarm(after: Self.turnMilliseconds)
     case .failure(.repliesAreLarge): late.postpone()
     case .failure(.missingBlock) where hasTime(late): fetching.append(late)
     case .failure(.notSigned) where hasTime(late) && !isStopping: signing.append(late)
+    case .failure(.unconfirmed) where !isStopping:
+      confirming.append(late)
+      setAlarm(after: 0)
     default: return false
     }
     return true
   }
 
-  private func setAlarm() {
-    nextDeadline = now() + Self.turnMilliseconds
+  private func setAlarm(after milliseconds: UInt64) {
+    nextDeadline = min(nextDeadline ?? .max, now() + milliseconds)
     onDeadline?()
   }
 
@@ -243,7 +262,30 @@ package final class NodeCalls {
       for late in expired { reply(late, .failure(failure)) }
     }
     answer([LateCall]())
-    if !writing.isEmpty { setAlarm() }
+    if !writing.isEmpty { setAlarm(after: Self.turnMilliseconds) }
+    guard !confirming.isEmpty else { return }
+    if majority.isDue || now() >= questionTime {
+      questionTime = now() + Self.questionMilliseconds
+      majority.ask(at: now())
+    }
+    answerConfirmed()
+    if !confirming.isEmpty { setAlarm(after: questionTime - min(questionTime, now())) }
+  }
+
+  private func answerConfirmed() {
+    guard !confirming.isEmpty else { return }
+    majority.look()
+    var confirmed: [LateCall] = []
+    for late in take(&confirming) {
+      if late.call.progress?.question.map(majority.hasConfirmed) == true {
+        confirmed.append(late)
+      } else if late.start + Self.majorityMilliseconds > now() {
+        confirming.append(late)
+      } else {
+        reply(late, .failure(.unconfirmed))
+      }
+    }
+    if !confirmed.isEmpty { answer(confirmed) }
   }
 
   private func retryFetching() {
@@ -260,6 +302,7 @@ package final class NodeCalls {
   package func stopWaiting() {
     isStopping = true
     for late in take(&signing) { reply(late, .failure(.notSigned)) }
+    for late in take(&confirming) { reply(late, .failure(.stopping)) }
   }
 
   /// Fails the calls that still wait at the very end. None of them has written anything.

@@ -23,6 +23,7 @@ public final class RegistryService {
     package var isAbandoned: @Sendable () -> Bool = { false }
     /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
     package var progress: CallProgress?
+    package var terms = CallTerms()
     /// Answers the call instead of a method, which then only names it.
     var handler: MethodHandler?
 
@@ -40,6 +41,7 @@ public final class RegistryService {
       self.isLocal = isLocal
       self.method = method
       self.value = value
+      terms = CallTerms(takenFrom: &self.method)
     }
 
     /// A call of a method by a caller without a key.
@@ -86,6 +88,11 @@ public final class RegistryService {
   /// Name and version of the program, reported by `status`.
   public let software: String?
 
+  /// Nil when no ``NodeDriver`` runs the node.
+  var majority: MajorityQuestion?
+  /// Whether the other members do not let the node in, and so would never see its writes.
+  var isShutOut: () -> Bool = { false }
+
   /// What each caller may still read in this batch; see ``share(of:_:)``.
   private var shares: [Fixed32: Int] = [:]
 
@@ -114,16 +121,18 @@ public final class RegistryService {
     var looksAtRecords = false
     shares = [:]
     let rights = calls.contains(where: \.writes) ? presentRights?() ?? rights : rights
+    let isShutOut = calls.contains(where: \.writes) && isShutOut()
     for (index, call) in calls.enumerated() {
       do throws(RegistryFailure) {
         let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
         switch try admit(call, grant.right) {
         case .read(let answer): reads.append((index, answer))
+        case .write where isShutOut: throw .shutOut
         case .write(let operations, let looks):
           writes.append((index, operations, grant))
           looksAtRecords = looksAtRecords || looks || node.base.isPassive
         }
-        looksAtRecords = looksAtRecords || call.condition != nil
+        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.terms != CallTerms()
       } catch {
         results[index] = .failure(error)
       }
@@ -132,12 +141,10 @@ public final class RegistryService {
     func append() throws {
       var batch = WriteBatch(self, isReadingOnly: isReadingOnly)
       for (index, operations, grant) in writes {
-        batch.begin(grant, notes: notesNames ? calls[index].progress : nil)
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
-          if let condition = calls[index].condition { try condition.check(batch.entry(condition.name)) }
-          try operations(&batch, calls[index].value)
+          try write(calls[index], operations, grant, to: &batch)
           if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
         } catch
           where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
@@ -158,7 +165,12 @@ public final class RegistryService {
         }
       }
     } catch {
-      for (index, _, _) in writes { results[index] = results[index].flatMap { _ in .failure(error) } }
+      for (index, _, _) in writes {
+        // A call that waits for its signature has lost its operation, too.
+        if (try? results[index].get()) != nil || results[index] == .failure(.notSigned) {
+          results[index] = .failure(error)
+        }
+      }
       // The reads below must see the stored state, not the state that failed to commit.
       try? node.base.refresh()
     }
@@ -166,13 +178,96 @@ public final class RegistryService {
     for (index, answer) in reads {
       results[index] = Result { () throws(RegistryFailure) in
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
-        let reply = try attempt { try node.base.reading { try answer(self, calls[index]) } }
+        let reply = try attempt {
+          try node.base.reading {
+            try requireState(for: calls[index])
+            return try answer(self, calls[index])
+          }
+        }
         byteCount += reply.count
         return reply
       }
     }
     return results
   }
+
+  // MARK: Terms
+
+  private func write(
+    _ call: Call, _ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch
+  ) throws {
+    /// - Returns: nil if the call has added an operation, or else its answer, which depends on the records.
+    func attempt(_ batch: inout WriteBatch) throws -> Result<Void, RegistryFailure>? {
+      batch.begin(grant, notes: notesNames ? call.progress : nil, id: call.terms.id)
+      do {
+        if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
+        try operations(&batch, call.value)
+        try batch.end()
+      } catch  where error is RegistryFailure || error is WriteRefusal {
+        let failure = RegistryFailure(error)
+        guard FailureCode(failure.code)?.dependsOnRecords == true else { throw error }
+        return .failure(failure)
+      }
+      return batch.hasAdded ? nil : .success(())
+    }
+    func awaitSignatures() -> RegistryFailure {
+      call.progress?.forgetGoal()
+      return .notSigned
+    }
+    if let id = call.terms.id, try batch.hasApplied(id) {
+      batch.ticket = nil
+      // Until the first one is signed, another order can give it another outcome.
+      var seen = SeenWrites(try records(.signed))
+      guard let outcome = try seen.outcome(of: id) else { throw awaitSignatures() }
+      guard case .refused(let refusal) = outcome else { return }
+      throw refusal
+    }
+    guard let answer = try attempt(&batch) else {
+      if batch.isLeftToOrder { throw awaitSignatures() }
+      return
+    }
+    guard call.terms.consistency == .settled else { return try answer.get() }
+    try requireFresh(call)
+    if batch.isSigned { return try answer.get() }
+    var trial = WriteBatch(self, isReadingOnly: false, trying: try records(.signed))
+    guard let final = try attempt(&trial) else { throw awaitSignatures() }
+    try final.get()
+  }
+
+  /// The records as a read shows them.
+  package func records(_ consistency: Consistency) throws -> DatabaseView {
+    guard consistency != .local, case let view = try node.base.view(RegistryView.name), view.signedLength < view.length
+    else { return node.records }
+    return try node.records.signed(view.signedLength)
+  }
+
+  package func entries(_ consistency: Consistency) throws -> RegistryView {
+    consistency == .local ? node.view : RegistryView(try records(consistency))
+  }
+
+  /// Lets a read wait until the signed state is one that it may show.
+  private func requireState(for call: Call) throws {
+    // Two methods wait for what their requests name.
+    guard [.fresh, .settled].contains(call.terms.consistency), !RegistryMethod.waits(call.method) else { return }
+    if call.terms.consistency == .settled, try !(call.progress ?? CallProgress()).isSigned(by: node) {
+      throw RegistryFailure.notSigned
+    }
+    try requireFresh(call)
+  }
+
+  private func requireFresh(_ call: Call) throws {
+    guard let majority, let progress = call.progress, majority.canBeAsked else {
+      guard call.terms.consistency == .fresh else { return }
+      throw RegistryFailure.refused(
+        "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
+        .memberInDoubt)
+    }
+    let question = progress.question ?? majority.join()
+    progress.question = question
+    guard majority.hasConfirmed(question) else { throw RegistryFailure.unconfirmed }
+  }
+
+  // MARK: Reading
 
   /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
   /// Callers without a key share one amount.
@@ -188,8 +283,9 @@ public final class RegistryService {
   ) throws
     -> RecordScan.Page
   {
-    try requireComplete(query)
-    let database = try node.records.database()
+    let records = try records(call.terms.consistency)
+    try requireComplete(query, in: records)
+    let database = try records.database()
     var all = Int.max
     guard let progress = call.progress else {
       return try CallProgress().page(query, in: database, work: &all, where: isWanted)
@@ -198,8 +294,8 @@ public final class RegistryService {
   }
 
   /// Refuses a query whose answer would lack records.
-  package func requireComplete(_ query: RecordQuery) throws {
-    guard try node.records.isIncomplete(for: query) else { return }
+  package func requireComplete(_ query: RecordQuery, in records: DatabaseView? = nil) throws {
+    guard try (records ?? node.records).isIncomplete(for: query) else { return }
     throw RegistryFailure.refused(
       "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
         + "running, run it again", .indexIncomplete)
@@ -237,7 +333,19 @@ public final class RegistryService {
       throw .refused(
         "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
     }
+    try check(call.terms, suit: need, call.method)
     return handler
+  }
+
+  private func check(_ terms: CallTerms, suit need: RegistryRights.Need, _ method: String) throws(RegistryFailure) {
+    guard terms != CallTerms() else { return }
+    if need != .read, ![.local, .settled].contains(terms.consistency) {
+      throw .refused("\(method) writes, and only a read has a consistency", .badRequest)
+    }
+    let changesRecords = need == .write && NodeMethod(rawValue: method) != .useInvitation
+    guard changesRecords || need == .read && terms.id == nil else {
+      throw .refused("\(method) changes no records, so it can be repeated as it is", .badRequest)
+    }
   }
 
   func status() throws -> Status { try node.status(peers: peerCount, software: software) }

@@ -26,20 +26,75 @@ package struct WriteBatch {
   /// Of the call that has its turn.
   private var grant = Grant(.read)
   private var notes: CallProgress?
+  private var id: WriteID?
+  /// Whether the call has added an operation.
+  private(set) var hasAdded = false
+  /// Whether the call has added one that does not hold here, since its repeat at another node might.
+  private(set) var isLeftToOrder = false
+  /// The size of the last operation, if further writes of its series may join it.
+  private var joinedSize: Int?
+  /// Another state than the node's, in which the batch only finds out what calls would do.
+  private let trial: DatabaseView?
 
+  private static let maximumJoinedSize = 256 << 10
+
+  private var records: DatabaseView { trial ?? node.records }
   private var node: RegistryNode { service.node }
   private var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
-  init(_ service: RegistryService, isReadingOnly: Bool) {
-    self.service = service
+  init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
+    (self.service, self.trial) = (service, trial)
     self.isReadingOnly = isReadingOnly
     gate = OperationGate(service.node, card: service.card)
     (gate.isOpen, gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt)
   }
 
-  mutating func begin(_ grant: Grant, notes: CallProgress?) {
-    (self.grant, self.notes) = (grant, notes)
+  mutating func begin(_ grant: Grant, notes: CallProgress?, id: WriteID?) {
+    (self.grant, self.notes, self.id) = (grant, notes, id)
+    (ticket, hasAdded, isLeftToOrder) = (nil, false, false)
     notes?.names = []
+  }
+
+  /// A call with an id is noted even if it has changed nothing, or its repeat at another node could undo newer writes.
+  mutating func end() throws { if id != nil, !hasAdded { try add([]) } }
+
+  /// Whether the call is in the view as it is before this batch.
+  func hasApplied(_ id: WriteID) throws -> Bool {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    var seen = SeenWrites(records)
+    return try seen.outcome(of: id) != nil
+  }
+
+  /// Whether the node's state has nothing that is not signed.
+  var isSigned: Bool {
+    waiting.isEmpty && (try? node.base.view(RegistryView.name)).map { $0.signedLength == $0.length } == true
+  }
+
+  /// Adds all operations of a call.
+  ///
+  /// - Parameter hasTicket: whether another order can refuse them. They then need a log entry of their own.
+  private mutating func add(_ operations: [DatabaseOperation], hasTicket: Bool = false) throws {
+    let admitted = try operations.map(gate.admit)
+    defer { if hasTicket, hasAdded { issueTicket() } }
+    guard let id else {
+      waiting += admitted
+      return hasAdded = true
+    }
+    var once = OnceOperation(id, messages: try operations.map { try $0.encoded() })
+    var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
+    if !hasTicket, let before = joinedSize, before + size <= Self.maximumJoinedSize,
+      case .once(let last)? = waiting.last?.operation, last.series == id.series
+    {
+      (once.writes, size) = (last.writes + once.writes, before + size)
+      waiting.removeLast()
+    }
+    waiting.append(try gate.admit(.once(once)))
+    (hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+  }
+
+  /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
+  private mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
+    do { try body(&self) } catch is WriteRefusal where id != nil { isLeftToOrder = true }
   }
 
   /// Every write names here what it changes.
@@ -58,6 +113,7 @@ package struct WriteBatch {
   /// Appends and applies the operations that wait, as one atomic batch.
   mutating func flush() throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard trial == nil else { return }
     let operations = waiting
     (waiting, targets, seenCount) = ([], [], 0)
     do {
@@ -76,7 +132,7 @@ package struct WriteBatch {
   package mutating func record(of collection: RecordCollection, key: Value) throws -> Value? {
     try claim(key, of: collection)
     try applyOperations(on: [Change(.delete, collection, key)])
-    return try node.records.get(collection, key)
+    return try records.get(collection, key)
   }
 
   /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
@@ -86,7 +142,7 @@ package struct WriteBatch {
       switch admitted.operation {
       case .change(let change): targets.insert(try change.target())
       case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
-      case .program, .model: return try flush()
+      case .program, .model, .once: return try flush()
       default: break
       }
     }
@@ -101,22 +157,22 @@ package struct WriteBatch {
     guard let first = changes.first else { return }
     let isPlain = changes.count == 1 && first.condition == nil && !asOne
     try checkKeys(changes)
-    let write = isPlain ? nil : try gate.admit(.write(changes))
+    let operation = isPlain ? DatabaseOperation.change(first) : .write(changes)
+    if !isPlain { _ = try gate.admit(operation) }
     let mayBeRefused = changes.contains(where: \.mayBeRefused)
     if mayBeRefused {
       // Any record may have taken the key of a unique index.
       if changes.contains(where: { $0.collection.indexes.contains(where: \.isUnique) }) { try flush() }
       try applyOperations(on: changes)
-      try rule.check(changes, in: node.records)
+      try check { try $0.rule.check(changes, in: $0.records) }
     }
-    waiting.append(try write ?? gate.admit(.change(first)))
-    if mayBeRefused { issueTicket() }
+    try add([operation], hasTicket: mayBeRefused)
   }
 
   /// Adds an operation for each change, which all versions of the registry know.
   mutating func appendEach(_ changes: [Change]) throws {
     try checkKeys(changes)
-    waiting += try changes.map { try gate.admit(.change($0)) }
+    try add(changes.map { .change($0) })
   }
 
   /// Adds the operation of a program, which must accept it as the records are now.
@@ -124,12 +180,13 @@ package struct WriteBatch {
     // In another order, the program may change other records.
     try claim(.null)
     try flush()
-    let changes = try rule.changes(of: program, request, in: node.records)
-    try checkKeys(changes)
-    try rule.check(changes, in: node.records)
-    try requireRepeatable(program, request, changes)
-    waiting.append(try gate.admit(.program(program, request: request)))
-    issueTicket()
+    try check { batch in
+      let changes = try batch.rule.changes(of: program, request, in: batch.records)
+      try batch.checkKeys(changes)
+      try batch.rule.check(changes, in: batch.records)
+      try batch.requireRepeatable(program, request, changes)
+    }
+    try add([.program(program, request: request)], hasTicket: true)
   }
 
   /// Once in the log, an answer that depends on the time or on chance would give each member a view of its own.
@@ -137,7 +194,7 @@ package struct WriteBatch {
     let first = try DatabaseOperation.write(changes).encoded()
     let isRepeatable = try rule.programs?.isRepeatable(program) {
       do {
-        return try DatabaseOperation.write(rule.changes(of: program, request, in: node.records)).encoded() == first
+        return try DatabaseOperation.write(rule.changes(of: program, request, in: records)).encoded() == first
       } catch is WriteRefusal {
         return false
       }
@@ -152,23 +209,22 @@ package struct WriteBatch {
   mutating func append(_ operation: ModelOperation) throws {
     notes?.operation = operation.kind.name
     for name in operation.names { try claim(.string(name)) }
-    let admitted = try gate.admit(.model(operation))
+    _ = try gate.admit(.model(operation))
     // A publisher asks like this whether it may write, before it reads its files.
     if case .moveRefs(_, []) = operation {
       notes?.isTrial = true
       return
     }
     try flush()
-    try ModelRule(node.records).check(operation)
-    waiting.append(admitted)
-    issueTicket()
+    try check { try ModelRule($0.records).check(operation) }
+    try add([.model(operation)], hasTicket: true)
   }
 
   /// Whether an entry must be renamed by the operation that takes its versions along. Another node may be adding the
   /// first one, so that is used for all entries once the registry has versions.
   mutating func renamesAsModel(_ name: String) throws -> Bool {
-    let notes = ModelNotes(node.records.bee)
-    return try !notes.isEmpty() && (notes.has(name) || gate.doubtAboutAll() == nil)
+    let notes = ModelNotes(records.bee)
+    return try !notes.isEmpty() && (notes.has(name) || gate.doubtAboutPlainCalls() == nil)
   }
 
   private mutating func issueTicket() {
@@ -224,7 +280,7 @@ package struct WriteBatch {
     }
     guard node.base.isWritable else { throw AutobaseError.notWritable }
     gate.forget()
-    waiting += try operations.map(gate.admit)
+    try add(operations)
   }
 }
 

@@ -15,7 +15,7 @@ public import Protomux
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
 /// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
 /// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
-/// that the node has made ahead of its log.
+/// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -57,6 +57,8 @@ public final class CardExchange {
   /// The offers of the peers, each link in only one of them, and who is not up.
   private(set) var company = Company()
   var onCompany: () -> Void = {}
+  var makeMark: () -> Checkout? = { nil }
+  var onAnswer: (_ now: UInt64) -> Void = { _ in }
   /// What the next card of this node says about its addresses and its privacy.
   package var contact = Contact()
   /// The same for ``NodeCard/parting``.
@@ -220,16 +222,24 @@ public final class CardExchange {
     if exchange(&company, with: new) != new { onCompany() }
   }
 
-  // MARK: Signatures
+  // MARK: Signatures and marks
 
-  func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(signatures: signatures) } }
+  func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(.signatures) { $0.raw(signatures) } } }
 
-  /// The last signatures that each connected writer has told. Only its card says which connection is a writer's.
-  var signatures: [Fixed32: [UInt8]] {
-    var all: [Fixed32: [UInt8]] = [:]
-    for peer in peers where !peer.signatures.isEmpty {
+  func ask(_ question: UInt64) { for peer in peers { peer.send(.question) { $0.uint(question) } } }
+
+  /// The last signatures that each connected writer has told.
+  var signatures: [Fixed32: [UInt8]] { byWriter({ $0.signatures.isEmpty ? nil : $0.signatures }) { $1 } }
+
+  var answers: [Fixed32: Freshness.Answer] { byWriter(\.answer) { $0.question > $1.question ? $0 : $1 } }
+
+  /// Only its card says which connections are a writer's.
+  private func byWriter<T>(_ told: (CardPeer) -> T?, choosing choose: (T, T) -> T) -> [Fixed32: T] {
+    var all: [Fixed32: T] = [:]
+    for peer in peers {
+      guard let value = told(peer) else { continue }
       for (writer, entry) in table.entries where entry.card.server == peer.remotePublicKey {
-        all[writer] = peer.signatures
+        all[writer] = all[writer].map { choose($0, value) } ?? value
       }
     }
     return all
@@ -242,6 +252,13 @@ public final class CardExchange {
 
   /// The servers that are private, and do not let this node in.
   var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
+
+  /// Whether a member does not let this node in, and no other peer does.
+  var isShutOut: Bool {
+    guard case let doors = closedDoors, !doors.isEmpty, !peers.contains(where: { $0.isOpen && $0.standing == .equal })
+    else { return false }
+    return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
+  }
 
   private func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
     guard writer != author?.writer, presence(of: writer, now: now) == .up else { return false }

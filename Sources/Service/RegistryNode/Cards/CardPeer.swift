@@ -33,6 +33,7 @@ public final class CardPeer {
   private(set) var offer: Offer?
   private var sentOffer: Offer?
   private(set) var signatures: [UInt8] = []
+  private(set) var answer: Freshness.Answer?
 
   init(
     _ exchange: CardExchange, carrier: any MuxCarrier, channel: MuxChannel, remotePublicKey: Fixed32?, expected: Fixed32
@@ -88,19 +89,33 @@ public final class CardPeer {
 
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
-    guard type != .barred else { return standing = standing == .equal ? .barred : standing }
-    guard type != .signatures else {
+    switch type {
+    case .remembered, .news: try receiveCards(payload, areNews: type == .news, now)
+    case .barred:
+      if standing == .equal { standing = .barred }
+      exchange.onCompany()
+    case _ where standing != .equal: break
+    case .signatures:
       // A signature has 64 bytes, and a registry three views.
-      guard standing == .equal, payload.count <= 4_096 else { return }
+      guard payload.count <= 4_096 else { return }
       signatures = Array(payload)
-      return exchange.onCompany()
-    }
-    guard type != .offer else {
-      guard standing == .equal, var new = try? Offer(decoding: Array(payload)) else { return }
+      exchange.onCompany()
+    case .offer:
+      guard var new = try? Offer(decoding: Array(payload)) else { return }
       if new.links.isEmpty { new.links = offer?.links ?? [] }
       offer = new
-      return exchange.noteCompany(now)
+      exchange.noteCompany(now)
+    case .question:
+      var reader = Reader(payload.span.bytes)
+      guard let question = try? reader.uint(), let mark = exchange.makeMark() else { return }
+      send(.answer) { $0.value(Freshness.Answer(question: question, mark: mark)) }
+    case .answer:
+      answer = try? Freshness.Answer(decoding: Array(payload))
+      exchange.onAnswer(now)
     }
+  }
+
+  private func receiveCards(_ payload: ArraySlice<UInt8>, areNews: Bool, _ now: UInt64) throws(ProtomuxError) {
     let cards: [SealedCard]
     do {
       var reader = Reader(payload.span.bytes)
@@ -109,7 +124,7 @@ public final class CardPeer {
       throw .decoding(error)
     }
     for card in cards {
-      known[card.writer] = exchange.received(card, isNews: type == .news, now: now) { [self] in
+      known[card.writer] = exchange.received(card, isNews: areNews, now: now) { [self] in
         checkedCount += 1
         return checkedCount <= exchange.settings.maximumCheckCount
       }
@@ -123,13 +138,13 @@ public final class CardPeer {
     var message = offer
     if offer.links == before?.links { message.links = [] }
     // Peers would not take a chain that does not fit into a frame either.
-    try? carrier.mux.send(type: CardMessage.offer.rawValue, on: channel) { $0.value(message) }
-    carrier.setNeedsFlush()
+    send(.offer) { $0.value(message) }
   }
 
-  func send(signatures: [UInt8]) {
+  /// Sends what only a peer gets that is let in.
+  func send(_ type: CardMessage, _ payload: (inout Writer) -> Void) {
     guard isOpen, !isClosed, standing == .equal else { return }
-    try? carrier.mux.send(type: CardMessage.signatures.rawValue, on: channel) { $0.raw(signatures) }
+    try? carrier.mux.send(type: type.rawValue, on: channel, encode: payload)
     carrier.setNeedsFlush()
   }
 
@@ -166,4 +181,8 @@ enum CardMessage: UInt64 {
   case barred = 3
   /// `Autobase.toldSignatures`.
   case signatures = 4
+  /// The number of a `MajorityQuestion`.
+  case question = 5
+  /// A `Freshness.Answer`.
+  case answer = 6
 }

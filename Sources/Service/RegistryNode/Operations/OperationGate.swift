@@ -59,6 +59,11 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
+    try doubt(about: .once(OnceOperation(WriteID(series: [], number: 0), messages: [])))
+  }
+
+  /// The members because of which writes are refused whose callers have asked for nothing special.
+  func doubtAboutPlainCalls() throws -> MembersInDoubt? {
     try doubt(about: isRegistry ? .model(.noteCopies([])) : .reindex)
   }
 
@@ -77,6 +82,7 @@ package final class OperationGate {
     case .write: return common(.write)
     case .setSchema: return common(.setSchema)
     case .reindex: return common(.reindex)
+    case .once: return common(.once)
     // The operations about versions came together.
     case .model(let operation): return (ModelOperation.Kind.noteCopies.rawValue, operation.kind.name)
     }
@@ -96,8 +102,9 @@ package final class OperationGate {
     return try members.sorted(by: <).compactMap { member in
       guard !confirmations.knows(member, id) else { return nil }
       let card = try card?(member) ?? node.card(of: member)
-      // No program can follow another database without knowing the operations that all of them have.
-      return card?.operations.contains(id) ?? !isRegistry ? nil : MembersInDoubt.Member(key: member, name: card?.name)
+      // No program can follow another database without knowing the operations that all of them had from the start.
+      let isKnown = card?.operations.contains(id) ?? (!isRegistry && id < DatabaseOperation.Common.once.rawValue)
+      return isKnown ? nil : MembersInDoubt.Member(key: member, name: card?.name)
     }
   }
 }

@@ -70,6 +70,7 @@ final class PeerPart {
     }
     for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
     cards.exchange.onCompany = { [weak self] in self?.onNews() }
+    cards.exchange.makeMark = { [unowned node] in node.mark }
     cards.exchange.makeOffer = { [unowned self] in
       do { return try node.base.reading(node.base.offer) } catch {
         if !(error is LogError) { onFailure(error) }

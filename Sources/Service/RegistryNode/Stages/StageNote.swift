@@ -12,6 +12,11 @@ struct StageNote: Equatable {
   var survey = StageNotes.Survey(time: 0, answer: [])
   /// Of the stage for calls: whether writes wait for the node's turn, which a vote should then not use up.
   var holdsWrites = false
+  /// Of the same stage: its newest ``MajorityQuestion``, or 0.
+  var question: UInt64 = 0
+  /// Of the stage for peers, for that for calls.
+  var answers: [Fixed32: Freshness.Answer] = [:]
+  var isShutOut = false
 }
 
 extension StageNote: CompactCodable {
@@ -29,9 +34,15 @@ extension StageNote: CompactCodable {
     writer.buffer(survey.answer)
     // At the end, so that stages can be upgraded one by one.
     writer.bool(holdsWrites)
-    guard let permit = needs?.permit else { return }
-    writer.uint(permit.length)
-    writer.uint(permit.delayMilliseconds)
+    writer.uint(needs?.permit?.length ?? 0)
+    writer.uint(needs?.permit?.delayMilliseconds ?? 0)
+    writer.uint(question)
+    writer.bool(isShutOut)
+    writer.uint(UInt64(answers.count))
+    for (key, answer) in answers {
+      writer.fixed32(key)
+      writer.value(answer)
+    }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -43,9 +54,15 @@ extension StageNote: CompactCodable {
       waits.append(NodeWait(reason, text))
     }
     survey = StageNotes.Survey(time: try reader.uint64(), answer: try reader.buffer())
-    holdsWrites = (try? reader.bool()) ?? false
-    if let length = try? reader.uint() {
-      needs?.permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
+    guard let holdsWrites = try? reader.bool(), let length = try? reader.uint() else { return }
+    self.holdsWrites = holdsWrites
+    let permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
+    if permit.delayMilliseconds > 0 { needs?.permit = permit }
+    guard let question = try? reader.uint() else { return }
+    (self.question, isShutOut) = (question, try reader.bool())
+    for _ in 0..<(try reader.count()) {
+      let key = try reader.fixed32()
+      answers[key] = try reader.value(Freshness.Answer.self)
     }
   }
 }

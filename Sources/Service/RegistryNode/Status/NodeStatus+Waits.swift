@@ -37,7 +37,7 @@ extension NodeStatus {
     let newest = ModelOperation.Kind.noteCopies.rawValue
     let unsure = otherMembers.filter { $0.operations?.contains(newest) != true }.map(\.key)
     let isMember = members.contains { $0.key == base.localKey && !$0.member.isRemoved }
-    guard isMember, !unsure.isEmpty, let doubt = try OperationGate(node).doubtAboutAll() else { return [] }
+    guard isMember, !unsure.isEmpty, let doubt = try OperationGate(node).doubtAboutPlainCalls() else { return [] }
     return doubt.members.map(\.key).filter(unsure.contains).map { key in
       let effect = "deleting, publishing or other newer operations are refused because of it"
       let hasRun =
@@ -101,6 +101,26 @@ extension NodeStatus {
           from: [log.key])
       }
   }
+
+  /// Whether the node knows that it lacks much of what is signed.
+  ///
+  /// A peer must say that it has signed more, so not all nodes can be behind at once; and signed heads must bear that out, since
+  /// a peer can say anything.
+  var lagWait: NodeWait? {
+    guard let live, let view else { return nil }
+    if live.replicatingCount == 0, logs.contains(where: { $0.key == view.key && $0.contiguousLength < $0.length }) {
+      return NodeWait(.behind, "a peer with the rest of the view, without which it cannot answer reads")
+    }
+    let (log, far) = (live.logs.first { $0.key == view.key }, view.length + Self.lagCount)
+    let unordered = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen }
+      .reduce(0) { $0 + $1.length - min($1.length, max($1.orderedLength, $1.member?.length ?? 0)) }
+    let isClaimed = log?.knownLength ?? 0 > far || live.logs.contains { $0.role == "fast-forward" }
+    guard isClaimed, unordered > Self.lagCount || log?.length ?? 0 > far else { return nil }
+    return NodeWait(.behind, "to catch up: the others have signed much more than it has")
+  }
+
+  /// In log entries, or in blocks of the view.
+  private static let lagCount = CatchingUp.usualCount
 
   /// The logs of writers of which peers have, or may have, more blocks.
   private var lateLogs: [Log] {

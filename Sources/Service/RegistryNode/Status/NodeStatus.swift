@@ -46,7 +46,7 @@ public struct NodeStatus: Sendable {
     let admission = try node.admission(name)
     waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
     if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
-    waits += baseWaits(name) + replicationWaits(name)
+    waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += live?.copies?.waits ?? []
@@ -56,6 +56,16 @@ public struct NodeStatus: Sendable {
 
   /// The verdict: everything for which an operator must act. Empty when the node is healthy.
   package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
+
+  /// The reasons for which callers should ask another node. Empty when the node is ready.
+  package var obstacles: [NodeWait] {
+    let servers = otherMembers.compactMap(\.server)
+    return (memberProblems + waits).filter { wait in
+      // Anybody can claim to be private.
+      let isShutOut = wait.knownReason == .notAdmitted && wait.keys.contains(where: servers.contains)
+      return wait.gravity == .stopsService || wait.knownReason == .behind || isShutOut
+    }
+  }
 
   /// The nodes that are up, and no members.
   package var candidates: [LiveStatus.Node] {

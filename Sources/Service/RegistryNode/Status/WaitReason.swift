@@ -10,6 +10,7 @@ extension NodeStatus {
     case foreignBlock = "foreign-block"
     case viewBlocks = "view-blocks"
     case fastForward = "fast-forward"
+    case behind
     case copies, files
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
@@ -42,7 +43,7 @@ extension NodeStatus {
         .stalled, .noAgreement, .oddMember, .absentMember:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt:
+        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind:
         .harmless
       }
     }

@@ -14,6 +14,7 @@ package enum JavaScriptFiles {
     ("database/models.js", PackageResources.models_js),
     ("database/operations.js", PackageResources.operations_js),
     ("database/rule.js", PackageResources.rule_js),
+    ("database/seen.js", PackageResources.seen_js),
     ("database/view.js", PackageResources.view_js),
   ]
   /// Puts the handler into a node of the workshop.

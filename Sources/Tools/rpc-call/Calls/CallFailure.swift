@@ -70,6 +70,9 @@ extension CallFailure {
     if code != "ERROR" { text += " (\(code))" }
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
+    if code == RPCError.Code.unknownMethod.rawValue, settings.once != nil || settings.consistency != .local {
+      hints = ["JavaScript nodes, earlier releases and commands know neither --consistency nor --once"]
+    }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [

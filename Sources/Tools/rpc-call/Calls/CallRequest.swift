@@ -1,4 +1,5 @@
 import JSON
+import RegistryCalls
 
 struct CallRequest: Sendable {
   /// The largest body, in bytes: it fits into a frame together with the rest of the message.
@@ -11,6 +12,8 @@ struct CallRequest: Sendable {
   var changes: [NamedChange] = []
   /// False when carrying the call out twice would change the result.
   var isRepeatable = true
+  /// With `--once`, once the call has its place among the others.
+  var id: WriteID?
   /// The line of standard input on which the request begins, counted from 1; 0 for any other request.
   var line: UInt64 = 0
   /// Why there is nothing to send: this item of a batch is not a valid request.

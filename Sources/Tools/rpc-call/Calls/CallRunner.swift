@@ -32,6 +32,12 @@ final class CallRunner {
   private var inputEnd: Result<Void, ToolError>?
   private var kind = CallKind("")
   private var waitsUntilSigned = false
+  private var consistency = Consistency.local
+  /// The connection up to which the servers were asked for ``Consistency/settled``, which one of them did not know.
+  private var outdatedConnection: Int?
+  private var once: OnceKey?
+  private var nextID: WriteID?
+  private var hasUnrepeatable = false
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
@@ -71,7 +77,8 @@ final class CallRunner {
     take: ([Answered]) throws -> Void
   ) throws {
     (self.kind, inputEnd) = (kind, nil)
-    waitsUntilSigned = settings.waitsUntilSigned && !isQuestion
+    (consistency, once, nextID) = isQuestion ? (.local, nil, nil) : (settings.consistency(of: kind), settings.once, nil)
+    waitsUntilSigned = settings.waitsUntilSigned && !isQuestion && !(kind.effect == .reads && consistency == .settled)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
     while true {
@@ -130,6 +137,7 @@ final class CallRunner {
     case .none where window.hasUnanswered: connect(now)
     case .waiting(let until) where window.hasUnanswered && now >= until: connect(now)
     case .open(let client):
+      if hasUnrepeatable { once?.isAtStake = true }
       let batch = window.unsent
       window.sent(batch)
       sender.send(batch, on: client, link.number)
@@ -140,17 +148,29 @@ final class CallRunner {
 
   private var sender: CallSender {
     CallSender(
-      method: kind.method, attemptMilliseconds: settings.attemptMilliseconds, asksForStatus: waitsUntilSigned,
+      method: kind.method, consistency: consistency, attemptMilliseconds: settings.attemptMilliseconds,
+      asksForStatus: waitsUntilSigned,
       mailbox: mailbox, loop: loop)
   }
 
   private func admit(_ now: UInt64) {
     var released = 0
     while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
-      window.admit(next.request, deadline: now + settings.timeoutMilliseconds)
+      window.admit(withID(next.request), deadline: now + settings.timeoutMilliseconds)
       released += next.weight
     }
     mailbox.release(released)
+  }
+
+  private func withID(_ request: CallRequest) -> CallRequest {
+    guard let once, request.problem == nil || nextID != nil else { return request }
+    var request = request
+    request.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
+    nextID = request.id
+    nextID?.number += 1
+    hasUnrepeatable = hasUnrepeatable || !request.isRepeatable
+    request.isRepeatable = true
+    return request
   }
 
   private func connect(_ now: UInt64) {
@@ -175,6 +195,7 @@ final class CallRunner {
       if input.isEmpty { mailbox.release(weight) } else { input[input.count - 1].weight += weight }
     case .inputEnded(let end): inputEnd = end
     case .connected(let number, let client, let batch):
+      if hasUnrepeatable { once?.isAtStake = true }
       if link.opened(number, client) { window.sent(batch) } else { client.abort() }
     case .finished(let number, let connection, let result):
       guard try isReply(number, connection, result) else { return }
@@ -200,6 +221,13 @@ final class CallRunner {
     if case .failure(let error) = result {
       // The end of the connection is a separate event.
       if error.isLostConnection { return false }
+      if error.code == .unknownMethod, consistency == .settled {
+        // An earlier release, which has done nothing.
+        (consistency, waitsUntilSigned, outdatedConnection) = (.local, true, link.number)
+        closeLink()
+        window.rewind()
+      }
+      if error.code == .unknownMethod, let outdatedConnection, connection <= outdatedConnection { return false }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
         if !window.isRepeatable(number) { throw timeOut() }
@@ -238,7 +266,7 @@ final class CallRunner {
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
     leaveUnknown()
     let doubtCount = window.inDoubt.count
-    let mayUndo = kind.effect != .reads && doubtCount > 0
+    let mayUndo = kind.effect != .reads && doubtCount > 0 && once == nil
     if mayUndo {
       Messages.warning(
         "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
@@ -285,7 +313,7 @@ final class CallRunner {
         hint: "it counts once a majority of the indexers votes; "
           + "at that server, `rpc-call node-status` tells what the node waits for")
     } else if doubtCount > 0, error.code == .timeoutExceeded,
-      ["outcome", RegistryMethod.waitSigned].contains(kind.method)
+      RegistryMethod.waits(kind.method) || consistency == .settled && kind.effect == .reads
     {
       problem.hints = [
         "a node answers once a majority of the indexers has signed; `rpc-call node-status` tells what it waits for"

@@ -1,9 +1,11 @@
 import ProtomuxRPC
+import RegistryCalls
 import Transport
 
 /// Hands calls to a connection, from any thread, and posts their replies.
 struct CallSender: Sendable {
   let method: String
+  let consistency: Consistency
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
   let mailbox: Mailbox<CallEvent>
@@ -15,11 +17,17 @@ struct CallSender: Sendable {
     let rest = batch.deadline > now ? batch.deadline - now : 1
     // A call that has only one attempt gets all of the time.
     let limit = batch.isRepeatable ? min(attemptMilliseconds, rest) : rest
-    client.call(method, batch: batch.bodies, timeoutMilliseconds: limit) { index, result in
-      mailbox.post(.finished(numbers[index], connection: connection, result), from: loop)
+    // In one task, so that they leave together.
+    loop.execute {
+      for (index, body) in batch.bodies.enumerated() {
+        let terms = CallTerms(consistency, id: batch.ids.isEmpty ? nil : batch.ids[index])
+        client.call(terms.method(method), body, timeoutMilliseconds: limit) {
+          mailbox.post(.finished(numbers[index], connection: connection, $0), from: loop)
+        }
+      }
+      // Right behind the writes, so that a node that is stopping answers both.
+      if asksForStatus { ask(.status, on: client, connection) }
     }
-    // Right behind the writes, so that a node that is stopping answers both.
-    if asksForStatus { ask(.status, on: client, connection) }
   }
 
   /// Questions have no limit of their own: another server would wait for the same signatures.

@@ -1,4 +1,5 @@
 import HypercoreCrypto
+import RegistryCalls
 import ToolKit
 import TransportToolKit
 
@@ -12,10 +13,19 @@ struct CallSettings: Sendable {
   var retryCount: Int
   /// Whether a call is done only when its write is final and signed.
   var waitsUntilSigned = false
+  var consistency = Consistency.local
+  var once: OnceKey?
+  /// Whether a call may follow before the one before it has its answer.
+  var isStream = false
   /// Whether other callers may have the same identity.
   var hasKeptIdentity = false
   /// Whether to say nothing of failed attempts.
   var isQuiet = false
+
+  /// A write that waits for a current state would let later ones of a stream pass it.
+  func consistency(of kind: CallKind) -> Consistency {
+    waitsUntilSigned && kind.isAboutRecords && (kind.effect == .reads || !isStream) ? .settled : consistency
+  }
 
   /// The longest time for one attempt. With several servers, each attempt gets an equal share of the time limit.
   var attemptMilliseconds: UInt64 {

@@ -1,4 +1,5 @@
 import ProtomuxRPC
+import RegistryCalls
 
 /// The calls in progress. They are sent in order, answered in any order, and taken out in order.
 struct CallWindow {
@@ -59,6 +60,8 @@ struct CallWindow {
   struct Batch {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
+    /// For each call, or for none.
+    var ids: [WriteID] = []
     var deadline = UInt64.max
     var isRepeatable = true
     /// The number after the last call that was looked at.
@@ -71,6 +74,7 @@ struct CallWindow {
     for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.isOpen {
       batch.numbers.append(number)
       batch.bodies.append(slot.request.body)
+      if let id = slot.request.id { batch.ids.append(id) }
       batch.deadline = min(batch.deadline, slot.deadline)
       batch.isRepeatable = batch.isRepeatable && slot.request.isRepeatable
     }

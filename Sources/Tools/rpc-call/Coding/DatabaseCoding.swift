@@ -18,7 +18,9 @@ struct DatabaseCoding: MethodCoding {
   init(_ method: DatabaseMethod, of definition: Definition, form: WriteForm, rewritesKeys: Bool) throws(ToolError) {
     self.rewritesKeys = rewritesKeys
     (self.definition, self.method, self.form) = (definition, method, form)
-    kind = CallKind(method: form.isPlain ? method.name : "write", effect: method.writes ? .mayBeRefusedLater : .reads)
+    kind = CallKind(
+      method: form.isPlain ? method.name : "write", effect: method.writes ? .mayBeRefusedLater : .reads,
+      isAboutRecords: method.writes || NodeMethod(rawValue: method.name) == nil)
     requestFields = Self.fields(of: method, definition.types)
     switch method {
     case .put(let collection), .delete(let collection):

@@ -94,7 +94,9 @@ final class MethodLookup {
       } catch {}
     case .failure(let error):
       let failure = CallFailure(error)
-      if !isQuiet, failure.status == .temporary { throw failure.toolError(settings) }
+      if !isQuiet, failure.status == .temporary || FailureCode(failure.code) == .notAuthorized {
+        throw failure.toolError(settings)
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 import JSON
 import ProtomuxRPC
+import RegistryCalls
 import ToolKit
 
 /// Makes a call for each request on standard input, and prints a result line for each call, in the same order.
@@ -31,8 +32,22 @@ struct BatchCalls {
     }
   }
 
+  /// The node judges each request by its own state, which should not be an old one.
+  private func catchUp(_ runner: CallRunner) throws {
+    let kind = CallKind(method: CallTerms(.fresh).method(NodeMethod.status.rawValue), effect: .reads)
+    guard case .failure(let error) = try runner.call(kind, CallRequest(body: []), isQuestion: true).result,
+      FailureCode(error.cause?.code) == .noMajority
+    else { return }
+    Messages.warning("the node reaches no majority, so it may refuse a request because its records are old")
+  }
+
   private func send(_ first: InputPart, _ input: RequestInput) throws -> ExitStatus {
     let runner = try lookup.runner()
+    if lookup.settings.waitsUntilSigned,
+      first.mayBeRefused || ["ensure-entry", "rename-entry"].contains(lookup.settings.method)
+    {
+      try catchUp(runner)
+    }
     var isSettled = false
     func readOn() throws(ToolError) {
       isSettled = true

@@ -4,6 +4,7 @@ import Glibc
 import HypercoreCrypto
 import Hyperschema
 import JSON
+import RegistryCalls
 import ToolKit
 import Transport
 import TransportToolKit
@@ -51,8 +52,7 @@ struct RPCCallTool: ToolCommand {
   @Option(name: .customLong("retries"), help: ArgumentHelp("How often to try again after a failure.", valueName: "n"))
   var retries = 3
 
-  @Flag(name: .customLong("wait-signed"), help: "Report a write as done only when it is final and signed.")
-  var waitsUntilSigned = false
+  @OptionGroup var terms: TermOptions
 
   @Flag(name: .customLong("batch"), help: "Make a call for each line of standard input, like - instead of JSON.")
   var batch = false
@@ -113,6 +113,7 @@ struct RPCCallTool: ToolCommand {
       return
     }
     guard let method, !method.isEmpty else { throw ValidationError("the method is missing") }
+    try terms.validate(method)
     if batch, json != nil, json != "-" { throw ValidationError("--batch takes its requests from standard input") }
     if raw, isBatch || json != nil { throw ValidationError("--raw takes its request from standard input, as it is") }
     if raw, schema != nil || requestType != nil || replyType != nil {
@@ -138,17 +139,27 @@ struct RPCCallTool: ToolCommand {
       try output.line(self.output.text(KeyFile.create(newIdentity).publicKey))
       return try output.flush()
     }
-    Glibc.exit(try call().rawValue)
+    let once = terms.once
+    do {
+      let status = try call(once)
+      guard let ending = once?.ending(status) else { Glibc.exit(status.rawValue) }
+      Messages.hint(ending.hint)
+      Glibc.exit(ending.status.rawValue)
+    } catch let error as ToolError {
+      guard let ending = once?.ending(error.status) else { throw error }
+      throw ToolError(ending.status, error.message, hints: error.hints + [ending.hint])
+    }
   }
 
-  private func call() throws -> ExitStatus {
+  private func call(_ once: OnceKey?) throws -> ExitStatus {
     if ping { return try PingCommand(settings: callSettings(), options: output).run() }
-    if raw { return try RawCall(settings: callSettings(), force: binary).run() }
+    if raw { return try RawCall(settings: callSettings(once), force: binary).run() }
     let method = method ?? ""
     let coding = try BinaryCoding(method, schema: loadSchema(), request: requestType, reply: replyType)
     let single = try SingleRequest(method, argument: isBatch ? nil : json)
     let lookup = try MethodLookup(
-      check ? checkSettings(coding) : callSettings(), coding, form: write.form(), hasRequest: isBatch || json != nil,
+      check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),
+      hasRequest: isBatch || json != nil,
       rewritesKeys: output.hex)
     if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run() }
     if write.isAtomic { return try AtomicWrite.run(lookup, options: output) }
@@ -164,7 +175,7 @@ struct RPCCallTool: ToolCommand {
     }
   }
 
-  private func callSettings(needsServer: Bool = true) throws -> CallSettings {
+  private func callSettings(_ once: OnceKey? = nil, needsServer: Bool = true) throws -> CallSettings {
     let settings = try Settings()
     var servers = servers
     if servers.isEmpty { servers = try ServerArgument.list(in: settings) }
@@ -186,7 +197,8 @@ struct RPCCallTool: ToolCommand {
     return CallSettings(
       servers: servers, identity: keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
-      waitsUntilSigned: waitsUntilSigned, hasKeptIdentity: keyPair != nil)
+      waitsUntilSigned: terms.waitsUntilSigned, consistency: terms.consistency ?? .local, once: once,
+      isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil)
   }
 
   private func loadSchema() throws(ToolError) -> Schema? {

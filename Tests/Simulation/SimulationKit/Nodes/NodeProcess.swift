@@ -84,6 +84,16 @@ final class NodeProcess {
       })
   }
 
+  /// Makes a call that may wait for signatures or for a majority, and hands over its reply.
+  func ask(_ call: RegistryService.Call, reply: @escaping (NodeCalls.Answer) -> Void) {
+    var call = call
+    call.progress = call.progress ?? CallProgress()
+    asked.append(
+      calls.late(call, reply: reply) { [unowned self, call] in
+        owner.post("is asked again", isRoutine: true) { $0.ask(call, reply: reply) }
+      })
+  }
+
   /// Calls `change-model`, and returns the ticket.
   func submit(_ operation: ModelOperation) -> Result<[UInt8], RegistryFailure> {
     defer { driver.committed(at: now) }

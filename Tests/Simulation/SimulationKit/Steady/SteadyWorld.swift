@@ -20,6 +20,7 @@ package final class SteadyWorld {
   /// Until when a node need not see its writes signed.
   private var excuses: [Int: UInt64] = [:]
   private var isWriting = true
+  private lazy var reader = SteadyReader(world)
 
   private var now: UInt64 { world.scheduler.now }
   private static let second: UInt64 = 1_000_000
@@ -39,7 +40,9 @@ package final class SteadyWorld {
     func figures(_ times: [UInt64]) -> String {
       "\(times.sorted()[times.count / 2] / 1_000) ms (most \((times.max() ?? 0) / 1_000))"
     }
-    return "\(plan): \(replyTimes.count) writes, answered in \(figures(replyTimes)), signed in \(figures(signingTimes))"
+    return
+      "\(plan): \(replyTimes.count) writes, answered in \(figures(replyTimes)), signed in \(figures(signingTimes)); "
+      + "fresh reads in \(figures(reader.times))"
   }
 
   private func live() throws {
@@ -51,6 +54,7 @@ package final class SteadyWorld {
       ? [world.nodes.filter { $0 !== victim }.randomElement(using: &generator) ?? victim] : world.nodes
     for node in writers { write(at: node, after: .random(in: 0..<Self.second / plan.rate, using: &generator)) }
     watch()
+    read()
     try world.scheduler.run(until: now + third)
     try trouble(victim, until: now + third)
     try world.scheduler.run(until: now + third)
@@ -127,12 +131,39 @@ package final class SteadyWorld {
       case 0: call("put-counter", (["name": "brief", "value": 0] as JSON).utf8(), at: node) {}
       case 1: call("delete-counter", (["name": "brief"] as JSON).utf8(), at: node) {}
       case 2: call("increment", (["name": "brief"] as JSON).utf8(), at: node) {}
+      case 3: repeatIncrement(at: node)
       default:
         if node.isRunning { sentCount += 1 }
         call("increment", (["name": "total"] as JSON).utf8(), at: node) { [unowned self] in acknowledgedCount += 1 }
       }
       let gap = Self.second / plan.rate
       write(at: node, after: plan.isEvenlySpaced ? gap : .random(in: 0..<2 * gap, using: &generator))
+    }
+  }
+
+  /// Sends one step to two nodes at once, as a caller does whose first node is slow.
+  private func repeatIncrement(at node: SimulatedNode) {
+    sentCount += 1
+    let method = CallTerms(id: WriteID(key: generator.bytes(8), method: "increment", request: [])).method("increment")
+    let call = RegistryService.Call(caller: Fixed32(), method: method, value: (["name": "total"] as JSON).utf8())
+    var isAcknowledged = false
+    for node in [node, world.nodes.randomElement(using: &generator) ?? node] {
+      node.post("is asked to increment once") { [unowned self] process in
+        var call = call
+        call.progress = CallProgress()
+        process.call(call) { [unowned self] length in
+          if length != nil, !exchange(&isAcknowledged, with: true) { acknowledgedCount += 1 }
+        }
+      }
+    }
+  }
+
+  private func read() {
+    world.scheduler.after(50_000) { [unowned self] in
+      if let violation = reader.violation { throw violation }
+      guard isWriting, let node = world.nodes.randomElement(using: &generator) else { return }
+      reader.read(at: node)
+      read()
     }
   }
 
@@ -178,9 +209,9 @@ package final class SteadyWorld {
     if let longest = replyTimes.max(), longest > Self.second * 5 / 4 {
       throw Violation("a reply has taken \(longest / 1_000) ms")
     }
-    let call = RegistryService.Call(right: .read, method: "get-counter", value: (["name": "total"] as JSON).utf8())
-    let total =
-      try JSON(parsing: world.nodes[0].process?.service.respond(to: [call])[0].get() ?? [])["value"]?.integer ?? 0
+    if let violation = reader.violation { throw violation }
+    guard !reader.times.isEmpty else { throw Violation("no fresh read was answered") }
+    let total = SteadyReader.value(world.nodes[0].process?.service.respond(to: [SteadyReader.call(.local)])[0]) ?? 0
     guard acknowledgedCount > sentCount / 2, acknowledgedCount...sentCount ~= Int(total) else {
       throw Violation(
         "the counter is at \(total) after \(sentCount) steps, of which \(acknowledgedCount) were acknowledged")

@@ -1,0 +1,62 @@
+package import ByteCoding
+import HypercoreCrypto
+
+/// Names a write that must count once, however often and wherever it is sent (docs/formats/databases.md §9.6).
+package struct WriteID: Sendable, Hashable {
+  package static let seriesSize = 16
+  /// JavaScript members would round a larger number.
+  package static let numberLimit: UInt64 = 1 << 53
+
+  /// All writes of a batch have the same.
+  package let series: [UInt8]
+  /// The position in the batch, from 0.
+  package var number: UInt64
+
+  package init(series: [UInt8], number: UInt64) { (self.series, self.number) = (series, number) }
+
+  /// The id of the first write under a key that a caller has chosen. The request is a part of it, so that a key that is
+  /// used again by mistake swallows no other write.
+  package init(key: [UInt8], method: String, request: [UInt8]) {
+    let hash = Blake2b.hash(Writer.bytes { for part in [key, Array(method.utf8), request] { $0.buffer(part) } })
+    self.init(series: Array(hash.bytes.prefix(Self.seriesSize)), number: 0)
+  }
+}
+
+/// The operation `once`: writes of one series.
+package struct OnceOperation: Sendable {
+  package struct Write: Sendable {
+    package let number: UInt64
+    /// Its operations. One that has changed nothing has none, and still stops its repeats.
+    package let messages: [[UInt8]]
+  }
+
+  package let series: [UInt8]
+  package var writes: [Write]
+
+  package init(_ id: WriteID, messages: [[UInt8]]) {
+    (series, writes) = (id.series, [Write(number: id.number, messages: messages)])
+  }
+}
+
+extension OnceOperation: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.raw(series)
+    writer.uint(UInt64(writes.count))
+    for write in writes {
+      writer.uint(write.number)
+      writer.uint(UInt64(write.messages.count))
+      for message in write.messages { writer.buffer(message) }
+    }
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (series, writes) = (try reader.raw(count: WriteID.seriesSize), [])
+    for _ in 0..<(try reader.count(minimumSize: 2)) {
+      let number = try reader.uint()
+      guard number < WriteID.numberLimit else { throw .invalid("The number of a write is too large") }
+      var messages: [[UInt8]] = []
+      for _ in 0..<(try reader.count()) { messages.append(try reader.buffer()) }
+      writes.append(Write(number: number, messages: messages))
+    }
+  }
+}

@@ -1,0 +1,24 @@
+/// Which state of the database a read shows (docs/consistency.md).
+public struct Consistency: Hashable, Sendable, CustomStringConvertible {
+  /// All that the node has applied. What is not signed yet may still change.
+  public static let local = Consistency(description: "local")
+  /// Only what a majority of the indexers has signed. It never changes, but it may be old.
+  public static let signed = Consistency(description: "signed")
+  /// A signed state with every write that was signed before the read began. The node asks a majority of the indexers.
+  public static let fresh = Consistency(description: "fresh")
+  /// For a caller that waits for signatures. A read waits until all that the node has is signed, and is then fresh. A write that
+  /// would change nothing is judged by such a state. Where too few indexers know the question, a signed state must do.
+  package static let settled = Consistency(description: "settled")
+
+  /// The word by which users name it.
+  public let description: String
+}
+
+extension Consistency {
+  package static let all: [Consistency] = [.local, .signed, .fresh]
+
+  package init?(named name: String) {
+    guard let known = Self.all.first(where: { $0.description == name }) else { return nil }
+    self = known
+  }
+}

@@ -1,0 +1,38 @@
+import HTTP
+import Registry
+import RegistryNode
+
+/// What a request asks beside its content: `consistency`, `wait=signed`, and the header `Idempotency-Key`.
+struct RequestTerms: Sendable {
+  let call: CallTerms
+
+  init(_ request: HTTPRequest, _ query: Parameters, path: String) throws(Refusal) {
+    var consistency = try query.waits() ? Consistency.settled : .local
+    if let name = query.option(Resource.consistency) {
+      guard let named = Consistency(named: name) else {
+        throw .badRequest("consistency is local, signed or fresh, not \(name)")
+      }
+      guard consistency == .local else { throw .badRequest("wait=signed takes no consistency") }
+      consistency = named
+    }
+    guard let key = request.fields["Idempotency-Key"]?.filter({ $0 != "\"" }) else {
+      call = CallTerms(consistency)
+      return
+    }
+    guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
+    let id = WriteID(key: Array(key.utf8), method: "\(request.method) \(path)", request: request.body)
+    call = CallTerms(consistency, id: id)
+  }
+
+  var consistency: Consistency { call.consistency }
+  var waits: Bool { consistency == .settled }
+}
+
+extension Step {
+  /// The same steps, of which the first waits until the node has a state that they may show.
+  func reading(_ consistency: Consistency) -> Step {
+    guard case .ask(var call, let next) = self else { return self }
+    call.terms = CallTerms(consistency)
+    return .ask(call, next)
+  }
+}

@@ -1,0 +1,61 @@
+import Autobase
+import ByteCoding
+
+/// Decides when a node's signed state has all that was signed anywhere before a question (docs/adr/0043-fresh-reads.md).
+///
+/// An indexer answers with its *mark*: its system core, and the final length of its view. It has signed nothing beyond that. So
+/// once the node's signed state has reached the marks of a majority, no other majority had signed more.
+///
+/// An answer also counts for all earlier questions, which have lower numbers.
+struct Freshness {
+  struct Answer: Equatable {
+    let question: UInt64
+    let mark: Checkout
+  }
+
+  /// The newest question that a majority has confirmed.
+  private(set) var confirmed: UInt64 = 0
+  private var core: Fixed32?
+  private var indexers: [Fixed32: Indexer] = [:]
+
+  private struct Indexer {
+    /// The newest question to which it has given a mark that the node has reached.
+    var reached: UInt64 = 0
+    /// Its later answers. Under load the newest one is always ahead of the signatures.
+    var open: [Answer] = []
+  }
+
+  private static let maximumOpenCount = 256
+
+  /// - Parameters:
+  ///   - answers: the newest one of each writer.
+  ///   - signed: the node's system core, and the signed length of its view.
+  ///   - voters: the indexers of that core.
+  mutating func hear(_ answers: [Fixed32: Answer], signed: Checkout, voters: [Fixed32]) {
+    if exchange(&core, with: signed.key) != signed.key { indexers = [:] }
+    let reached = voters.map { key in
+      var indexer = indexers[key] ?? Indexer()
+      if let answer = answers[key], answer.mark.key == signed.key,
+        answer.question > indexer.open.last?.question ?? indexer.reached
+      {
+        indexer.open = indexer.open.prefix(Self.maximumOpenCount - 1) + [answer]
+      }
+      if let last = indexer.open.lastIndex(where: { $0.mark.length <= signed.length }) {
+        indexer.reached = indexer.open[last].question
+        indexer.open.removeFirst(last + 1)
+      }
+      indexers[key] = indexer
+      return indexer.reached
+    }
+    if !voters.isEmpty { confirmed = max(confirmed, reached.sorted(by: >)[voters.count / 2]) }
+  }
+}
+
+extension Freshness.Answer: CompactCodable {
+  func encode(into writer: inout Writer) {
+    writer.uint(question)
+    writer.value(mark)
+  }
+
+  init(from reader: inout Reader) throws(DecodingError) { (question, mark) = (try reader.uint(), try reader.value()) }
+}

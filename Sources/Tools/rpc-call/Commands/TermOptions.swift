@@ -1,0 +1,37 @@
+import ArgumentParser
+import RegistryCalls
+
+/// The options that say what a call must guarantee.
+struct TermOptions: ParsableArguments {
+  @Flag(name: .customLong("wait-signed"), help: "Report a write as done only when it is final and signed.")
+  var waitsUntilSigned = false
+
+  @Option(
+    name: .customLong("consistency"),
+    help: ArgumentHelp("The state that a read shows: local (default), signed or fresh.", valueName: "kind"),
+    completion: .list(Consistency.all.map(\.description)),
+    transform: { name in
+      guard let named = Consistency(named: name) else { throw ValidationError("expected local, signed or fresh") }
+      return named
+    })
+  var consistency: Consistency?
+
+  @Flag(name: .customLong("once"), help: "Let a write count once, also when it is repeated at another server.")
+  var isOnce = false
+
+  @Option(
+    name: .customLong("idempotency-key"),
+    help: ArgumentHelp("Like --once, and also when the same command runs again with this key.", valueName: "text"))
+  var key: String?
+
+  func validate(_ method: String) throws {
+    if key?.isEmpty == true { throw ValidationError("--idempotency-key is empty") }
+    if consistency != nil, waitsUntilSigned { throw ValidationError("--wait-signed takes no --consistency") }
+    if consistency != nil, RegistryMethod.writes(method) {
+      throw ValidationError("--consistency is for reads; for a write, use --wait-signed")
+    }
+    if isOnce || key != nil, !RegistryMethod.writes(method) { throw ValidationError("--once is for writes") }
+  }
+
+  var once: OnceKey? { key != nil || isOnce ? OnceKey(key) : nil }
+}
