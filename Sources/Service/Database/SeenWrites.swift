@@ -4,7 +4,7 @@ import Hyperbee
 import HypercoreCrypto
 import IndexEncoder
 
-/// The ids of the writes that a view has applied, and why some of them did not hold (docs/formats/databases.md §9.6).
+/// The ids of the writes that a view has applied, and why some of them did not hold (docs/formats/databases.md §10.8).
 ///
 /// Members have no common clock, so ids age with the length of the view: they are noted under its *generation*, and those of the
 /// last two count.

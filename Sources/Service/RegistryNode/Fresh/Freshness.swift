@@ -1,7 +1,7 @@
 import Autobase
 import ByteCoding
 
-/// Decides when a node's signed state has all that was signed anywhere before a question (docs/adr/0043-fresh-reads.md).
+/// Decides when a node's signed state has all that was signed anywhere before a question (docs/adr/0043-fresh-reads-and-repeated-writes.md).
 ///
 /// An indexer answers with its *mark*: its system core, and the final length of its view. It has signed nothing beyond that. So
 /// once the node's signed state has reached the marks of a majority, no other majority had signed more.
