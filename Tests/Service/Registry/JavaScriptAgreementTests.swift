@@ -15,7 +15,7 @@ import Testing
     func isRemovable(_ key: Fixed32) -> Bool { true }
   }
 
-  @Test(arguments: ["04-databases", "07-models"])
+  @Test(arguments: ["04-databases", "07-models", "08-once"])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")
     #expect(!runs.isEmpty)
@@ -25,13 +25,15 @@ import Testing
   private func replay(_ run: JSON) throws {
     let (log, seed) = (MemoryLog(), try run.number("seed"))
     let view = DatabaseView(log, initial: .registry)
+    var rule = DatabaseRule()
+    rule.generationLength = run["generationLength"]?.unsigned ?? rule.generationLength
     var hashed = MerkleBatch(MerkleTree())
     for (position, item) in try run.list("steps").enumerated() {
       let step = try #require(item.array)
       let byte = try UInt8(step.count > 3 ? step[3].number() : 0)
       let writer = try #require(Fixed32([UInt8](repeating: byte, count: 32)))
       let origin = DatabaseRule.Origin(Ticket(writer: writer, length: UInt64(position + 1)), isFirst: position == 0)
-      let outcome = try DatabaseRule().apply(step[0].hex(), from: origin, to: view, host: Host())
+      let outcome = try rule.apply(step[0].hex(), from: origin, to: view, host: Host())
       for index in hashed.tree.length..<log.length { hashed.append(try log.block(at: index)) }
       guard try log.length == step[1].number(), try hashed.tree.hash.bytes.starts(with: step[2].hex()) else {
         let last = Hex.encode(log.blocks.last ?? [])

@@ -8,7 +8,7 @@ const changes = require('./changes')
 const Definition = require('./definition')
 const models = require('./models')
 const { common, conditions, split } = require('./operations')
-const Seen = require('./seen')
+const { Seen } = require('./seen')
 const View = require('./view')
 
 /**

@@ -9,14 +9,14 @@ const pageSize = 1024
 /** How many forgotten notes an operation deletes. */
 const sweepCount = 4
 
+/** In blocks of the view. All members must have the same; only tests change it. */
+const settings = { generationLength: 2 ** 20 }
+
 /** @type {(generation: number) => string} */
 const prefix = (generation) => 'once/' + generation.toString(16).padStart(8, '0')
 
 /** The ids of one series, for one operation. */
-module.exports = class Seen {
-  /** In blocks of the view. All members must have the same. */
-  static generationLength = 2 ** 20
-
+class Seen {
   /**
    * @param {import('./view')} view
    * @param {Uint8Array} series
@@ -24,7 +24,7 @@ module.exports = class Seen {
   constructor (view, series) {
     this.view = view
     this.series = b4a.toString(series, 'hex')
-    this.generation = Math.floor(Math.max(1, view.core.length) / Seen.generationLength)
+    this.generation = Math.floor(Math.max(1, view.core.length) / settings.generationLength)
     /** @type {Map<string, number[]>} the pages that have changed, in the order of their first change */
     this.changed = new Map()
   }
@@ -76,3 +76,5 @@ module.exports = class Seen {
     return { name, bits, byte: Math.floor(number % pageSize / 8), mask: 1 << number % 8 }
   }
 }
+
+module.exports = { Seen, settings }

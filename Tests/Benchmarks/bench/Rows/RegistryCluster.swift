@@ -23,8 +23,10 @@ final class RegistryCluster {
 
   let stores: [String]
 
-  /// - Parameter isStaged: whether the first node is three processes, its stages.
-  init(_ workspace: Workspace, isStaged: Bool = false, options: [String] = []) throws {
+  /// - Parameters:
+  ///   - isStaged: whether the first node is three processes, its stages.
+  ///   - httpPort: where the first node answers HTTP.
+  init(_ workspace: Workspace, isStaged: Bool = false, options: [String] = [], httpPort: UInt16? = nil) throws {
     let (admin, server) = (workspace.tools + "/registry-admin", workspace.tools + "/rpc-serve")
     for path in [admin, server] where access(path, X_OK) != 0 { throw BenchError("\(path) is not built") }
     var peers: [String] = []
@@ -43,9 +45,11 @@ final class RegistryCluster {
         (program, words) = (workspace.tools + "/hc-log", ["replicate", "--live", "--base"])
       }
       words += ["--storage", store, "--listen", "127.0.0.1:0"] + peers.flatMap { ["--peer", $0] } + options
+      if let httpPort, peers.isEmpty { words += ["--http", "127.0.0.1:\(httpPort)"] }
       let node = try RunningProgram(program, words, errors: errors)
-      try node.wait(until: "listening ", in: errors)
-      peers.append(try Self.value(of: "listening ", in: readText(errors)))
+      try node.wait(until: "@127.0.0.1:", in: errors)
+      let lines = try readText(errors).split(separator: "\n").filter { !$0.hasPrefix("listening http") }
+      peers.append(try Self.value(of: "listening ", in: lines.joined(separator: "\n")))
       servers.append(node)
     }
     store = try Corestore(directory: stores[0], options: StoreOptions(create: false, isReadOnly: true))
@@ -103,6 +107,11 @@ final class RegistryCluster {
   private func next() -> [UInt8] {
     count += 1
     return Entry(name: "entry-\(count)", driveKey: Fixed32(), type: "text").encoded()
+  }
+
+  /// A fresh read over HTTP of one of the entries that were put.
+  func get() -> String {
+    "GET /entries/entry-\(Int.random(in: count / 2...count))?consistency=fresh HTTP/1.1\r\nHost: localhost\r\n\r\n"
   }
 
   /// Waits until the quorum has signed so much of the database that `isReached` is true.

@@ -31,9 +31,25 @@ extension Row {
       return Pair(
         ours: { try cluster.puts(2_000, inFlight: window) }, limit: { try etcd.puts(2_000, inFlight: window) })
     },
+    fresh("node-fresh", "median", .milliseconds) { .quantity(median(try $0.times(500, $1))) },
+    fresh("node-fresh-64", "64 in flight", .perSecond) { try $0.rate(10_000, inFlight: window, $1) },
   ]
 
   private static let window = 64
+
+  private static func fresh(
+    _ name: String, _ title: String, _ unit: Unit, _ measure: @escaping @Sendable (HTTPCallers, () -> String) throws -> Sample
+  ) -> Row {
+    Row(
+      name: name, title: "3 processes, fresh get over HTTP, \(title)", unit: unit, aim: .share(0.5),
+      limit: "etcd with 3 nodes, a linearizable read over HTTP"
+    ) { workspace in
+      let (etcd, port) = (try EtcdCluster(workspace), try EtcdCluster.freePort())
+      let (cluster, callers) = (try RegistryCluster(workspace, httpPort: port), HTTPCallers(port: port))
+      _ = (try cluster.puts(2_000, inFlight: window), try etcd.puts(2_000, inFlight: window))
+      return Pair(ours: { try measure(callers, cluster.get) }, limit: { try measure(etcd.callers, etcd.get) })
+    }
+  }
 
   private static let together = Row(
     name: "node-signed-64", title: "3 processes, 64 puts in flight, until all are signed", aim: .figure(5_000),
