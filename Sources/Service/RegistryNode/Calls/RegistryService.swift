@@ -256,7 +256,8 @@ public final class RegistryService {
   }
 
   private func requireFresh(_ call: Call) throws {
-    guard let majority, let progress = call.progress, majority.canBeAsked else {
+    guard let majority, let progress = call.progress, progress.question != nil || majority.canBeAsked(isSilent: isSilent)
+    else {
       guard call.terms.consistency == .fresh else { return }
       throw RegistryFailure.refused(
         "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",

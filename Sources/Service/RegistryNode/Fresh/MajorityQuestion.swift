@@ -17,11 +17,11 @@ final class MajorityQuestion {
 
   private var node: RegistryNode { driver.node }
 
-  /// Whether a majority of the indexers runs a program that answers. It came together with the operation `once`.
-  var canBeAsked: Bool {
+  /// False while signing depends on indexers whose programs do not answer. Answering came with the operation `once`.
+  func canBeAsked(isSilent: (Fixed32) -> Bool) -> Bool {
     let (indexers, once) = (node.base.activeIndexers, DatabaseOperation.Common.once.rawValue)
-    let able = indexers.count { $0 == node.localKey || driver.card(of: $0)?.operations.contains(once) == true }
-    return indexers.isEmpty || able > indexers.count / 2
+    let able = indexers.filter { $0 == node.localKey || driver.card(of: $0)?.operations.contains(once) == true }
+    return able.count == indexers.count || able.count { !isSilent($0) } > indexers.count / 2
   }
 
   /// The number of the next question. One that is on its way may have been answered before the call came.
