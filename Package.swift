@@ -189,7 +189,7 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
-    library("Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryNode", logging]),
+    library("Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging]),
     library("Service/TypedRecords", ["RegistryClient"]),
     library("Service/DatabaseNode", ["NodeServer", "TypedRecords"]),
     library("Service/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),

@@ -8,6 +8,7 @@ import NodeServer
 import Pipelines
 public import ProtomuxRPC
 import Registry
+import RegistryClient
 import RegistryNode
 import Synchronization
 public import Transport
@@ -88,10 +89,21 @@ public final class DatabaseNode: DatabaseAccess {
       let bytes = Array(schema.utf8)
       return try Description(JSON(parsing: bytes), name: "schema", lines: SourceLines(bytes))
     }
+    do { return try await start(configuration, NodeSetup(description, isPrivate: configuration.isPrivate)) } catch let
+      mismatch as NodeSetup.Mismatch
+    {
+      let rest =
+        mismatch.isOtherDatabase
+        ? ", not the database of the schema" : " with another schema; `registry-admin schema set` changes it"
+      throw StartError(description: "the store holds \(mismatch.found.name)\(rest)")
+    }
+  }
+
+  private static func start(_ configuration: Configuration, _ setup: NodeSetup) async throws -> DatabaseNode {
     let node: DatabaseNode = try await withCheckedThrowingContinuation { started in
       do {
         try WorkerThread.detach {
-          do { try run(configuration, description, started: { started.resume(returning: $0) }) } catch {
+          do { try run(configuration, setup, started: { started.resume(returning: $0) }) } catch {
             started.resume(throwing: error)
           }
         }
@@ -99,17 +111,22 @@ public final class DatabaseNode: DatabaseAccess {
     }
     do {
       if node.host.joined != nil { try await node.awaitMembership() }
-      if let description { try await node.require(description) }
+      guard setup.founding != nil else { return node }
+      try await setup.compare(with: Definition(text: node.answer(NodeMethod.describe.rawValue, [])))
+      guard configuration.isPrivate, try await node.call(NodeMethod.nodeStatus.rawValue)["private"] != true else {
+        return node
+      }
     } catch {
       await node.stop()
       throw error
     }
-    return node
+    // The schema has come only now, and it fits.
+    await node.stop()
+    return try await start(configuration, NodeSetup(nil, isPrivate: true))
   }
 
   /// The life of the node's first thread.
-  private static func run(_ options: Configuration, _ description: Description?, started: (DatabaseNode) -> Void) throws
-  {
+  private static func run(_ options: Configuration, _ setup: NodeSetup, started: (DatabaseNode) -> Void) throws {
     var configuration = NodeConfiguration()
     configuration.programs = { _ in HandlerPrograms(options.operations) }
     (configuration.addresses, configuration.peers) = (options.listen, options.peers)
@@ -118,7 +135,7 @@ public final class DatabaseNode: DatabaseAccess {
       guard let name = NodeName(text) else { throw StartError(description: "a node cannot be called \(text)") }
       configuration.driver.name = name
     }
-    try prepareStore(options, description)
+    try prepareStore(options, setup)
     let reporter = Reporter(isVerbose: false, isJSON: false) { message in
       switch message {
       case .bare(let text), .note(let text), .error(let text): options.onMessage(text)
@@ -148,14 +165,14 @@ public final class DatabaseNode: DatabaseAccess {
     }
   }
 
-  private static func prepareStore(_ options: Configuration, _ description: Description?) throws {
+  private static func prepareStore(_ options: Configuration, _ setup: NodeSetup) throws {
     let invitation = try options.join.map { try Invitation(token: $0) }
-    let founding = try invitation == nil ? description.map(Definition.first) : nil
     let node = try RegistryNode(
-      Corestore(directory: options.directory), bootstrap: invitation?.registry, founding: founding,
+      Corestore(directory: options.directory), bootstrap: invitation?.registry, founding: invitation == nil ? setup.founding : nil,
       programs: HandlerPrograms(options.operations))
     if let invitation { try Joining(invitation).perform(for: node) }
-    if options.isPrivate { try node.adopt(node.privacy().turned(private: true)) }
+    let found = node.base.info.members > 0 ? try? node.records.definition() : nil
+    if found != nil || setup.founding == nil { try setup.perform(on: node, holding: found) }
   }
 
   /// Waits until the node has been added, and has the signed schema. A member that was removed since starts, too.
@@ -188,30 +205,16 @@ public final class DatabaseNode: DatabaseAccess {
     throw StartError(description: "the node is not a member yet; it waits for \((waits ?? []).joined(separator: "; "))")
   }
 
-  private func require(_ description: Description) async throws {
-    let found = try Definition(text: await answer(NodeMethod.describe.rawValue, []))
-    switch found.fit(of: description, founding: try Definition.first(description)) {
-    case .same, .earlier: break
-    case .otherDatabase: throw StartError(description: "the store holds \(found.name), not the database of the schema")
-    case .otherSchema:
-      throw StartError(
-        description: "the store holds \(found.name) with another schema; `registry-admin schema set` changes it")
-    }
-  }
-
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    let reply = try await answer(method, request.utf8())
-    do { return reply.isEmpty ? .null : try JSON(parsingExactly: reply) } catch {
-      throw RPCError(.decodeError, "the reply of \(method) is not JSON")
-    }
+    try RegistryClient.json(ofReply: await answer(method, request.utf8()))
   }
 
   /// - Throws: the refusal of the write, or one with the code `NOT_SIGNED` after 30 seconds. The write is stored then, and may
   ///   still be signed.
   public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
-    let method: NodeMethod = reply.isNull ? .waitSigned : .outcome
-    _ = try await answer(method.rawValue, reply.isNull ? [] : reply.utf8())
+    let (method, request) = RegistryClient.call(awaiting: reply)
+    _ = try await answer(method, request)
   }
 
   /// Ends the connections and closes the store. Calls that wait for signatures fail, and so do later calls.

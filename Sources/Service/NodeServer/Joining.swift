@@ -5,6 +5,7 @@ import Corestore
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
+import RegistryClient
 package import RegistryNode
 package import Transport
 
@@ -48,31 +49,29 @@ package struct Joining {
   private func call(_ request: [UInt8], on loop: TransportLoop) throws {
     let addresses = invitation.addresses.compactMap { TransportAddress($0) } + (loop.dht == nil ? [] : [.dht])
     guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["it can be found only in a DHT"]) }
-    let (results, sink) = AsyncStream<Result<RPCClient, TransportError>>.makeStream()
-    for address in addresses {
-      RPCClient.dial(
-        PeerAddress(publicKey: invitation.server, address: address), on: loop, keyPair: .random(),
-        settings: TransportSettings(patienceMilliseconds: Self.patienceMilliseconds),
-        onOpen: { sink.yield(.success($0)) }, onEnd: { sink.yield(.failure($0)) })
-    }
-    let problem: Failure? = waiting { [count = addresses.count] in
+    let nodes = NodeConnections(as: .random(), timeoutMilliseconds: Self.patienceMilliseconds, on: loop)
+    defer { nodes.close() }
+    let lines = nodes.perform { addresses.map { nodes.line(to: PeerAddress(publicKey: invitation.server, address: $0)) } }
+    let server = try nodes.wait { () throws(Failure) -> PeerAddress? in
       var reasons: [String] = []
-      for await result in results.prefix(count) {
-        switch result {
-        case .failure(let error): reasons.append("\(error)")
-        case .success(let client):
-          do throws(RPCError) {
-            _ = try await client.call(
-              NodeMethod.useInvitation.rawValue, request, timeoutMilliseconds: Self.patienceMilliseconds)
-            return nil
-          } catch {
-            return .notAdded(
-              error.cause?.message ?? error.message, isFinal: FailureCode(error.cause?.code)?.kind == .refusal)
-          }
+      for line in lines {
+        switch line.state {
+        case .open: return line.server
+        case .unreachable(let reason), .ended(let reason): reasons.append("\(reason)")
+        case .dialling: break
         }
       }
-      return .unreachable(reasons: reasons)
+      if reasons.count == lines.count { throw .unreachable(reasons: reasons) }
+      return nil
     }
-    if let problem { throw problem }
+    do { _ = try NodeClient([server], over: nodes).call(NodeMethod.useInvitation.rawValue, request) } catch let refusal
+      as NodeClient.Refusal
+    {
+      throw Failure.notAdded(refusal.reason, isFinal: refusal.code?.kind == .refusal)
+    } catch NodeClient.NoAnswer.silent(_, let error) {
+      throw Failure.notAdded(error.message, isFinal: false)
+    } catch NodeClient.NoAnswer.unreachable(let reason) {
+      throw Failure.unreachable(reasons: ["\(reason)"])
+    }
   }
 }

@@ -127,12 +127,13 @@ package final class NodeServer: @unchecked Sendable {
     var settings = RPCServerSettings(publicKey: keyPair.publicKey)
     settings.relayKey = relayAddress == nil ? nil : host?.relay?.keyPair.publicKey
     settings.transport.maximumConnectionCount = configuration.maximumConnectionCount
+    // The hub keeps connections to its own node open, which say nothing about callers and peers.
     settings.onOpen = { [weak self, reporter] peer in
-      self?.connectionCount += 1
+      if !isOfStore { self?.connectionCount += 1 }
       reporter.opened(peer)
     }
     settings.onClose = { [weak self, reporter] peer, reason in
-      self?.connectionCount -= 1
+      if !isOfStore { self?.connectionCount -= 1 }
       reporter.closed(peer, reason)
     }
     let relay = (host?.stage == .peers ? host?.relay : nil).map { socket in

@@ -117,7 +117,7 @@ package final class NodeClient: @unchecked Sendable {
 
   /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of
   /// earlier releases answer at once.
-  package static func pause(since start: UInt64) {
-    usleep(1_000 * UInt32(5 - min(5, TransportLoop.now - start)))
+  package static func pause(since start: UInt64, milliseconds: UInt64 = 5) {
+    usleep(1_000 * UInt32(milliseconds - min(milliseconds, TransportLoop.now - start)))
   }
 }

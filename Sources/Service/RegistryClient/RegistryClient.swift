@@ -57,9 +57,7 @@ public struct RegistryClient: Sendable {
   /// before it in the order.
   ///
   /// - Throws: also an error with the code `NOT_SIGNED` when that takes the node longer than 30 seconds.
-  public func waitUntilSigned() async throws(RPCError) {
-    _ = try await connection.call(RegistryMethod.waitSigned, [], timeoutMilliseconds: 60_000)
-  }
+  public func waitUntilSigned() async throws(RPCError) { try await waitUntilSigned(.null) }
 
   /// The entry with a name; nil when there is none.
   public func get(_ name: String) async throws(RPCError) -> Entry? {
@@ -109,7 +107,10 @@ public struct RegistryClient: Sendable {
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    let reply = try await connection.call(method, request.utf8())
+    try Self.json(ofReply: await connection.call(method, request.utf8()))
+  }
+
+  package static func json(ofReply reply: [UInt8]) throws(RPCError) -> JSON {
     do { return reply.isEmpty ? .null : try JSON(parsingExactly: reply) } catch {
       throw RPCError(.decodeError, "the server's reply cannot be read: \(error)")
     }
@@ -120,8 +121,13 @@ public struct RegistryClient: Sendable {
   /// - Parameter reply: what ``call(_:json:)`` has returned for it. Any node knows a ticket; for null, ask the same one.
   /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
   public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
-    if reply.isNull { return try await waitUntilSigned() }
-    _ = try await connection.call("outcome", reply.utf8(), timeoutMilliseconds: 60_000)
+    let (method, request) = Self.call(awaiting: reply)
+    _ = try await connection.call(method, request, timeoutMilliseconds: 60_000)
+  }
+
+  /// The call that a node answers when the write with this reply is final.
+  package static func call(awaiting reply: JSON) -> (method: String, request: [UInt8]) {
+    reply.isNull ? (NodeMethod.waitSigned.rawValue, []) : (NodeMethod.outcome.rawValue, reply.utf8())
   }
 
   /// Closes the connection.

@@ -42,7 +42,7 @@ final class DrivePeers {
   ) {
     (self.named, self.nodes, self.store, self.storeDirectory) = (named, nodes, store, storeDirectory)
     (self.version, hasNode, dials) = (version, member != nil, Dials(named: named.map(\.peer)))
-    let own = member?.lazyClient(timeoutMilliseconds: nodes.timeoutMilliseconds)
+    let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
     lender = Lender(
       drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
   }

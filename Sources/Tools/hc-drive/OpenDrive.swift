@@ -3,9 +3,7 @@ import Corestore
 import Hypercore
 import Hyperdrive
 import ModelToolKit
-import ProtomuxRPC
 import Registry
-import RegistryClient
 import RegistryNode
 import Replication
 import StoreToolKit
@@ -35,23 +33,17 @@ struct OpenDrive {
   ///   - isChanging: whether the store will be told where contents lie.
   ///   - asksRegistry: whether the node of the store is asked for a drive that is not named as a model, too.
   ///   - ignoresPin: whether a model stands for the newest state of its drive.
+  ///   - nodes: the way to the peers, if the command has one already.
   init(
     reading options: DriveOptions, _ peers: PeerOptions? = nil, at version: UInt64? = nil, isChanging: Bool = false,
-    asksRegistry: Bool = false, ignoresPin: Bool = false
+    asksRegistry: Bool = false, ignoresPin: Bool = false, over nodes: RemoteNodes? = nil
   ) throws {
     let reference = options.drive
     var peers = try peers?.completed(for: reference)
-    let remote = try peers?.remoteNodes()
-    // Peers may admit only the key of this store. Nobody knows that of a store which does not exist yet.
-    remote?.defaultKeyPair = { try? options.location.open(isReadOnly: true).keyPair(named: "replicate") }
+    let remote = try nodes ?? peers?.remoteNodes(as: options.location)
     var model: FoundModel?
     if case .model(let text) = reference.target {
-      do {
-        model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
-      } catch NodeClient.NoAnswer.silent(_?, let error) where error.code == .channelClosed {
-        // A node keeps one connection with each of its peers, and a server on this store may have that.
-        model = try ModelLookup(text: text, location: options.location, peers: peers).find()
-      }
+      model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
     }
     if let nodes = model?.nodes, let named = peers?.peers {
       peers?.peers = nodes + named.filter { !$0.lacksKey && !nodes.contains($0) }

@@ -62,7 +62,7 @@ struct DamageRemoval {
     }
     for draft in repair.lostDrafts {
       parts.append(
-        "\(isDryRun ? "would delete" : "deleted") the damaged draft \(Messages.escape(draft)), which its node rebuilds"
+        "\(isDryRun ? "would delete" : "deleted") the damaged draft \(SafeText.message(draft)), which its node rebuilds"
       )
     }
     return parts.isEmpty ? "nothing is damaged" : parts.joined(separator: "; ")

@@ -31,7 +31,7 @@ struct InfoCommand: ParsableCommand {
       } else {
         var table = table(found, head, kind, name: name, canWrite: canWrite)
         let size = outside.reduce(0) { $0 + $1.byteCount }
-        if size > 0 { table.add("in files", "\(SizeArgument.text(size)), outside of the store") }
+        if size > 0 { table.add("in files", "\(sizeText(size)), outside of the store") }
         try table.write(to: output)
       }
     }
@@ -70,7 +70,7 @@ struct InfoCommand: ParsableCommand {
     table.add("discovery key", log.discoveryKey.description)
     if let kind { table.add("kind", "\(kind)") }
     table.add("length", "\(head.length)")
-    table.add("size", SizeArgument.text(head.byteLength))
+    table.add("size", sizeText(head.byteLength))
     if log.contiguousLength < head.length { table.add("stored without gap", "\(log.contiguousLength)") }
     if head.fork > 0 { table.add("truncations", "\(head.fork)") }
     table.add("tree hash", head.rootHash.description)

@@ -62,7 +62,7 @@ struct ListCommand: ParsableCommand {
     for line in lines {
       guard options.json else {
         table.add(
-          line.name ?? "-", options.text(line.key), "\(line.length)", SizeArgument.text(line.byteLength),
+          line.name ?? "-", options.text(line.key), "\(line.length)", sizeText(line.byteLength),
           line.role.text { String(options.text($0).prefix(8)) })
         continue
       }

@@ -1,9 +1,14 @@
+import Autobase
 import ByteCoding
+import Corestore
 import DatabaseNode
 import HypercoreCrypto
 import JSON
 import ProtomuxRPC
+import Registry
 import RegistryClient
+import RegistryNode
+import Synchronization
 import TestSupport
 import Testing
 import Transport
@@ -150,4 +155,72 @@ import Transport
     #expect(await code { try await stranger.call("describe") } == "NOT_AUTHORIZED")
     await node.stop()
   }
+
+  private func isPrivate(_ node: DatabaseNode) async throws -> Bool {
+    try await node.call("node-status")["private"] == true
+  }
+
+  @Test func aRefusedStartLeavesTheDatabasePublic() async throws {
+    try await DatabaseNode.start(configuration).stop()
+    var other = configuration
+    (other.schema, other.isPrivate) = (Self.schema("other"), true)
+    await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
+    let node = try await DatabaseNode.start(configuration)
+    #expect(try await !isPrivate(node))
+    await node.stop()
+  }
+
+  private func invitation(of node: DatabaseNode) throws -> String {
+    let own = try RegistryNode(Corestore(directory: configuration.directory))
+    let invitation = Invitation(
+      registry: own.base.key, checkpoint: own.base.systemKey, server: node.addresses[0].publicKey,
+      addresses: ["\(node.addresses[0].address)"], dht: "", privacy: try own.privacy(),
+      secret: Array(Fixed32.random().bytes.prefix(16)))
+    try own.store.write {
+      var all = try Invitations(of: own)
+      _ = all.add(invitation.secret, expiry: 1 << 50, isPlain: true)
+      try all.save()
+    }
+    return invitation.token
+  }
+
+  @Test mutating func aNodeThatJoinsTurnsPrivateOnlyIfItsSchemaFits() async throws {
+    configuration.listen = [.tcp(host: "127.0.0.1", port: 0)]
+    let first = try await DatabaseNode.start(configuration)
+    var other = configuration
+    (other.directory, other.join) = (folder.path + "/other", try invitation(of: first))
+    (other.schema, other.isPrivate) = (Self.schema("other"), true)
+    await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
+    #expect(try !RegistryNode(Corestore(directory: other.directory)).privacy().isPrivate)
+
+    (other.directory, other.join, other.schema) = (folder.path + "/third", try invitation(of: first), Self.schema())
+    let second = try await DatabaseNode.start(other)
+    #expect(try await isPrivate(second))
+    await second.stop()
+    await first.stop()
+  }
+
+  @Test mutating func aNodeHasItsNameDialsItsPeersAndSaysSo() async throws {
+    let lines = Lines()
+    (configuration.listen, configuration.name) = ([.tcp(host: "127.0.0.1", port: 0)], "first")
+    let first = try await DatabaseNode.start(configuration)
+    try await first.collection("item", of: Item.self).put(Item(id: 1, owner: "ann"), wait: .signed)
+    var other = DatabaseNode.Configuration(directory: folder.path + "/other")
+    let base = try RegistryNode.baseKey(
+      in: Corestore(directory: configuration.directory, options: StoreOptions(isReadOnly: true)))
+    _ = try RegistryNode(Corestore(directory: other.directory), bootstrap: base)
+    other.name = "no name\n"
+    await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
+
+    (other.peers, other.name) = (first.addresses, "second")
+    other.onMessage = { line in lines.all.withLock { $0.append(line) } }
+    let second = try await DatabaseNode.start(other)
+    try await eventually("the record") { (try? await second.call("get-item", json: ["id": 1]))?["owner"] == "ann" }
+    try await eventually("the name") { try await first.call("node-status").text().contains("\"second\"") }
+    #expect(lines.all.withLock { $0.contains { $0.hasPrefix("peer \(first.addresses[0]): connected") } })
+    await second.stop()
+    await first.stop()
+  }
+
+  private final class Lines: Sendable { let all = Mutex([String]()) }
 }

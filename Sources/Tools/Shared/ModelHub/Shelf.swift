@@ -18,15 +18,13 @@ final class Shelf: @unchecked Sendable {
   private static let readerCount = 4
   /// Clients ask for each file of a version by itself.
   private static let listingCount = 4
-  private static let clientCount = 16
   private static let timeoutMilliseconds = TimeScale.scaled(UInt64(60_000))
 
   let settings: Hub.Settings
   /// A reader is opened when it is first needed.
   private let readers = Monitor([StoreMember?](repeating: nil, count: readerCount))
   private let listings = Mutex([Listing]())
-  /// By the key of the caller, since the node takes rights from the key of a connection. Nil stands for the store's own.
-  private let clients = Mutex([Fixed32?: NodeClient]())
+  private let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
   /// For callers without a token.
   private let stranger = KeyPair.random()
   /// The signed length at which waiting for more was in vain.
@@ -53,7 +51,7 @@ final class Shelf: @unchecked Sendable {
         return try borrow { member in
           var registry = try SignedRegistry(member, waitingWith: nil)
           if registry.isBehind, registry.length != stuckLength.withLock({ $0 }) {
-            registry = try SignedRegistry(member) { [self] in try client(of: member, as: nil) }
+            registry = try SignedRegistry(member, waitingWith: clients.way(to: member))
             if registry.isBehind { stuckLength.withLock { [length = registry.length] in $0 = length } }
           }
           return try body(registry)
@@ -80,18 +78,7 @@ final class Shelf: @unchecked Sendable {
   /// A reader of its own and the way to the node, for a request that changes something.
   func access(for caller: Permits.Bearer?) throws -> RegistryAccess {
     let member = try StoreMember(directory: settings.directory)
-    return RegistryAccess(.store(member) { [self] in try client(of: member, as: caller?.keyPair ?? stranger) })
-  }
-
-  /// All requests of a caller share one.
-  private func client(of member: StoreMember, as caller: KeyPair?) throws -> NodeClient {
-    try clients.withLock { clients in
-      if let known = clients[caller?.publicKey] { return known }
-      if clients.count == Self.clientCount { clients = [:] }
-      let client = try member.client(timeoutMilliseconds: Self.timeoutMilliseconds, as: caller)
-      clients[caller?.publicKey] = client
-      return client
-    }
+    return RegistryAccess(.store(member, client: clients.way(to: member, as: caller?.keyPair ?? stranger)))
   }
 
   /// A node gives one loan to each connection, so each download needs its own.

@@ -166,11 +166,11 @@ final class Uploads: Sendable {
   }
 
   private func obstacle(to byteCount: UInt64, _ promised: UInt64) -> String? {
-    let (used, size) = (usedByteCount.load(ordering: .relaxed), SizeArgument.text(byteCount))
+    let (used, size) = (usedByteCount.load(ordering: .relaxed), sizeText(byteCount))
     if byteCount > limit - min(limit, used) || items.withLock({ $0.count }) >= Self.itemCount {
       return
-        "there is no room for \(size): unfinished uploads may take \(SizeArgument.text(limit)) in \(Self.itemCount) files, "
-        + "and have \(SizeArgument.text(used)); `rpc-serve --http-uploads` sets the size"
+        "there is no room for \(size): unfinished uploads may take \(sizeText(limit)) in \(Self.itemCount) files, "
+        + "and have \(sizeText(used)); `rpc-serve --http-uploads` sets the size"
     }
     return Room.spare(store).flatMap {
       $0 - min($0, promised) < byteCount ? "the node's disk has no room for \(size)" : nil

@@ -110,6 +110,7 @@ final class VersionFiles {
       guard TransportLoop.now < patience[missing] ?? .max else {
         throw HubError(503, "this node has no sound copy of \(file.path), and none of its peers gives one")
       }
+      // No event tells that the bytes of a part have reached the disk.
       if patience[missing] != nil { usleep(20_000) }
       patience[missing] = try fetch(missing) ? patience[missing] ?? TransportLoop.now + Self.patienceMilliseconds : 0
     }

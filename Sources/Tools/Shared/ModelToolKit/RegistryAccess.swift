@@ -13,7 +13,6 @@ package import ViewToolKit
 /// Reads the registry and changes it, in the same place.
 package struct RegistryAccess {
   package enum Place {
-    /// The client is made when it is first needed: a user who only reads need not have the secrets of the store.
     case store(StoreMember, client: () throws -> NodeClient)
     /// - Parameter proven: where to read, if the user has named the registry by its key.
     case remote(NodeClient, RemoteNodes, proven: RemoteRegistry?)
@@ -88,7 +87,7 @@ package struct RegistryAccess {
 
   /// Has an operation stored, and returns its ticket.
   func submit(_ operation: ModelOperation) throws -> [UInt8] {
-    // A member that has just joined is in doubt until other nodes have passed on its card.
+    // A member that has just joined is in doubt until other nodes have passed on its card. No call waits for that.
     let (client, end) = (try client(), TransportLoop.now + 3 * CardExchange.Settings().renewalMilliseconds)
     while true {
       do { return try client.call(ModelOperation.method, operation.encoded()) } catch let refusal as NodeClient.Refusal

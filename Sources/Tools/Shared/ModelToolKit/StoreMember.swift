@@ -87,16 +87,6 @@ package struct StoreMember {
       as: keyPair ?? socket.keyPair, timeoutMilliseconds: timeoutMilliseconds, on: try .forClients())
     return NodeClient([server], over: connections, socket: socket)
   }
-
-  /// Gives such a client when it is first needed, and the same one from then on.
-  package func lazyClient(timeoutMilliseconds: UInt64) -> () throws -> NodeClient {
-    var known: NodeClient?
-    return {
-      let made = try known ?? client(timeoutMilliseconds: timeoutMilliseconds)
-      known = made
-      return made
-    }
-  }
 }
 
 extension Drive {

@@ -10,7 +10,7 @@ public enum DiskSpace {
     guard byteCount > 0, let free = free(folder), free < byteCount else { return }
     throw ToolError(
       .localIO,
-      "the disk of \(folder) is too full: \(SizeArgument.text(byteCount)) are needed, and \(SizeArgument.text(free)) are free",
+      "the disk of \(folder) is too full: \(sizeText(byteCount)) are needed, and \(sizeText(free)) are free",
       hints: hints)
   }
 }

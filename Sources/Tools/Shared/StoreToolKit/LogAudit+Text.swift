@@ -6,7 +6,7 @@ extension LogAudit {
   ///
   /// - Parameter name: the name or key of the log.
   public func subject(in name: String) -> String {
-    let owner = draft.map { "the draft \(Messages.escape($0)) of \(name)" } ?? name
+    let owner = draft.map { "the draft \(SafeText.message($0)) of \(name)" } ?? name
     return firstBadBlock.map { "block \($0) of \(owner)" } ?? "the head of \(owner)"
   }
 

@@ -27,7 +27,7 @@ public struct LogCheck {
     length = audits[0].length
     for audit in audits {
       blocks += audit.checkedBlocks
-      let prefix = audit.draft.map { "draft \(Messages.escape($0)): " } ?? ""
+      let prefix = audit.draft.map { "draft \(SafeText.message($0)): " } ?? ""
       if let first = audit.firstBadBlock, audit.length > 0 {
         problems.append(Problem(block: first, text: "\(prefix)block \(first) is the first bad block"))
       }

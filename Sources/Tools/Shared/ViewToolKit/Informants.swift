@@ -43,7 +43,7 @@ final class Informants {
   }
 
   /// The answers of those that can be reached, which is at least one.
-  func ask() throws(ToolError) -> [Answer] {
+  func ask() throws -> [Answer] {
     let results = connections.survey(isUseful: { (try? $0.get()) != nil }) { [self] in
       // One that was never reached is not waited for again.
       lines = lines.map { if case .ended = $0.state { connections.line(to: $0.server) } else { $0 } }
@@ -55,7 +55,7 @@ final class Informants {
     throw ToolError(.temporary, "no node answered within \(connections.timeoutMilliseconds) ms")
   }
 
-  private func ask(_ line: NodeLine) -> () -> Result<Answer, ToolError>? {
+  private func ask(_ line: NodeLine) -> () -> Result<Answer, any Error>? {
     let reply = line.call(NodeMethod.proveState.rawValue, timeoutMilliseconds: connections.timeoutMilliseconds)
     return { [connections] in
       let server = ServerArgument(line.server)
@@ -64,9 +64,9 @@ final class Informants {
       case nil: return nil
       case .success(let bytes): return .success(Answer(server: server, reply: try? StateReply(decoding: bytes)))
       case .failure(let error) where FailureCode(error.cause?.code) == .notAuthorized:
-        return .failure(.notAuthorized(connections.keyPair, at: server.place, error.cause?.message ?? ""))
+        return .failure(ToolError.notAuthorized(connections.keyPair, at: server.place, error.cause?.message ?? ""))
       case .failure(let error) where line.isOver || error.code == .timeoutExceeded:
-        return .failure(NodeClient.NoAnswer.silent(line.server, error).toolError)
+        return .failure(NodeClient.NoAnswer.silent(line.server, error))
       case .failure: return .success(Answer(server: server, reply: nil))
       }
     }

@@ -1,6 +1,5 @@
 package import Autobase
 package import ByteCoding
-import Glibc
 package import Hypercore
 import HypercoreCrypto
 import Registry
@@ -44,7 +43,8 @@ package final class RemoteRegistry {
     /// Whether a node has changes that were not signed in time.
     package fileprivate(set) var isBehind = false
     fileprivate let links: [Link]
-    fileprivate let unsignedLength: UInt64
+    /// The node with the longest view, signed or not.
+    fileprivate let leader: (server: ServerArgument, length: UInt64)?
   }
 
   /// How long nodes may lag behind each other.
@@ -96,18 +96,22 @@ package final class RemoteRegistry {
     let end = TransportLoop.now + Self.patienceMilliseconds
     var goal = UInt64.max
     while true {
-      let isLast = TransportLoop.now >= end
+      let asked = TransportLoop.now
+      let isLast = asked >= end
       do {
         var found = try ask()
         isAnswered = true
-        goal = min(goal, options.awaitsSignatures ? found.unsignedLength : 0)
+        goal = min(goal, options.awaitsSignatures ? found.leader?.length ?? 0 : 0)
         found.isBehind = found.view.length < goal
         if let seen, !options.isPast, seen.view == found.view.key, seen.length > found.view.length {
           throw seen.refusal(key, found: "\(found.view.length) blocks of the view, not \(seen.length)")
         }
-        if !found.isBehind || isLast { return found }
+        guard found.isBehind, !isLast, let leader = found.leader else { return found }
+        try NodeClient([leader.server.peer], over: options.nodes.connections())
+          .awaitSignatures(within: end - min(end, TransportLoop.now))
       } catch let error as ToolError where error.status == .temporary && informants != nil && isAnswered && !isLast {}
-      usleep(20_000)
+      // No call waits until a node has caught up.
+      NodeClient.pause(since: asked, milliseconds: 20)
     }
   }
 
@@ -173,7 +177,7 @@ package final class RemoteRegistry {
       indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.key) == true }.map(
         \.server),
       unproven: answers.filter { $0.reply == nil }.map(\.server), links: links,
-      unsignedLength: peers.compactMap(\.reply?.viewLength).max() ?? 0)
+      leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
   }
 
   /// Why no state counts.

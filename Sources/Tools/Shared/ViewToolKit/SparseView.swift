@@ -44,7 +44,7 @@ package final class SparseView: @unchecked Sendable {
 
   /// See ``RemoteNodes/view(_:at:mayHaveEnded:)``. After the first time, the head follows the peers by itself.
   func open(at peers: [ServerArgument], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [ServerArgument]) throws {
-    let answers = try peers.isEmpty ? search(announcers) : survey(peers, persists: peers.count == 1)
+    let answers = try peers.isEmpty ? search(announcers) : survey(peers)
     guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
     if !hasHead { try fetch("the head of the view") { [core] done in core.update { _ in done() } } }
     let length = log().length
@@ -108,10 +108,10 @@ package final class SparseView: @unchecked Sendable {
       hint: "the nodes of a registry announce its key and that of its view; --peer KEY names a node")
   }
 
-  /// The answers of the peers that were reached, which is at least one.
-  private func survey(_ peers: [ServerArgument], persists: Bool = false) throws -> [PeerAnswer] {
+  /// The answers of the peers that were reached, which is at least one. All are dialled at once, so each can have the whole time.
+  private func survey(_ peers: [ServerArgument]) throws -> [PeerAnswer] {
     let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
-      peers.map { offer(on: connections.line(to: $0.peer, persists: persists)) }
+      peers.map { offer(on: connections.line(to: $0.peer, persists: true)) }
     }
     let answers = zip(peers, results).compactMap { peer, result in
       (try? result?.get()).map { PeerAnswer(peer: peer, holding: $0) }

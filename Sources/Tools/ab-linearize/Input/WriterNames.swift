@@ -29,7 +29,7 @@ struct WriterNames {
   func entry(_ text: String, among keys: [Fixed32]) throws(ToolError) -> Checkout {
     guard let position = PositionArgument(argument: text), position.length > 0 else {
       throw ToolError(
-        .usage, "\(Messages.escape(text)) is not a log entry",
+        .usage, "\(SafeText.message(text)) is not a log entry",
         hint: "write it as WRITER:LENGTH, with the name of a log or node, or the beginning of a key")
     }
     return Checkout(key: try key(position.log, among: keys), length: position.length)
@@ -40,7 +40,7 @@ struct WriterNames {
     if let key = try find(text, among: keys) { return key }
     let known = Set(keys.flatMap { [log($0), nodes[$0]] }.compactMap { $0.map { SafeText.line($0) } }).sorted()
     throw ToolError(
-      .negative, "no writer has a key that begins with \(Messages.escape(text.lowercased()))",
+      .negative, "no writer has a key that begins with \(SafeText.message(text.lowercased()))",
       hints: known.isEmpty ? [] : ["nor is one called so; there are \(Self.list(known))"])
   }
 
@@ -59,7 +59,7 @@ struct WriterNames {
     guard found.count > 1 else { return found.first }
     let names = WriterNames().drawn(keys, hex: false)
     let what =
-      named.isEmpty ? "have keys that begin with \(Messages.escape(prefix))" : "are called \(Messages.escape(text))"
+      named.isEmpty ? "have keys that begin with \(SafeText.message(prefix))" : "are called \(SafeText.message(text))"
     throw ToolError(
       .usage, "\(found.count) writers \(what)",
       hint: (named.isEmpty ? "give more of the key: " : "give the key: ") + Self.list(found.map { names($0) }))

@@ -86,7 +86,7 @@ struct OrderOutput {
     let names = logs.names.drawn(logs.inputs.map(\.key), hex: hex)
     try order.forEach { place in
       var value = place.value.map {
-        Terminal.isText($0) ? Messages.escape(String(decoding: $0, as: UTF8.self)) : counted($0.count, "byte")
+        Terminal.isText($0) ? SafeText.message(String(decoding: $0, as: UTF8.self)) : counted($0.count, "byte")
       }
       if let operation = operation(at: place) { value = DisplayText.code(operation.text) }
       table.add(

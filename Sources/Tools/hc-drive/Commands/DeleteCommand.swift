@@ -44,7 +44,7 @@ struct DeleteCommand: ParsableCommand {
         "size": .integer(Int64(byteCount)), "dryRun": .bool(dryRun),
       ])
     } else {
-      let space = "up to \(SizeArgument.text(byteCount)) on each node"
+      let space = "up to \(sizeText(byteCount)) on each node"
       try output.line(SafeText.line("\(dryRun ? "would delete" : "deleted") \(subject): \(space)"))
     }
     try output.flush()

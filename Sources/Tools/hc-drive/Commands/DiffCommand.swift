@@ -32,7 +32,7 @@ struct DiffCommand: ParsableCommand {
   /// Nil when numbers name states of the drive. A tag may be a number, too, and comes first.
   private func ofModel() throws -> [(MirrorStep.Kind, String)]? {
     guard case .model(let name) = drive.drive.target else { return nil }
-    let (peers, nodes) = (try peers.completed(for: drive.drive), try peers.remoteNodes())
+    let (peers, nodes) = (try peers.completed(for: drive.drive), try peers.remoteNodes(as: drive.location))
     func version(_ revision: String) throws -> ModelVersion? {
       try ModelLookup(text: "\(name)@\(revision)", location: drive.location, peers: peers, over: nodes).find()
         .pinned?.version

@@ -46,7 +46,7 @@ struct FreeCommand: ParsableCommand {
       ? [] : (open.drive.unusedBlocks().gaps(upTo: log.length) + pinned).gaps(upTo: log.length)
     let stored = (outside + pinned + (all ? [] : unused.gaps(upTo: log.length))).gaps(upTo: log.length)
     let (count, size) = try open.store.read { try Self.measure(stored, of: log) }
-    let amount = "\(counted(count, "block")), \(SizeArgument.text(size))"
+    let amount = "\(counted(count, "block")), \(sizeText(size))"
     if !dryRun {
       let victims = all ? "the files of all versions" : "files of earlier versions"
       if count > 0 { try confirmation.ask("delete \(victims) from this store (\(amount))") }
@@ -87,7 +87,7 @@ struct FreeCommand: ParsableCommand {
     try store.removeUnusedFiles { $0.hasPrefix(parts) }
     let shared = try files.intersection(store.pathsOfFiles()).reduce(0) { $0 + Room.taken(by: $1) }
     if shared > 0 {
-      Messages.note("\(SizeArgument.text(shared)) stay on the disk, since other files have the same contents")
+      Messages.note("\(sizeText(shared)) stay on the disk, since other files have the same contents")
     }
   }
 }

@@ -44,10 +44,10 @@ struct InfoCommand: ParsableCommand {
       table.add("link", "pear://\(options.text(open.drive.key))")
       table.add("version", "\(open.drive.version)")
       table.add("files", stored == count ? "\(count)" : "\(count), \(stored) of them stored here")
-      table.add("size", SizeArgument.text(size))
+      table.add("size", sizeText(size))
       if !outside.isEmpty {
         table.add(
-          "in place", "\(SizeArgument.text(outsideSize)) in \(counted(outside.count, "file")) outside of the store")
+          "in place", "\(sizeText(outsideSize)) in \(counted(outside.count, "file")) outside of the store")
       }
       table.add("contents", "\(options.text(contents.key)), \(counted(contents.length, "block"))")
       try table.write(to: output)

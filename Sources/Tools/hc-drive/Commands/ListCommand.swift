@@ -45,7 +45,7 @@ struct ListCommand: ParsableCommand {
       count += 1
       if options.json { return try output.line(json(name, file)) }
       guard long else { return try output.line(SafeText.line(name)) }
-      let size = try file?.content.map { SizeArgument.text(try $0.byteCount()) } ?? "-"
+      let size = try file?.content.map { sizeText(try $0.byteCount()) } ?? "-"
       let link = file?.entry.link.map { " -> " + $0 } ?? ""
       table.add(file?.entry.isExecutable == true ? "x" : "-", size, SafeText.line(name + link))
     }

@@ -26,8 +26,11 @@ struct PinCommand: ParsableCommand {
   var drive: DriveReference?
 
   func run() throws {
-    let access = try registry.open(peersAreNodes: false)
-    let signed = try access.read()
+    let nodes = try registry.peers.remoteNodes(as: registry.location)
+    let (access, signed) = try registry.peers.asking(nodes) { nodes in
+      let access = try registry.open(peersAreNodes: false, over: nodes)
+      return (access, try access.read())
+    }
     let name = try signed.has(name) ? name : ModelName.plain(name)
     let publisher = try version.publisher(of: name, access)
     let entry = try signed.entries.get(name) ?? signed.unsignedEntry(name)
@@ -38,7 +41,7 @@ struct PinCommand: ParsableCommand {
     var (opening, peers) = (DriveOptions(), registry.peers)
     (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
     if case .remote(let client, _, _) = access.place { peers.servers = client.servers.map { ServerArgument($0) } }
-    let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true)
+    let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true, over: nodes)
     try checkFork(of: open.drive, name, signed)
     if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
     let result = try publisher.run(open, source: ModelVersion.pinned, registry.location, access)

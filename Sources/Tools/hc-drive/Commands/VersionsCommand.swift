@@ -53,7 +53,7 @@ struct VersionsCommand: ParsableCommand {
         row.id.short,
         SafeText.line(labels.isEmpty ? row.standing.isFinished ? "-" : "(unfinished)" : labels.joined(separator: ",")),
         LogTime.text(milliseconds: row.version.time).dropLast(5) + "Z", SafeText.line(row.version.author),
-        SizeArgument.text(row.size.byteCount), "\(copies)",
+        sizeText(row.size.byteCount), "\(copies)",
         SafeText.line(String(row.version.message.prefix { !$0.isNewline })))
     }
     try table.write(to: output)

@@ -42,14 +42,24 @@ struct ModelLookup {
   private let nodes: RemoteNodes?
 
   init(text: String, location: StoreLocation, peers: PeerOptions?, over nodes: RemoteNodes? = nil) throws {
-    (self.text, self.location, self.peers, self.nodes) = (text, location, peers, try nodes ?? peers?.remoteNodes())
+    (self.text, self.location, self.peers, self.nodes) = (text, location, peers, try nodes ?? peers?.remoteNodes(as: location))
   }
 
   private func remote(_ member: StoreMember?) throws -> RemoteRegistry? {
     try nodes.flatMap { try peers?.remote(member, over: $0) }
   }
 
-  func find() throws -> FoundModel {
+  /// Finds the model in the registry or in a proof, or makes a proof.
+  func find(_ options: ProofOptions? = nil) throws -> FoundModel {
+    guard let peers, let nodes else { return try search() }
+    if let path = options?.source { return try require(in: SignedRegistry(ProofFile(path: path, peers.registry))) }
+    return try peers.asking(nodes) { nodes in
+      let lookup = try ModelLookup(text: text, location: location, peers: peers, over: nodes)
+      return try options?.target.map(lookup.prove) ?? lookup.search()
+    }
+  }
+
+  private func search() throws -> FoundModel {
     let (member, asked) = (try StoreMember(location), peers.flatMap { $0.peers.isEmpty ? nil : $0 })
     if let remote = try remote(member) {
       let found = try remote.find()
@@ -69,7 +79,7 @@ struct ModelLookup {
     }
     let registry = try SignedRegistry(
       member, view: asked == nil ? peers?.view?.key : nil,
-      waitingWith: member.lazyClient(timeoutMilliseconds: SignedRegistry.patienceMilliseconds))
+      waitingWith: StoreClients(timeoutMilliseconds: SignedRegistry.patienceMilliseconds).way(to: member))
     let name = try registry.split(text).name
     // What a node that is not running has of versions can be of any age.
     let isOld = try !member.isRunning && registry.notes.has(name)
@@ -83,14 +93,10 @@ struct ModelLookup {
     return found
   }
 
-  /// Finds the model in a proof, or makes one.
-  func find(_ options: ProofOptions) throws -> FoundModel {
-    guard let peers else { return try find() }
-    if let path = options.source { return try require(in: SignedRegistry(ProofFile(path: path, peers.registry))) }
-    guard let path = options.target else { return try find() }
+  private func prove(to path: String) throws -> FoundModel {
     let member = try StoreMember(location)
     let remote = try remote(member)
-    guard let proof = try remote.map(ProofFile.init) ?? (peers.peers.isEmpty ? member?.current(ProofFile.init) : nil)
+    guard let proof = try remote.map(ProofFile.init) ?? (peers?.peers.isEmpty == true ? member?.current(ProofFile.init) : nil)
     else {
       throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
     }

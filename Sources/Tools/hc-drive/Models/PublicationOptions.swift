@@ -59,7 +59,7 @@ struct PublicationOptions: ParsableArguments {
         "files": .integer(Int64(version.files.count)), "size": .integer(Int64(version.byteCount)),
       ])
     } else {
-      let size = "\(counted(version.files.count, "file")), \(SizeArgument.text(version.byteCount))"
+      let size = "\(counted(version.files.count, "file")), \(sizeText(version.byteCount))"
       let refs = ([branch] + tags).joined(separator: ", ")
       Messages.note("\(name)@\(id.short) (\(refs)) \(isNew ? "is published" : "has these files already"): \(size)")
       try data.line("\(id)")

@@ -17,8 +17,8 @@ struct RegistryOptions: ParsableArguments {
   /// Nodes on the command line come first, then the node of the store, then the servers of the settings.
   ///
   /// - Parameter peersAreNodes: whether `--peer` names nodes, and not only others that have a drive.
-  func open(peersAreNodes: Bool = true) throws -> RegistryAccess {
-    let (member, nodes) = (try StoreMember(location), try peers.remoteNodes())
+  func open(peersAreNodes: Bool = true, over nodes: RemoteNodes? = nil) throws -> RegistryAccess {
+    let (member, nodes) = (try StoreMember(location), try nodes ?? peers.remoteNodes())
     if let remote = try peers.remote(member, over: nodes) {
       return RegistryAccess(.remote(try nodes.client(remote.servers()), nodes, proven: remote))
     }
@@ -33,7 +33,7 @@ struct RegistryOptions: ParsableArguments {
         hint: "use --server KEY@ADDRESS or HYPERTOOLS_SERVER, or --store with the store of a node")
     }
     guard case let definition = try member.current({ try $0.records.definition() }), !definition.isRegistry else {
-      let client = member.lazyClient(timeoutMilliseconds: nodes.timeoutMilliseconds)
+      let client = StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: member)
       return RegistryAccess(.store(member, client: client), view: peers.view?.key)
     }
     throw ToolError(.negative, "the store holds the database \(definition.name), which is no registry")

@@ -1,7 +1,11 @@
 import ArgumentParser
 import Autobase
+import Corestore
 import ModelToolKit
+import ProtomuxRPC
+import RegistryClient
 import RegistryNode
+import StoreToolKit
 import ToolKit
 import TransportToolKit
 import ViewToolKit
@@ -61,8 +65,21 @@ struct PeerOptions: ParsableArguments {
   }
 
   /// A command makes this once.
-  func remoteNodes() throws -> RemoteNodes {
-    RemoteNodes(dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
+  ///
+  /// - Parameter location: a store whose key to prove, since peers may admit no other. Nobody knows that of a store which does
+  ///   not exist yet.
+  func remoteNodes(as location: StoreLocation? = nil) throws -> RemoteNodes {
+    let nodes = RemoteNodes(dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
+    nodes.defaultKeyPair = { try? location?.open(isReadOnly: true).keyPair(named: "replicate") }
+    return nodes
+  }
+
+  /// Runs `body`, and again without the key of the store if a node hangs up: it keeps one connection with each of its peers, and
+  /// a server on this store may have that.
+  func asking<R>(_ nodes: RemoteNodes, _ body: (RemoteNodes) throws -> R) throws -> R {
+    do { return try body(nodes) } catch NodeClient.NoAnswer.silent(_?, let error) where error.code == .channelClosed {
+      return try body(remoteNodes())
+    }
   }
 
   /// The same options, with the nodes among the peers: they serve the registry, and may serve its drives. For a model,

@@ -106,7 +106,7 @@ extension BackupCommand {
   private static func warnOfOutsideFiles(_ store: Corestore) throws {
     let files = try store.cores().flatMap { try store.outsideFiles(of: $0.key) }
     guard let first = files.first else { return }
-    let size = SizeArgument.text(files.reduce(0) { $0 + $1.byteCount })
+    let size = sizeText(files.reduce(0) { $0 + $1.byteCount })
     let count = files.count == 1 ? "a file" : "\(files.count) files"
     Messages.warning(
       "\(size) of drives are not in the backup: they are in \(count) outside of the store, such as \(first.path)")
@@ -155,7 +155,7 @@ extension BackupCommand {
       return try output.flush()
     }
     let text =
-      "\(manifest.summary) in \(SizeArgument.text(size))"
+      "\(manifest.summary) in \(sizeText(size))"
       + (manifest.hasSecrets ? ", with secrets" : "")
     if isStandardOutput { return Messages.note("wrote \(text)") }
     let output = Output.standard()

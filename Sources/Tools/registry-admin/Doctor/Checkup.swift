@@ -60,7 +60,7 @@ struct Checkup {
     try report(
       .ok(
         "store",
-        "schema version \(health.schemaVersion), \(SizeArgument.text(size)), "
+        "schema version \(health.schemaVersion), \(sizeText(size)), "
           + "\(counted(health.coreCount, "log")), \(counted(health.blockCount, "block"))"
       ))
     for problem in health.problems.prefix(5) {
@@ -80,9 +80,9 @@ struct Checkup {
     try report(
       log > limit
         ? .warn(
-          "wal", "the write-ahead log has \(SizeArgument.text(log))",
+          "wal", "the write-ahead log has \(sizeText(log))",
           hint: "look for a process that has been reading for very long: it keeps SQLite from emptying this log")
-        : .ok("wal", "the write-ahead log has \(SizeArgument.text(log))"))
+        : .ok("wal", "the write-ahead log has \(sizeText(log))"))
     try report(space(UInt64(clamping: health.freeDiskSpace), store: size))
     try report(.ok("drafts", "\(health.draftCount) drafts: ends of views that are not signed yet"))
     try report(
@@ -95,7 +95,7 @@ struct Checkup {
   }
 
   private func space(_ free: UInt64, store: UInt64) -> Finding {
-    let text = "\(SizeArgument.text(free)) free"
+    let text = "\(sizeText(free)) free"
     if free < 16 << 20 {
       return .fail("disk", .localIO, text, hint: "free some space: writes will soon fail, if they do not fail already")
     }

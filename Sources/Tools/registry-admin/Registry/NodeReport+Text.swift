@@ -9,7 +9,7 @@ import ToolKit
 extension NodeReport {
   func write(to output: Output, _ options: OutputOptions) throws {
     var table = Table()
-    table.add("storage", "\(storage), \(SizeArgument.text(storeSize))")
+    table.add("storage", "\(storage), \(sizeText(storeSize))")
     table.add("node", nodeText)
     table.add("name", keys.local.flatMap(nodes.name) ?? "none: it gets one when the node runs")
     table.add("local key", keys.local.map { options.text($0) } ?? "none")

@@ -4,6 +4,7 @@ import Corestore
 import Glibc
 import Hypercore
 import JSON
+import NodeServer
 import Registry
 import RegistryNode
 import RegistryToolKit
@@ -29,23 +30,19 @@ struct Setup {
     if checkpoint != nil, bootstrap == nil, (try? RegistryNode.baseKey(in: location.open(isReadOnly: true))) == nil {
       throw ToolError(.usage, "--system needs --bootstrap, or the store of a node")
     }
-    let description = try founding.schema.map(DescriptionFile.read)
-    let definition = try description.map(Definition.first)
-    let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: definition)
+    let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
+    let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: setup.founding)
     try invitation?.join(node)
-    if founding.isPrivate { try node.adopt(node.privacy().turned(private: true)) }
     let standing = try Standing(node)
     let schema = standing.schema
-    if let description, let definition { try compare(definition, of: description, with: schema.definition) }
     let keys = try Keys(node)
-    if let checkpoint {
-      guard ![keys.base, keys.view, keys.local, keys.server].contains(checkpoint) else {
-        throw ToolError(
-          .usage, "--system needs the key of a system core",
-          hint: "`registry-admin status` on a member calls it system key")
-      }
-      try node.base.setCheckpoint(checkpoint)
+    if let checkpoint, [keys.base, keys.view, keys.local, keys.server].contains(checkpoint) {
+      throw ToolError(
+        .usage, "--system needs the key of a system core",
+        hint: "`registry-admin status` on a member calls it system key")
     }
+    try perform(setup, on: node, holding: schema.definition)
+    try checkpoint.map(node.base.setCheckpoint)
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
     let isInvited = try node.joined() != nil && node.base.info.members == 0 && !node.base.isRecovering
@@ -86,22 +83,23 @@ struct Setup {
       ? "I am a writer without a vote." : "I am not yet an indexer in the autobase. Add my local key as a writer."
   }
 
-  /// Refuses a store that holds something else than the description says.
-  private func compare(_ wanted: Definition, of description: Description, with found: Definition?) throws {
+  /// Says what the store holds, if that is something else than the description says.
+  private func perform(_ setup: NodeSetup, on node: RegistryNode, holding found: Definition?) throws {
     let file = founding.schema ?? ""
-    guard let found else {
-      return Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
+    if found == nil, setup.founding != nil {
+      Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
     }
-    let elsewhere = "for a new database, name another folder with --store"
-    switch found.fit(of: description, founding: wanted) {
-    case .same: break
-    case .earlier: Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
-    case .otherDatabase:
-      let held = found.isRegistry ? "a registry" : "the database \(found.name)"
-      throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
-    case .otherSchema:
+    do {
+      guard try setup.perform(on: node, holding: found) == .earlier else { return }
+      Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
+    } catch let mismatch as NodeSetup.Mismatch {
+      let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
+      let elsewhere = "for a new database, name another folder with --store"
+      if mismatch.isOtherDatabase {
+        throw ToolError(.refused, "the store holds \(held), not the database of \(file)", hint: elsewhere)
+      }
       throw ToolError(
-        .refused, "the store holds the database \(found.name) with another schema than that of \(file)",
+        .refused, "the store holds \(held) with another schema than that of \(file)",
         hints: [
           "to change it, run `registry-admin schema set \(Remedy.word(file))`; to keep it, leave out --schema",
           elsewhere,

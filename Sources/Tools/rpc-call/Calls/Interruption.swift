@@ -17,12 +17,7 @@ final class Interruption: Sendable {
 
   func start(_ loop: TransportLoop) throws(ToolError) {
     if isStarted.exchange(true, ordering: .relaxed) { return }
-    // A shell lets its jobs in the background ignore SIGINT.
-    let ignored = [SIGINT, SIGTERM].filter { unsafeBitCast(signal($0, SIG_DFL), to: Int.self) == 1 }
-    let onClosedPipe = signal(SIGPIPE, SIG_DFL)
-    let descriptor = try Signals.catchTermination(finishingWithin: 1)
-    signal(SIGPIPE, onClosedPipe)
-    for number in ignored { signal(number, SIG_IGN) }
+    let descriptor = try Signals.noticeTermination(finishingWithin: 1)
     do throws(WorkerThreadError) {
       try WorkerThread.detach { [self] in
         var item = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)

@@ -96,7 +96,7 @@ extension FuzzTarget {
         return .accepted
       },
       Shape("Messages.escape") { bytes in
-        let text = Messages.escape(String(decoding: bytes, as: UTF8.self))
+        let text = SafeText.message(String(decoding: bytes, as: UTF8.self))
         let safe = text.unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value != 0x7f || $0 == "\n" || $0 == "\t" }
         try require(safe, "a control character reaches the terminal")
         return .accepted

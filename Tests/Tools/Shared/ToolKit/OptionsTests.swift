@@ -27,7 +27,7 @@ import Testing
     (UInt64(0), "0 B"), (1023, "1023 B"), (1024, "1.0 KiB"), (1536, "1.5 KiB"), (10_240, "10 KiB"),
     (1 << 30, "1.0 GiB"),
   ])
-  func sizesAreShownWithUnits(bytes: UInt64, text: String) { #expect(SizeArgument.text(bytes) == text) }
+  func sizesAreShownWithUnits(bytes: UInt64, text: String) { #expect(sizeText(bytes) == text) }
 
   @Test func keysAreAcceptedInAllForms() {
     let hex = "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"

@@ -9,8 +9,8 @@ import Testing
 
 @Suite struct OutputTests {
   @Test func foreignTextCannotControlTheTerminal() {
-    #expect(Messages.escape("plain text, ünï\tcode\n") == "plain text, ünï\tcode\n")
-    #expect(Messages.escape("a\u{1b}[31mb\r\u{7f}\u{9b}\u{202e}") == "a\\u{1b}[31mb\\u{d}\\u{7f}\\u{9b}\\u{202e}")
+    #expect(SafeText.message("plain text, ünï\tcode\n") == "plain text, ünï\tcode\n")
+    #expect(SafeText.message("a\u{1b}[31mb\r\u{7f}\u{9b}\u{202e}") == "a\\u{1b}[31mb\\u{d}\\u{7f}\\u{9b}\\u{202e}")
   }
 
   /// Characters that control a terminal, are invisible, or change the writing direction, with their escapes.

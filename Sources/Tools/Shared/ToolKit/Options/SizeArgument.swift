@@ -30,8 +30,6 @@ public struct SizeArgument: ExpressibleByArgument, Hashable, Sendable {
   }
 
   public var defaultValueDescription: String { description }
-
-  public static func text(_ bytes: UInt64) -> String { sizeText(bytes) }
 }
 
 extension SizeArgument: CustomStringConvertible {

@@ -66,7 +66,7 @@ public enum Messages {
     }
     guard options.form == .text else { return writeObject(kind, text, details) }
     var line = Progress.erasure
-    let text = Terminal.errorIsTerminal ? SafeText.terminal(escape(text)) : escape(text)
+    let text = Terminal.errorIsTerminal ? SafeText.terminal(SafeText.message(text)) : SafeText.message(text)
     for part in text.split(separator: "\n", omittingEmptySubsequences: false) {
       line += LogTime.prefix + tool + ": "
       if kind != .note {
@@ -100,6 +100,4 @@ public enum Messages {
     var bytes = text
     _ = bytes.withUTF8 { System.writeAll(2, UnsafeRawBufferPointer($0)) }
   }
-
-  public static func escape(_ text: String) -> String { SafeText.message(text) }
 }

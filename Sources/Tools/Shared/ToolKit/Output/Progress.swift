@@ -91,7 +91,7 @@ public struct Progress: ~Copyable {
   static func text(
     _ label: String, done: UInt64, total: UInt64?, unit: Unit = .items, remark: Remark? = nil, milliseconds: Int64
   ) -> String {
-    func text(_ count: UInt64) -> String { unit == .bytes ? SizeArgument.text(count) : "\(count)" }
+    func text(_ count: UInt64) -> String { unit == .bytes ? sizeText(count) : "\(count)" }
     var end = ""
     switch remark {
     case .stalled(let words)?: return "\(label) \(text(done))\(total.map { "/" + text($0) } ?? ""), \(words)"

@@ -22,6 +22,22 @@ public enum Signals {
   /// - Returns: a descriptor that becomes readable on the first signal, for `poll` and event loops. You need not read
   ///   from it.
   public static func catchTermination(finishingWithin seconds: UInt32 = 0) throws(ToolError) -> Int32 {
+    signal(SIGPIPE, SIG_IGN)
+    return try catchOnly([SIGTERM, SIGINT], finishingWithin: seconds)
+  }
+
+  /// The same for a command that only says good-bye. Nothing else changes: a closed pipe ends it, and it ignores what it
+  /// ignored before, as the background jobs of a shell do with SIGINT.
+  package static func noticeTermination(finishingWithin seconds: UInt32) throws(ToolError) -> Int32 {
+    let heeded = [SIGTERM, SIGINT].filter { number in
+      var action = sigaction()
+      sigaction(number, nil, &action)
+      return unsafeBitCast(action.__sigaction_handler, to: Int.self) != unsafeBitCast(SIG_IGN, to: Int.self)
+    }
+    return try catchOnly(heeded, finishingWithin: seconds)
+  }
+
+  private static func catchOnly(_ numbers: [Int32], finishingWithin seconds: UInt32) throws(ToolError) -> Int32 {
     guard let pipe = Pipe() else { throw .system("cannot make a pipe", errno) }
     pipe.setNonblocking(pipe.readEnd)
     pipe.setNonblocking(pipe.writeEnd)
@@ -30,10 +46,9 @@ public enum Signals {
     requested.store(0, ordering: .sequentiallyConsistent)
     pipeEnd.store(pipe.writeEnd, ordering: .sequentiallyConsistent)
     readEnd.store(pipe.readEnd, ordering: .sequentiallyConsistent)
-    signal(SIGPIPE, SIG_IGN)
     secondsToFinish.store(seconds, ordering: .sequentiallyConsistent)
     if seconds > 0 { signal(SIGALRM, Signals.handleTimeOver) }
-    for number in [SIGTERM, SIGINT] { signal(number, Signals.handle) }
+    for number in numbers { signal(number, Signals.handle) }
     return pipe.readEnd
   }
 

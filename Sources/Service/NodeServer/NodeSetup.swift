@@ -1,0 +1,40 @@
+package import Registry
+package import RegistryNode
+
+/// What a node is started with, beyond its keys: the database that its store must hold, and whether that is private.
+package struct NodeSetup: Sendable {
+  /// The store holds something else than the description says.
+  package struct Mismatch: Error {
+    package let found: Definition
+    /// Otherwise only the schema differs.
+    package let isOtherDatabase: Bool
+  }
+
+  /// The database that an empty store founds.
+  package let founding: Definition?
+  private let description: Description?
+  private let isPrivate: Bool
+
+  package init(_ description: Description?, isPrivate: Bool) throws {
+    (self.description, self.isPrivate, founding) = (description, isPrivate, try description.map(Definition.first))
+  }
+
+  /// Nil without a description.
+  @discardableResult
+  package func compare(with found: Definition) throws(Mismatch) -> Definition.Fit? {
+    guard let description, let founding else { return nil }
+    let fit = found.fit(of: description, founding: founding)
+    guard fit == .same || fit == .earlier else { throw Mismatch(found: found, isOtherDatabase: fit == .otherDatabase) }
+    return fit
+  }
+
+  /// Compares first: privacy spreads to all members, so a start that is refused must not change it.
+  ///
+  /// - Parameter found: the schema of the store, if it has one yet.
+  @discardableResult
+  package func perform(on node: RegistryNode, holding found: Definition?) throws -> Definition.Fit? {
+    let fit = try found.flatMap { try compare(with: $0) }
+    if isPrivate { try node.adopt(node.privacy().turned(private: true)) }
+    return fit
+  }
+}
