@@ -18,6 +18,10 @@ package final class NodeClient: @unchecked Sendable {
     package let method: String
     package let error: RPCError
 
+    package init(server: PeerAddress?, caller: KeyPair, method: String, error: RPCError) {
+      (self.server, self.caller, self.method, self.error) = (server, caller, method, error)
+    }
+
     package var code: FailureCode? { FailureCode(error.cause?.code ?? error.code?.rawValue) }
     /// In the node's words.
     package var reason: String { error.cause?.message ?? error.message }
@@ -27,6 +31,9 @@ package final class NodeClient: @unchecked Sendable {
     case unreachable(TransportError)
     /// The call may have been carried out. The server is nil for the node of the caller's own store.
     case silent(PeerAddress?, RPCError)
+
+    /// It is the least useful reason of several: the other nodes may answer later.
+    package var isWrongKey: Bool { if case .unreachable(.secureStream(.unexpectedRemoteKey)) = self { true } else { false } }
   }
 
   package let servers: [PeerAddress]
@@ -56,6 +63,10 @@ package final class NodeClient: @unchecked Sendable {
   package var server: PeerAddress { servers[rotation.withLock(\.current)] }
   package var timeoutMilliseconds: UInt64 { connections.timeoutMilliseconds }
   package var isOfStore: Bool { socket != nil }
+  package var place: String { Self.place(of: isOfStore ? nil : server) }
+
+  /// A node, for messages.
+  package static func place(of server: PeerAddress?) -> String { server?.place ?? "the node of this store" }
 
   /// Increases when a call takes another connection, whose node may not have heard of the earlier calls.
   package var connectionCount: Int { connections.perform { [self] in last.count } }
@@ -88,9 +99,7 @@ package final class NodeClient: @unchecked Sendable {
         if servers.count > 1 { onFailover(problem) }
       }
     } while problems.count < servers.count
-    // A wrong key is the least useful reason: the other nodes may answer later.
-    throw problems.first { if case .unreachable(.secureStream(.unexpectedRemoteKey)) = $0 { false } else { true } }
-      ?? problems[0]
+    throw problems.first { !$0.isWrongKey } ?? problems[0]
   }
 
   private func attempt(

@@ -1,6 +1,7 @@
 import ByteCoding
 import Dispatch
 package import HypercoreCrypto
+import Synchronization
 package import Transport
 
 /// The connections of one caller: at most one to each node, whatever is done on it.
@@ -8,6 +9,11 @@ package import Transport
 /// The lines belong to the event loop. Other threads use them through ``wait(within:for:)``, which blocks until an event
 /// on any line has brought what they need.
 package final class NodeConnections: @unchecked Sendable {
+  /// The process cannot open the files that the thread of the connections needs.
+  package struct NoLoop: Error { package let reason: TransportError }
+
+  private static let sharedLoop = Mutex<TransportLoop?>(nil)
+
   package let loop: TransportLoop
   package let keyPair: KeyPair
   /// How long a node has to connect, or to answer.
@@ -19,6 +25,18 @@ package final class NodeConnections: @unchecked Sendable {
 
   package init(as keyPair: KeyPair, timeoutMilliseconds: UInt64, on loop: TransportLoop) {
     (self.keyPair, self.timeoutMilliseconds, self.loop) = (keyPair, timeoutMilliseconds, loop)
+  }
+
+  /// On the one thread for all connections that this process makes as a client. It is started when it is first needed.
+  package convenience init(as keyPair: KeyPair, timeoutMilliseconds: UInt64) throws(NoLoop) {
+    let loop = try Self.sharedLoop.withLock { known throws(NoLoop) in
+      if let known { return known }
+      let new: TransportLoop
+      do throws(TransportError) { new = try .start() } catch { throw NoLoop(reason: error) }
+      known = new
+      return new
+    }
+    self.init(as: keyPair, timeoutMilliseconds: timeoutMilliseconds, on: loop)
   }
 
   deinit { if !lines.isEmpty { loop.execute { [lines] in for line in lines { line.close() } } } }

@@ -28,7 +28,8 @@ final class DrivePeers {
   private let lender: Lender
   /// Whether the node of the store can fetch what the peers do not give.
   private let hasNode: Bool
-  private let named: [ServerArgument]
+  private let named: [PeerAddress]
+  private let dht: DHTOptions
   /// The peers for the next part of the download.
   private var dials: Dials
   /// Why no peer is left to ask.
@@ -37,11 +38,12 @@ final class DrivePeers {
   var obstacle: () -> (any Error)? = { nil }
 
   init(
-    _ named: [ServerArgument], over nodes: RemoteNodes, _ store: Corestore, in storeDirectory: String, drive: Fixed32,
+    _ options: PeerOptions, over nodes: RemoteNodes, _ store: Corestore, in storeDirectory: String, drive: Fixed32,
     _ version: ModelVersion?, _ member: StoreMember?
   ) {
-    (self.named, self.nodes, self.store, self.storeDirectory) = (named, nodes, store, storeDirectory)
-    (self.version, hasNode, dials) = (version, member != nil, Dials(named: named.map(\.peer)))
+    (named, dht) = (options.peers.map(\.peer), options.dht)
+    (self.nodes, self.store, self.storeDirectory) = ( nodes, store, storeDirectory)
+    (self.version, hasNode, dials) = (version, member != nil, Dials(named: named))
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
     lender = Lender(
       drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
@@ -50,10 +52,10 @@ final class DrivePeers {
   /// Adds the peers that announce a drive in the DHT.
   func search(for key: Fixed32, _ text: String) throws {
     // A server on this store has nothing that the store lacks.
-    let known = Set(named.map(\.key) + [try nodes.connections().keyPair.publicKey])
+    let known = Set(named.map(\.publicKey) + [try nodes.connections().keyPair.publicKey])
     do {
-      let found = try nodes.announcers(of: key, persists: named.isEmpty).filter { !known.contains($0.key) }
-      dials = Dials(named: named.map(\.peer), found: found.map(\.peer), searched: [key])
+      let found = try nodes.announcers(of: key, persists: named.isEmpty).filter { !known.contains($0.publicKey) }
+      dials = Dials(named: named, found: found, searched: [key])
       guard named.isEmpty, found.isEmpty else { return }
       failure = ToolError(
         .temporary, "no peer announces the drive \(text) in the DHT",
@@ -162,7 +164,7 @@ final class DrivePeers {
     do {
       let connections = try nodes.connections()
       try NetworkReplication(
-        job: job, keyPair: connections.keyPair, listen: [], connect: [], dht: nodes.dht, allowed: [], isLive: false,
+        job: job, keyPair: connections.keyPair, listen: [], connect: [], dht: dht, allowed: [], isLive: false,
         timeoutMilliseconds: Int64(clamping: nodes.timeoutMilliseconds), storeDirectory: storeDirectory,
         over: connections
       ) { _ in }.run(termination: termination) {}

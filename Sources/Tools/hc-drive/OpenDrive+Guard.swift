@@ -15,7 +15,7 @@ extension OpenDrive {
   /// Refuses a drive that cannot be written here, or of which peers may have more.
   func admitWriting(_ options: DriveOptions) throws {
     let guardian = WriteGuard(store)
-    let (text, name) = (options.drive.text, Remedy.word(options.drive.text))
+    let (text, name) = (options.drive.text, SafeText.word(options.drive.text))
     let flags = guardian.option + (options.encryptionKey == nil ? "" : " --encryption-key FILE")
     guard drive.isWritable else {
       guard try guardian.hasLostKey(of: drive.log) else { throw DriveError.notWritable }
@@ -39,7 +39,7 @@ extension OpenDrive {
         ])
     }
     try store.endDoubt(about: drive.contents())
-    guardian.watch(try drive.contents())
+    store.noteWrites(to: try drive.contents())
   }
 }
 

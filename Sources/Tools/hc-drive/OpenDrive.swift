@@ -8,6 +8,7 @@ import RegistryNode
 import Replication
 import StoreToolKit
 import ToolKit
+import Transport
 import TransportToolKit
 import ViewToolKit
 
@@ -46,7 +47,7 @@ struct OpenDrive {
       model = try ModelLookup(text: text, location: options.location, peers: peers, over: remote).find()
     }
     if let nodes = model?.nodes, let named = peers?.peers {
-      peers?.peers = nodes + named.filter { !$0.lacksKey && !nodes.contains($0) }
+      peers?.peers = nodes + named.filter { !$0.peer.lacksKey && !nodes.contains($0) }
     }
     let key = try model?.drive ?? reference.key(in: options.location)
     let pinned = ignoresPin || version != nil ? nil : model?.pinned
@@ -65,7 +66,7 @@ struct OpenDrive {
     guard try hasPeers || store.has(key: key) else {
       throw ToolError(
         .negative, "the store does not have the drive \(reference.text)",
-        hint: "`hc-drive get --peer KEY@ADDRESS \(Remedy.word(reference.text))` fetches it; --dht NODES finds peers")
+        hint: "`hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))` fetches it; --dht NODES finds peers")
     }
     (text, lock, self.model) = (reference.text, nil, model)
     let drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
@@ -74,7 +75,7 @@ struct OpenDrive {
     var isNewest = false
     if let peers, let remote, !peers.peers.isEmpty || hasPeers && needsPeers {
       let found = try DrivePeers(
-        peers.peers, over: remote, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
+        peers, over: remote, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
       self.peers = found
       if searches, try pinned.map({ try !drive.isWhole(at: $0.version.list) }) ?? true {
         try found.search(for: key, text)
@@ -99,7 +100,7 @@ struct OpenDrive {
       self.version = try pinned.map { try VersionCheck($0, chosen) }
     } catch LogError.blockNotAvailable {
       // Not every verb has the option.
-      let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(Remedy.word(text))`" : "--peer KEY@ADDRESS"
+      let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))`" : "--peer KEY@ADDRESS"
       throw ToolError(
         .negative, "the list of files of \(text) is not complete here",
         hint: "\(remedy) fetches the rest from a peer")
@@ -120,7 +121,7 @@ struct OpenDrive {
     let directory = try options.location.resolve().path
     let key = try options.drive.key(in: options.location)
     store = try options.location.open()
-    lock = try StoreLock(writing: directory)
+    lock = try StoreLock(writing: directory, onWait: Waiting.forStore)
     text = options.drive.text
     peers = nil
     drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
@@ -212,10 +213,10 @@ struct OpenDrive {
       }
       throw ToolError(.negative, "the link \(path) leads to \(link), which the drive does not have")
     }
-    let name = Remedy.word(text)
+    let name = SafeText.word(text)
     if try path == .root || !drive.members(of: path).isEmpty {
       throw ToolError(
-        .negative, "\(path) is a folder", hint: "`hc-drive ls \(name) \(Remedy.word(path.description))` lists it")
+        .negative, "\(path) is a folder", hint: "`hc-drive ls \(name) \(SafeText.word(path.description))` lists it")
     }
     throw ToolError(.negative, "the drive has no file \(path)", hint: "`hc-drive ls -R \(name) /` lists all files")
   }

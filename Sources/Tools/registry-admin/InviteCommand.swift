@@ -85,7 +85,7 @@ struct InviteCommand: ParsableCommand {
     }
     Messages.hint(
       "on the new node: `registry-admin run --join TOKEN`; it works once, until "
-        + "\(LogTime.text(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
+        + "\(timeText(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
   }
 
   /// How long the bearer of an expired invitation is told so.
@@ -118,7 +118,7 @@ struct InviteCommand: ParsableCommand {
       let state = item.user != nil ? "used" : item.expiry <= now ? "expired" : "open"
       if options.json { try output.line(.object(object(item, state: state))) }
       table.add(
-        item.id, state, item.isPlain ? "writer, no vote" : "indexer", LogTime.text(milliseconds: item.expiry),
+        item.id, state, item.isPlain ? "writer, no vote" : "indexer", timeText(milliseconds: item.expiry),
         item.user.map { nodes.beside(options.text($0)) + (awaited.contains($0) ? ", added when it runs" : "") } ?? "")
     }
     if !options.json { try table.write(to: output) }
@@ -127,7 +127,7 @@ struct InviteCommand: ParsableCommand {
   private func object(_ item: Invitations.Item, state: String) -> JSONObject {
     JSONObject([
       ("id", .string(item.id)), ("state", .string(state)), ("isPlain", .bool(item.isPlain)),
-      ("expires", .string(LogTime.text(milliseconds: item.expiry))),
+      ("expires", .string(timeText(milliseconds: item.expiry))),
       ("usedBy", item.user.map { .string(options.text($0)) } ?? .null),
     ])
   }

@@ -27,7 +27,7 @@ struct StageOptionsCommand: ParsableCommand {
       if word.hasPrefix("-"), word != "-" { isTaken = takes(String(word.prefix { $0 != "=" })) }
       return isTaken
     }
-    try Output.standard().line(taken.map(Remedy.word).joined(separator: " "))
+    try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
   }
 
   private func takes(_ option: String) -> Bool {

@@ -160,8 +160,11 @@ struct RPCServe: ToolCommand {
     defer { service.stop() }
     daemon.dht = (try nodes.isChosen || callsOnly ? nodes : dht.or(host?.joined?.dht).serverNodes(), udp.port)
     if let web, let path, let host {
-      let hub = Hub(.init(directory: path, uploadByteCount: http.uploadByteCount), access: web.access)
-      daemon.sideServer = { try HTTPSide(host, service, book).listen(web, hub: hub, reporter, on: $0) }
+      let hub = Hub(directory: path, uploadByteCount: http.uploadByteCount, access: web.access)
+      daemon.sideServer = { loop in
+        try HTTPSide(host, extra: service) { book.counts ?? [:] }
+          .listen(at: web.address, access: web.access, hub: hub, reporter, on: loop, widen: web.permissions.apply)
+      }
     }
     try daemon.run(host, extra: service, keyPair: keyPair, configuration) { readiness.announce() }
   }

@@ -51,10 +51,12 @@ extension Corestore {
     return write.length
   }
 
-  /// Records a committed write outside of the database, where it outlasts an older database that is copied over the
-  /// file. Does nothing on a file system without extended attributes.
-  package func noteWrite(to log: Hypercore) {
-    setAttribute(Self.writeAttribute, "\(Hex.encode(log.discoveryKey.bytes)) \(log.fork) \(log.length)")
+  /// Records each committed write of a session outside of the database, where it outlasts an older database that is copied
+  /// over the file. Does nothing on a file system without extended attributes.
+  package func noteWrites(to log: Hypercore) {
+    log.onEvent = { [self, unowned log] _ in
+      setAttribute(Self.writeAttribute, "\(Hex.encode(log.discoveryKey.bytes)) \(log.fork) \(log.length)")
+    }
   }
 
   /// Begins a doubt if the database lacks the last write. That must precede any download, which could hide the loss.

@@ -15,6 +15,11 @@ public struct PeerAddress: Hashable, Sendable {
     self.address = address
   }
 
+  /// Where the node is, for messages: its address, or its key when it is found by that.
+  package var place: String { address == .dht ? description : "\(address)" }
+  /// Whether only the address is known.
+  package var lacksKey: Bool { publicKey == Fixed32() }
+
   /// Parses a key with an address; nil when the text is malformed or names port 0.
   public init?(_ text: String) {
     guard let sign = text.firstIndex(of: "@"), let key = try? KeyIdentifier.decode(String(text[..<sign])),

@@ -9,7 +9,6 @@ import ModelToolKit
 import Registry
 import RegistryNode
 import SystemPackage
-import ToolKit
 
 /// Gives the store's drive for a model the files of its next version. Large files are neither read nor copied: an upload
 /// gets a second name in the store's folder, and what the store has for another drive stays where it is.
@@ -43,7 +42,7 @@ final class DriveUpdate {
 
   init(of name: String, branch: String, _ shelf: Shelf, _ uploads: Uploads) throws {
     (store, self.shelf, self.uploads) = (try shelf.openToWrite(), shelf, uploads)
-    published = try PublishedDrive(of: name, branch: branch, in: store)
+    published = try PublishedDrive(of: name, branch: branch, in: store) {}
   }
 
   func write(
@@ -65,7 +64,7 @@ final class DriveUpdate {
     }
     readers = [:]
     defer { uploads.release(fetched) }
-    let turn = try StoreLock(writing: shelf.settings.directory)
+    let turn = try StoreLock(writing: shelf.settings.directory) {}
     defer { withExtendedLifetime(turn) {} }
     let contents = try ContentStore(drive, in: store)
     try drive.batch { batch in
@@ -131,7 +130,7 @@ final class DriveUpdate {
       let input = try item.file.open()
       defer { try? input.close() }
       guard contents.takesFile(file.byteCount) else {
-        let bytes = try attempt("cannot read \(item.file.path)") { try input.bytes(Int(file.byteCount)) }
+        let bytes = try StoreError.telling("read", item.file.path) { try input.bytes(Int(file.byteCount)) }
         guard SHA256.hash(bytes) == file.hash else { throw file.mismatch }
         try contents.unlisted.willAppend()
         return try batch.put(path, bytes, isExecutable: isExecutable)

@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 import HTTP
 import HubProtocol
@@ -5,7 +6,6 @@ import JSON
 import ModelToolKit
 import Registry
 import RegistryNode
-import ToolKit
 
 /// Answers what the signed view alone tells.
 struct Facts {
@@ -35,7 +35,7 @@ struct Facts {
 
   /// A publisher chooses the time, and clients fail on years of five digits.
   private static func time(_ version: ModelVersion) -> JSON {
-    .string(LogTime.text(milliseconds: min(version.time, 1 << 47)))
+    .string(timeText(milliseconds: min(version.time, 1 << 47)))
   }
 
   func information(_ name: String, _ revision: String) throws {

@@ -1,6 +1,6 @@
 import Corestore
 package import HTTP
-import HubProtocol
+package import HubProtocol
 import Hypercore
 import JSON
 import ModelToolKit
@@ -9,9 +9,9 @@ import RegistryCalls
 import RegistryClient
 package import RegistryHTTP
 import RegistryNode
-import ToolKit
-import ViewToolKit
 
+/// # ModelHub
+///
 /// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
 ///
 /// Each request has a thread. It reads the signed view and the files from the store, and changes the registry by calling the
@@ -21,6 +21,10 @@ package final class Hub: Sendable {
     package let directory: String
     /// The most that unfinished uploads may take.
     package let uploadByteCount: UInt64
+    /// Gives the answer for an error of the store or of a node.
+    package var explain: @Sendable (any Error) -> HubError = { HubError(500, "\($0)") }
+    /// Gets what the operator should know, since clients hide most messages.
+    package var warn: @Sendable (String) -> Void = { _ in }
 
     package init(directory: String, uploadByteCount: UInt64) {
       (self.directory, self.uploadByteCount) = (directory, uploadByteCount)
@@ -52,7 +56,7 @@ package final class Hub: Sendable {
     guard let (target, routes) = routes(of: head) else { return nil }
     return { [self] transfer in
       do { try answer(routes, HubRequest(transfer, target, base: access.base(of: head))) } catch {
-        transfer.answer(Self.response(to: error))
+        transfer.answer(response(to: error))
       }
     }
   }
@@ -97,8 +101,8 @@ package final class Hub: Sendable {
     case .delete: try changes.delete()
     case .move: try changes.move()
     case .largeFile(let hash): try intake.largeFile(hash)
-    case .xorb(let session, let name): try Self.forXet { try intake.xorb(name, of: session) }
-    case .shard(let session): try Self.forXet { try intake.shard(of: session) }
+    case .xorb(let session, let name): try forXet { try intake.xorb(name, of: session) }
+    case .shard(let session): try forXet { try intake.shard(of: session) }
     case .unknown:
       // Xet asks for newer paths first, and goes on over the same connection.
       _ = try? request.body()
@@ -142,15 +146,15 @@ package final class Hub: Sendable {
   }
 
   /// The client of Xet shows no message, and would go on trying for minutes after a status from 500 on.
-  private static func forXet(_ body: () throws -> Void) throws {
+  private func forXet(_ body: () throws -> Void) throws {
     do { try body() } catch let error as HubError {
       let text = error.text + (error.status == 507 ? "; until its commit, an upload by Xet takes twice its size" : "")
-      Messages.warning("hub: an upload is refused: \(text)")
+      shelf.settings.warn("an upload is refused: \(text)")
       throw HubError.bad(text)
     }
   }
 
-  private static func response(to error: any Error) -> HTTPResponse {
+  private func response(to error: any Error) -> HTTPResponse {
     switch error {
     case let error as HubError: return error.response()
     case let denial as Access.Denial:
@@ -161,14 +165,9 @@ package final class Hub: Sendable {
       return HubError(403, refusal.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
     default:
-      let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")
-      let statuses: [ExitStatus: Int] = [.temporary: 503, .usage: 400, .refused: 400, .negative: 400]
-      // Not `FailureCode.httpStatus`: the hub's clients take its 409 to mean that a model or a branch exists, and go on.
-      let status = statuses[problem.status] ?? 500
-      let text = ([problem.message] + problem.hints).joined(separator: "; ")
-      // Clients hide most messages, and this one is for the operator.
-      if status == 500, !(error is HTTPTransfer.Gone) { Messages.warning("hub: \(text)") }
-      return HubError(status, text).response()
+      let problem = shelf.settings.explain(error)
+      if problem.status == 500, !(error is HTTPTransfer.Gone) { shelf.settings.warn(problem.text) }
+      return problem.response()
     }
   }
 }

@@ -121,7 +121,7 @@ struct Intake {
           let input = try xorb.file.open()
           defer { try? input.close() }
           for chunk in xorb.chunks[piece.chunks] {
-            let stored = try attempt("cannot read \(xorb.file.path)") {
+            let stored = try StoreError.telling("read", xorb.file.path) {
               try input.bytes(Int(chunk.storedByteCount), from: UInt64(chunk.offset))
             }
             try decoder.decode(chunk, stored).withUnsafeBytes(write)

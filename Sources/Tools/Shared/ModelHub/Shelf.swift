@@ -1,4 +1,5 @@
 import Autobase
+import Basics
 import ByteCoding
 import Corestore
 import HubProtocol
@@ -10,7 +11,6 @@ import Registry
 import RegistryClient
 import RegistryNode
 import Synchronization
-import ToolKit
 import Transport
 
 /// Lets the threads of requests read the store, a few at a time.

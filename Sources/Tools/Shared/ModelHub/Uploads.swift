@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 import Corestore
 import Glibc
@@ -8,7 +9,6 @@ import ModelToolKit
 import Pipelines
 import Synchronization
 import SystemPackage
-import ToolKit
 import Transport
 
 /// The folder `uploads` of a store: what clients have sent for a commit that has not come yet.
@@ -37,7 +37,7 @@ final class Uploads: Sendable {
     }
 
     func open() throws -> FileDescriptor {
-      try attempt("cannot read \(path)") { try FileDescriptor.open(path, .readOnly, options: .closeOnExec) }
+      try StoreError.telling("read", path) { try FileDescriptor.open(path, .readOnly, options: .closeOnExec) }
     }
   }
 
@@ -143,7 +143,7 @@ final class Uploads: Sendable {
     var written: UInt64 = 0
     defer { promisedByteCount.withLock { $0 -= byteCount - written } }
     mkdir(folder, 0o700)
-    try attempt("cannot write \(file.path)") {
+    try StoreError.telling("write", file.path) {
       let out = try FileDescriptor.open(
         file.path, .writeOnly, options: [.create, .closeOnExec], permissions: .ownerReadWrite)
       try out.closeAfter {

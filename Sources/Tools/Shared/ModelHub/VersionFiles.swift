@@ -8,7 +8,6 @@ import Hyperdrive
 import ModelToolKit
 import Registry
 import RegistryNode
-import ToolKit
 import Transport
 
 /// Reads the files of a version from the store. Each block has its hash in a tree that the version pins, or it is not given.

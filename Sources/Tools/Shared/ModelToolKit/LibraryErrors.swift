@@ -1,9 +1,12 @@
+import ByteCoding
 public import Hyperbee
+import HypercoreCrypto
 public import Hyperdrive
 import Registry
+import RegistryClient
 package import RegistryNode
-import StoreToolKit
 public import ToolKit
+import ViewToolKit
 
 extension DriveError: ToolErrorConvertible {
   public var toolError: ToolError {
@@ -39,7 +42,7 @@ extension Publication.Failure: ToolErrorConvertible {
     case .fixedTag(let tag, let name):
       ToolError(
         .refused, "\(name) has \(tag) already, and a tag never moves",
-        hint: "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(tag)`")
+        hint: "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(tag)`")
     case .tooLarge(let count):
       ToolError(
         .usage,
@@ -48,6 +51,67 @@ extension Publication.Failure: ToolErrorConvertible {
     case .noVersion(let id, let name): ToolError(.negative, "\(name) has no version \(id.short)")
     case .unreadable(let id, let name, let reason):
       ToolError(.incompatible, "the version \(name)@\(id.short) cannot be read: \(reason)")
+    }
+  }
+}
+
+extension ModelFailure: ToolErrorConvertible {
+  package var toolError: ToolError {
+    func listing(_ name: String) -> String {
+      "`hc-drive versions \(SafeText.word(name))` lists them; of an id, give at least five digits"
+    }
+    return switch self {
+    case .nodeNotRunning:
+      ToolError(
+        .temporary, "the node of this store is not running", hint: "start it, or name another with --server KEY@ADDRESS")
+    case .otherView(let found, let place):
+      ToolError(
+        .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
+        hint: "it may be another registry; --base takes the key of the registry, which never changes")
+    case .noModel(let name):
+      ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
+    case .noVersions(let name): ToolError(.negative, "\(name) has no versions", hint: SignedRegistry.pinning(name))
+    case .noRevision(let revision, let name):
+      ToolError(.negative, "\(name) has no branch, tag or version \(revision)", hint: listing(name))
+    case .ambiguousRevision(let revision, let name):
+      ToolError(.usage, "several versions of \(name) begin with \(revision)", hint: listing(name))
+    case .badName(let flaw): ToolError(.usage, "the model's \(flaw)")
+    case .nameOfVersion(let name):
+      ToolError(
+        .usage, "\(name) is not a name for a new model", hint: "give the name alone; --tag and --branch name the version")
+    case .earlierChangeUnsigned(let waits):
+      ToolError(
+        .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits)
+    case .alwaysOvertaken: ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
+    case .unsigned(let change, let silence, let waits):
+      ToolError(
+        .temporary,
+        "\(change) is not signed, and may still take effect: "
+          + (silence?.toolError.message ?? "it waits for a majority of the indexers"),
+        hints: waits + ["the same command finds that out, and does what is left"])
+    case .stalled(let name, let obstacle, let isNew):
+      Self.error(name, obstacle, isNew ? "the version is on no branch, and will not take effect" : "nothing has changed")
+    }
+  }
+
+  private static func error(_ name: String, _ obstacle: Obstacle, _ outcome: String) -> ToolError {
+    let again = "the same command goes on with what the nodes have"
+    switch obstacle {
+    case .silence(let silence):
+      var error = silence.toolError
+      error.message += "; " + outcome
+      return error
+    case .signatures(let waits):
+      return ToolError(
+        .temporary, "\(name) waits for a majority of the indexers to sign: \(outcome)", hints: waits + [again])
+    case .copies(let reply, let place):
+      let cause =
+        reply.obstacle.map { "\(place) cannot keep it: \($0)" }
+        ?? "a member keeps a copy if it runs with --drives and has room; its `registry-admin status` says more"
+      return ToolError(
+        .temporary,
+        "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "
+          + "\(reply.lacking.joined(separator: ", ")): \(outcome)", hints: [cause, again])
     }
   }
 }

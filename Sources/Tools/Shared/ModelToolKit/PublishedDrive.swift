@@ -5,7 +5,6 @@ import HypercoreCrypto
 package import Hyperdrive
 package import Registry
 import RegistryNode
-import StoreToolKit
 
 /// The store's drive for a model and a branch. While this object exists, nobody else publishes from the drive, and the
 /// node deletes none of its contents: no signed version lists the newest ones yet.
@@ -14,11 +13,11 @@ package final class PublishedDrive {
   private let lock: LogLock?
 
   /// Take the ``StoreLock`` after this, and only to write: a publisher who waits for copies must not hold up others.
-  package init(of name: String, branch: String, in store: Corestore) throws {
+  package init(of name: String, branch: String, in store: Corestore, onWait: () -> Void) throws {
     drive = try store.write { try Self.drive(name + (branch == ModelOperation.main ? "" : "@" + branch), in: store) }
     let contents = try drive.contents()
-    lock = try LogLock(contents.key, in: store.fileFolder().store)
-    for log in [drive.log, contents] { WriteGuard(store).watch(log) }
+    lock = try LogLock(waitingFor: contents.key, in: store.fileFolder().store, onWait: onWait)
+    for log in [drive.log, contents] { store.noteWrites(to: log) }
   }
 
   /// After a restore, peers may have more of the drive, so a new one is made: its key comes from no name, and no earlier

@@ -4,14 +4,14 @@ import JSON
 package import Registry
 import RegistryClient
 package import RegistryNode
-import ToolKit
 import Transport
-import ViewToolKit
 
-/// Carries out a ``Publication`` with the nodes of a registry, and says in words why it does not get on.
+/// Carries out a ``Publication`` with the nodes of a registry.
 package struct Publisher {
   /// Called while the publication waits, with the bytes that have moved since. An error ends it, and it takes no effect.
   package var onWait: (UInt64) throws -> Void = { _ in }
+  /// Called when a node cannot keep the files, before the next one is asked.
+  package var onRefusal: (_ place: String, _ obstacle: String) -> Void = { _, _ in }
   private let start: Publication
   private let access: RegistryAccess
   private var name: String { start.name }
@@ -20,13 +20,11 @@ package struct Publisher {
   package init(_ name: String, _ options: Publication.Options, _ access: RegistryAccess) throws {
     (start, self.access) = (Publication(name, options), access)
     if let excess = name.isEmpty ? "name is empty" : RegistryMethod.excess("name", name) {
-      throw ToolError(.usage, "the model's \(excess)")
+      throw ModelFailure.badName(flaw: excess)
     }
     let registry = try access.read()
     if try registry.split(name).revision != nil || name.hasPrefix("model:") && !registry.has(name) {
-      throw ToolError(
-        .usage, "\(name) is not a name for a new model",
-        hint: "give the name alone; --tag and --branch name the version")
+      throw ModelFailure.nameOfVersion(name)
     }
     _ = try start.head(in: registry.notes)
     // Calls that change nothing show whether the node keeps files, and whether this caller may write.
@@ -66,7 +64,7 @@ package struct Publisher {
   /// Waits as long as something moves.
   private func awaitCopies(_ publication: inout Publication) throws {
     let client = try access.client()
-    let outcome = publication.isNew ? "the version is on no branch, and will not take effect" : "nothing has changed"
+    let isNew = publication.isNew
     // Often enough to show progress, and to end in time.
     let patience = min(500, client.timeoutMilliseconds / 4)
     var (last, time, connection, refusals) = (HoldReply?.none, TransportLoop.now, client.connectionCount, 0)
@@ -85,9 +83,7 @@ package struct Publisher {
         }
       } catch let refusal as NodeClient.Refusal where refusal.code == .catchingUp {
       } catch let silence as NodeClient.NoAnswer {
-        var error = silence.toolError
-        error.message += "; " + outcome
-        throw error
+        throw ModelFailure.stalled(name, .silence(silence), isNew: isNew)
       }
       try onWait((reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
       if connection != client.connectionCount { publication.changedNode() }
@@ -95,30 +91,15 @@ package struct Publisher {
       if reply != last { time = TransportLoop.now }
       last = reply
       if let obstacle = reply?.obstacle, refusals + 1 < client.servers.count {
-        Messages.warning("\(client.place) cannot keep it: \(obstacle)")
+        onRefusal(client.place, obstacle)
         refusals += 1
         client.moveOn()
         continue
       }
       guard reply?.obstacle == nil, TransportLoop.now < time + client.timeoutMilliseconds else {
-        throw shortage(reply, outcome, at: client.place)
+        throw ModelFailure.stalled(name, reply.map { .copies($0, place: client.place) } ?? .signatures(waits: access.waits()), isNew: isNew)
       }
       NodeClient.pause(since: asked)
     }
-  }
-
-  private func shortage(_ reply: HoldReply?, _ outcome: String, at place: String) -> ToolError {
-    let again = "the same command goes on with what the nodes have"
-    guard let reply else {
-      return ToolError(
-        .temporary, "\(name) waits for a majority of the indexers to sign: \(outcome)", hints: access.waits() + [again])
-    }
-    let causes =
-      reply.obstacle.map { ["\(place) cannot keep it: \($0)"] }
-      ?? ["a member keeps a copy if it runs with --drives and has room; its `registry-admin status` says more"]
-    return ToolError(
-      .temporary,
-      "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "
-        + "\(reply.lacking.joined(separator: ", ")): \(outcome)", hints: causes + [again])
   }
 }

@@ -5,12 +5,15 @@ import JSON
 package import Registry
 package import RegistryClient
 package import RegistryNode
-import RegistryToolKit
-import ToolKit
 import Transport
 package import ViewToolKit
 
-/// Reads the registry and changes it, in the same place.
+/// # Models
+///
+/// Reads the versions of models as a majority has signed them (``SignedRegistry``), and changes them (``Publisher``), at the
+/// node of a store or at others. The methods block, and print nothing.
+///
+/// This reads the registry and changes it, in the same place.
 package struct RegistryAccess {
   package enum Place {
     case store(StoreMember, client: () throws -> NodeClient)
@@ -36,11 +39,7 @@ package struct RegistryAccess {
     switch place {
     case .remote(let client, _, _): return client
     case .store(let member, let client):
-      guard member.isRunning else {
-        throw ToolError(
-          .temporary, "the node of this store is not running",
-          hint: "start it, or name another with --server KEY@ADDRESS")
-      }
+      guard member.isRunning else { throw ModelFailure.nodeNotRunning }
       return try client()
     }
   }
@@ -77,12 +76,9 @@ package struct RegistryAccess {
       let registry = try read()
       if let result = try attempt(registry) { return result }
       stale = registry.isBehind ? stale + 1 : 0
-      guard stale < 3 else {
-        throw ToolError(
-          .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits())
-      }
+      guard stale < 3 else { throw ModelFailure.earlierChangeUnsigned(waits: waits()) }
     }
-    throw ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
+    throw ModelFailure.alwaysOvertaken
   }
 
   /// Has an operation stored, and returns its ticket.
@@ -114,20 +110,17 @@ package struct RegistryAccess {
 
   /// Runs calls that write and wait for signatures, and says what is known when they do not come.
   private func signing(_ text: String, _ body: (NodeClient) throws -> Void) throws -> Bool {
-    func unsigned(_ cause: String?) -> ToolError {
+    func unsigned(_ silence: NodeClient.NoAnswer?) -> ModelFailure {
       // A node that waits for signatures answers nothing, but can still say why.
       let waits = waits()
-      let cause = (waits.isEmpty ? cause : nil) ?? "it waits for a majority of the indexers"
-      return ToolError(
-        .temporary, "\(text) is not signed, and may still take effect: \(cause)",
-        hints: waits + ["the same command finds that out, and does what is left"])
+      return .unsigned(change: text, silence: waits.isEmpty ? silence : nil, waits: waits)
     }
     do { try body(client()) } catch let refusal as NodeClient.Refusal where refusal.code == .conditionFailed {
       return false
     } catch let refusal as NodeClient.Refusal where refusal.code == .notSigned {
       throw unsigned(nil)
-    } catch let silence as NodeClient.NoAnswer where silence.toolError.status == .temporary {
-      throw unsigned(silence.toolError.message)
+    } catch let silence as NodeClient.NoAnswer where !silence.isWrongKey {
+      throw unsigned(silence)
     }
     return true
   }

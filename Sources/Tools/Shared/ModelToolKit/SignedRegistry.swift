@@ -1,4 +1,5 @@
 import Autobase
+import Basics
 package import ByteCoding
 import Corestore
 import Hyperbee
@@ -7,10 +8,7 @@ import HypercoreCrypto
 package import Registry
 package import RegistryClient
 import RegistryNode
-import StoreToolKit
-package import ToolKit
 package import Transport
-import TransportToolKit
 package import ViewToolKit
 
 /// The registry as a majority has signed it: in the store, or read from nodes with a proof of each block.
@@ -48,7 +46,7 @@ package struct SignedRegistry {
     }
     // The store knows the keys that the view had before.
     if let key, key != signed.key, try !FormerViews.keys(of: member.node, limit: .max).contains(key) {
-      throw Self.stranger(signed.key, of: "the store")
+      throw ModelFailure.otherView(signed.key, place: "the store")
     }
     let log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
     try self.init(log, at: min(signed.length, log.length), isBehind: isBehind) { name in
@@ -61,12 +59,10 @@ package struct SignedRegistry {
   ///   - key: that of the view which the user expects.
   package init(_ client: NodeClient, beside peers: [PeerAddress], _ nodes: RemoteNodes, view key: Fixed32?) throws {
     var status = try client.status()
-    var servers: [ServerArgument] {
-      ([client.server] + peers.filter { $0 != client.server }).map { ServerArgument($0) }
-    }
+    var servers: [PeerAddress] { [client.server] + peers.filter { $0 != client.server } }
     if let key, key != status.viewKey {
       guard let old = try? nodes.view(key, at: servers, mayHaveEnded: true).manifest() else {
-        throw Self.stranger(status.viewKey, of: client.place)
+        throw ModelFailure.otherView(status.viewKey, place: client.place)
       }
       let registry = try RemoteRegistry(.formerView(old), .init(servers, nodes, awaitsSignatures: true))
       try self.init(registry, registry.find())
@@ -97,12 +93,6 @@ package struct SignedRegistry {
 
   package init(_ proof: ProofFile) throws {
     try self.init(proof.log, at: proof.log.length, isBehind: false) { _ in nil }
-  }
-
-  private static func stranger(_ found: Fixed32, of place: String) -> ToolError {
-    ToolError(
-      .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
-      hint: "it may be another registry; --base takes the key of the registry, which never changes")
   }
 
   /// - Returns: whether they have not come.
@@ -137,38 +127,16 @@ package struct SignedRegistry {
     let found = revision.count < 5 ? [] : ids.filter { $0.description.hasPrefix(revision.lowercased()) }
     if found.count == 1 { return found[0] }
     guard !ids.isEmpty else { throw try noVersions(name) }
-    throw ToolError(
-      found.isEmpty ? .negative : .usage,
-      found.isEmpty
-        ? "\(name) has no branch, tag or version \(revision)" : "several versions of \(name) begin with \(revision)",
-      hint: "`hc-drive versions \(Remedy.word(name))` lists them; of an id, give at least five digits")
+    throw found.isEmpty ? ModelFailure.noRevision(revision, of: name) : .ambiguousRevision(revision, of: name)
   }
 
   package func version(_ name: String, _ id: VersionID) throws -> ModelVersion { try notes.requireVersion(name, id) }
 
-  package func noVersions(_ name: String) throws -> ToolError {
-    guard try entries.get(name) != nil || unsignedEntry(name) != nil else {
-      return ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
-    }
-    return ToolError(.negative, "\(name) has no versions", hint: Self.pinning(name))
+  package func noVersions(_ name: String) throws -> ModelFailure {
+    try entries.get(name) != nil || unsignedEntry(name) != nil ? .noVersions(name) : .noModel(name)
   }
 
   package static func pinning(_ name: String) -> String {
-    "`hc-drive pin \(Remedy.word(name))` makes a version of its drive"
-  }
-
-  /// Says that the answer may be old.
-  package func warnIfBehind() {
-    if isBehind { Messages.warning("the node has changes that no majority has signed yet: this is the signed state") }
-  }
-
-  /// Says when the entry has been given another drive since `main` moved last.
-  package func warnIfApart(_ name: String) throws {
-    guard let main = try notes.ref(name, ModelOperation.main), let entry = try entries.get(name),
-      try entry.driveKey != version(name, main.id).drive
-    else { return }
-    Messages.warning(
-      "the entry \(name) names another drive than its branch main: \(KeyIdentifier.encode(entry.driveKey))")
-    Messages.hint(Self.pinning(name))
+    "`hc-drive pin \(SafeText.word(name))` makes a version of its drive"
   }
 }

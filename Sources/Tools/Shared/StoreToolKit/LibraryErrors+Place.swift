@@ -10,9 +10,9 @@ extension UnsafeWriteError: ToolErrorConvertible {
       ToolError(
         .refused, "\(path) is a copy of the store \(original): writing to both would split their logs permanently",
         hints: [
-          "to keep both: `registry-admin backup --store \(Remedy.word(original)) FILE`, then "
+          "to keep both: `registry-admin backup --store \(SafeText.word(original)) FILE`, then "
             + "`registry-admin restore` to a new folder",
-          "to keep only the copy: remove \(original), then `registry-admin adopt --store \(Remedy.word(path))`",
+          "to keep only the copy: remove \(original), then `registry-admin adopt --store \(SafeText.word(path))`",
         ])
     case .copiedStore(let path, let original, false):
       ToolError(
@@ -20,7 +20,7 @@ extension UnsafeWriteError: ToolErrorConvertible {
         "\(path) is a copy: its database was another file, at \(original), and writing to both would split their logs "
           + "permanently",
         hints: [
-          "if it was moved and the old store is never used again: `registry-admin adopt --store \(Remedy.word(path))`",
+          "if it was moved and the old store is never used again: `registry-admin adopt --store \(SafeText.word(path))`",
           "to keep both: `registry-admin backup` there, and `registry-admin restore` here",
         ])
     case .linkedDatabase(let path, let other):

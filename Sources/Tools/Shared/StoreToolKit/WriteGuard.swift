@@ -12,7 +12,7 @@ package struct WriteGuard {
 
   package init(_ store: Corestore) {
     self.store = store
-    option = " --store " + Remedy.word((store.context.storage as? SQLiteStorage)?.directory ?? ".")
+    option = " --store " + SafeText.word((store.context.storage as? SQLiteStorage)?.directory ?? ".")
   }
 
   /// Call this before the first write to a log, and keep the session while it is written.
@@ -22,7 +22,7 @@ package struct WriteGuard {
   ///   - fetching: the command that fetches newer blocks.
   /// - Throws: ``ToolError``, refused while peers may have more of the log.
   package func admit(_ log: Hypercore, as text: String? = nil, fetching: String? = nil) throws {
-    guard try store.isInDoubt(about: log) else { return watch(log) }
+    guard try store.isInDoubt(about: log) else { return store.noteWrites(to: log) }
     let name = try word(for: log)
     let loss = try store.lostLength(of: log).map { "it had \(counted($0, "block")), and has \(log.length) here" }
     let fetching = fetching ?? "hc-log replicate\(option) --peer KEY@ADDRESS \(name)"
@@ -32,11 +32,6 @@ package struct WriteGuard {
         + (loss.map { "an older database has replaced that of the store; \($0)" }
           ?? "the store comes from a backup or an older copy"),
       hints: ["`\(fetching)` fetches the newer blocks, and writing continues after them", try confirming(log)])
-  }
-
-  /// Records the writes of a session, so that the store notices when it loses them.
-  package func watch(_ log: Hypercore) {
-    log.onEvent = { [store, unowned log] _ in store.noteWrite(to: log) }
   }
 
   /// Call this before logs are fetched from peers.
@@ -89,7 +84,7 @@ package struct WriteGuard {
   /// The name of a log, or else its key, ready for a shell.
   package func word(for log: Hypercore) throws -> String {
     let name = try LogNames(store)[log.key].flatMap { $0.hasPrefix("-") ? nil : $0 }
-    return Remedy.word(name ?? KeyIdentifier.encode(log.key))
+    return SafeText.word(name ?? KeyIdentifier.encode(log.key))
   }
 
   private func confirming(_ log: Hypercore) throws -> String {

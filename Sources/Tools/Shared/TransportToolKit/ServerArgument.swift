@@ -12,8 +12,7 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
   /// The only public key that the tool accepts of the server.
   public var key: Fixed32 { peer.publicKey }
   public var address: TransportAddress { peer.address }
-  /// Where the server is, for messages: its address, or its key when it is found by that.
-  public var place: String { address == .dht ? description : "\(address)" }
+  public var place: String { peer.place }
 
   public init(_ peer: PeerAddress) { self.peer = peer }
 
@@ -45,12 +44,9 @@ public struct ServerArgument: ExpressibleByArgument, Hashable, Sendable {
     return ServerArgument(peer)
   }
 
-  /// Whether only the address was given.
-  package var lacksKey: Bool { key == Fixed32() }
-
   /// Refuses an address alone.
   package static func requireKeys(_ servers: [ServerArgument], option: String) throws {
-    guard let server = servers.first(where: \.lacksKey) else { return }
+    guard let server = servers.first(where: \.peer.lacksKey) else { return }
     throw ValidationError("\(option) \(server.address): \(flaw(of: "\(server.address)")); with --base it is not needed")
   }
 

@@ -12,17 +12,6 @@ extension TransportLoop {
     do { return try start() } catch { throw ToolError(.localIO, "\(error)", hint: OpenFiles.hint) }
   }
 
-  /// The one thread for all connections that this process makes as a client. It is started when it is first needed.
-  package static func forClients() throws(ToolError) -> TransportLoop {
-    try ofClients.withLock { known throws(ToolError) in
-      let loop = if let known { known } else { try forTool() }
-      known = loop
-      return loop
-    }
-  }
-
-  private static let ofClients = Mutex<TransportLoop?>(nil)
-
   /// Lets the connections of this loop find servers by their keys, if there are any without an address. Otherwise the DHT
   /// is not touched.
   ///

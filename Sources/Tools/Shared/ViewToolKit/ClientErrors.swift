@@ -5,13 +5,8 @@ package import ToolKit
 import Transport
 import TransportToolKit
 
-/// A node, for messages.
-private func words(for server: PeerAddress?) -> String {
-  server.map { ServerArgument($0).place } ?? "the node of this store"
-}
-
-extension NodeClient {
-  package var place: String { words(for: isOfStore ? nil : server) }
+extension NodeConnections.NoLoop: ToolErrorConvertible {
+  package var toolError: ToolError { ToolError(.localIO, "\(reason)", hint: OpenFiles.hint) }
 }
 
 extension NodeClient.NoAnswer: ToolErrorConvertible {
@@ -19,14 +14,14 @@ extension NodeClient.NoAnswer: ToolErrorConvertible {
     switch self {
     case .unreachable(let reason): ToolError(reason)
     case .silent(let server, let error):
-      ToolError(.temporary, "\(words(for: server)) does not answer: \(error.message)")
+      ToolError(.temporary, "\(NodeClient.place(of: server)) does not answer: \(error.message)")
     }
   }
 }
 
 extension NodeClient.Refusal: ToolErrorConvertible {
   package var toolError: ToolError {
-    let (place, status) = (words(for: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity)
+    let (place, status) = (NodeClient.place(of: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity)
     return switch code {
     case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
     case .unknownMethod:

@@ -1,4 +1,5 @@
 import Autobase
+import Basics
 import ByteCoding
 import Corestore
 import Hypercore
@@ -8,15 +9,13 @@ import RegistryCalls
 import RegistryClient
 import RegistryNode
 import Replication
-import ToolKit
 import Transport
-import TransportToolKit
 
 /// Nodes that a reader does not trust: it asks them where they are, and reads logs from those that do not say.
 /// The store in memory and its replication belong to the event loop.
 final class Informants {
   struct Answer: Sendable {
-    let server: ServerArgument
+    let server: PeerAddress
     /// Nil from a node of another program, or of an earlier release.
     let reply: StateReply?
   }
@@ -29,11 +28,11 @@ final class Informants {
   private let replicator: StoreReplicator
   private var lines: [NodeLine]
 
-  init(_ servers: [ServerArgument], over connections: NodeConnections) throws {
+  init(_ servers: [PeerAddress], over connections: NodeConnections) throws {
     (self.connections, store) = (connections, try Corestore.inMemory())
     replicator = StoreReplicator(store: store)
     lines = connections.perform {
-      servers.map { connections.line(to: $0.peer, persists: servers.count == 1, acceptsAnyKey: $0.lacksKey) }
+      servers.map { connections.line(to: $0, persists: servers.count == 1, acceptsAnyKey: $0.lacksKey) }
     }
   }
 
@@ -52,21 +51,22 @@ final class Informants {
     let answers = results.compactMap { try? $0?.get() }
     if !answers.isEmpty { return answers }
     for case .failure(let error)? in results { throw error }
-    throw ToolError(.temporary, "no node answered within \(connections.timeoutMilliseconds) ms")
+    throw ReadFailure.noNodeAnswers(milliseconds: connections.timeoutMilliseconds)
   }
 
   private func ask(_ line: NodeLine) -> () -> Result<Answer, any Error>? {
-    let reply = line.call(NodeMethod.proveState.rawValue, timeoutMilliseconds: connections.timeoutMilliseconds)
+    let method = NodeMethod.proveState.rawValue
+    let reply = line.call(method, timeoutMilliseconds: connections.timeoutMilliseconds)
     return { [connections] in
-      let server = ServerArgument(line.server)
-      if case .unreachable(let reason) = line.state { return .failure(ToolError(reason)) }
+      let server = line.server
+      if case .unreachable(let reason) = line.state { return .failure(NodeClient.NoAnswer.unreachable(reason)) }
       switch reply() {
       case nil: return nil
       case .success(let bytes): return .success(Answer(server: server, reply: try? StateReply(decoding: bytes)))
       case .failure(let error) where FailureCode(error.cause?.code) == .notAuthorized:
-        return .failure(ToolError.notAuthorized(connections.keyPair, at: server.place, error.cause?.message ?? ""))
+        return .failure(NodeClient.Refusal(server: server, caller: connections.keyPair, method: method, error: error))
       case .failure(let error) where line.isOver || error.code == .timeoutExceeded:
-        return .failure(NodeClient.NoAnswer.silent(line.server, error))
+        return .failure(NodeClient.NoAnswer.silent(server, error))
       case .failure: return .success(Answer(server: server, reply: nil))
       }
     }

@@ -3,8 +3,8 @@ import ByteCoding
 import Hypercore
 import HypercoreCrypto
 import Registry
-import ToolKit
-import TransportToolKit
+import RegistryClient
+import Transport
 
 /// What a peer says about a view.
 ///
@@ -20,12 +20,12 @@ struct PeerAnswer: Sendable {
     case lacks
   }
 
-  let peer: ServerArgument
+  let peer: PeerAddress
   let holding: Holding
   /// The status of its registry, for which it is asked unless it follows the view; nil if it gives none.
   var status: Status?
   /// Set if it is private, and does not know this reader.
-  var refusal: ToolError?
+  var refusal: NodeClient.Refusal?
 
   /// The key that the view has now according to this peer; nil if it names no other.
   func successor(of manifest: Manifest) -> Fixed32? {

@@ -5,13 +5,20 @@ package import Hypercore
 import HypercoreCrypto
 import Registry
 package import RegistryNode
-import ToolKit
-package import TransportToolKit
 
 /// A signed view as far as one question needs it, with all that ties it to the key of its registry (docs/formats/chain.md).
 package struct ProofFile {
+  /// The texts are the name of the proof.
+  package enum Failure: Error {
+    /// The node that is to make a proof has none from the registry's key to its state.
+    case noChain
+    case noProof(String), laterVersion(String), damaged(String)
+    case foreign(String, base: Fixed32)
+    case otherQuestion(String)
+  }
+
   private static let magic = Array("hypertools proof 1\n".utf8)
-  private static let maximumByteCount = 64 << 20
+  package static let maximumByteCount = 64 << 20
 
   package let key: Fixed32
   /// Whoever reads from it chooses the blocks of the proof.
@@ -43,27 +50,16 @@ package struct ProofFile {
     var none: WriterLogs?
     guard let state = (try? Excerpt(decoding: offer.state)).flatMap(SignedState.init),
       try Anchor.base(node.base.key).trail(offer.checkedLinks, [], &none)[state.head.key] != nil
-    else {
-      throw ToolError(
-        .temporary, "the node has no chain of proofs from the registry's key to its state",
-        hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
-    }
+    else { throw Failure.noChain }
     let log = try state.info.views.first.map { try node.store.get(key: $0.key, isReadOnly: true) }
     self.init(offer.links, state, log) { indexes in try log.map { try Excerpt(of: $0, blocks: indexes) } }
   }
 
   /// Reads a proof, and checks it against the key.
-  package init(path: String, _ options: BaseOptions) throws {
-    guard let base = options.base?.key else {
-      throw ToolError(.usage, "--proof needs --base", hint: "a proof says nothing without the key of the registry")
-    }
-    var input = try RecordReader(path: path, framing: .whole, limit: Self.maximumByteCount)
-    let bytes = try input.next() ?? []
+  package init(_ bytes: [UInt8], name: String, base: Fixed32, checkpoint: Fixed32?) throws {
     guard bytes.starts(with: Self.magic) else {
       let isOther = bytes.starts(with: Self.magic.dropLast(2)) && bytes.dropFirst(Self.magic.count - 1).first == 10
-      throw ToolError(
-        isOther ? .incompatible : .usage, isOther ? "\(path) is a proof of a later version" : "\(path) is no proof",
-        hint: "--save-proof makes one; it is binary, so copy it unchanged")
+      throw isOther ? Failure.laterVersion(name) : .noProof(name)
     }
     let rest = Array(bytes[Self.magic.count...])
     var (reader, none) = (Reader(rest.span.bytes), WriterLogs?.none)
@@ -71,24 +67,14 @@ package struct ProofFile {
       let state = (try? Excerpt(decoding: offer.state)).flatMap(SignedState.init),
       case let view = try? reader.value(Excerpt.self), reader.remaining == 0, view?.key == state.info.views.first?.key,
       view?.length ?? 0 >= state.info.views.first?.length ?? 0
-    else { throw ToolError(.integrity, "\(path) is damaged, or was changed") }
-    let anchor = options.system.map { Anchor.checkpoint($0.key) } ?? .base(base)
+    else { throw Failure.damaged(name) }
+    let anchor = checkpoint.map(Anchor.checkpoint) ?? .base(base)
     guard try anchor.trail(offer.checkedLinks, [state.head], &none)[state.head.key] != nil,
-      options.system == nil || state.isOf(base)
-    else {
-      throw ToolError(
-        .integrity, "\(path) is no proof for the registry \(KeyIdentifier.encode(base))",
-        hint: "it may be one for another registry, be damaged, or need the --system with which it was made")
-    }
+      checkpoint == nil || state.isOf(base)
+    else { throw Failure.foreign(name, base: base) }
     self.init(offer.links, state, view) { _ in view }
-    log.onLack = {
-      ToolError(.integrity, "\(path) does not answer this question", hint: "a proof holds what one answer needs")
-    }
+    log.onLack = { Failure.otherQuestion(name) }
   }
 
-  package func write(to path: String) throws {
-    let file = try AtomicFile(path)
-    try file.output.write(Self.magic + offer.encoded() + (excerpt(log.indexes)?.encoded() ?? []))
-    try file.commit()
-  }
+  package func bytes() throws -> [UInt8] { try Self.magic + offer.encoded() + (excerpt(log.indexes)?.encoded() ?? []) }
 }

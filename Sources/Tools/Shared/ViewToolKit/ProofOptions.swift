@@ -1,4 +1,6 @@
 package import ArgumentParser
+import ToolKit
+package import TransportToolKit
 
 package struct ProofOptions: ParsableArguments {
   @Option(
@@ -17,4 +19,25 @@ package struct ProofOptions: ParsableArguments {
   package func validate() throws {
     if target != nil, source != nil { throw ValidationError("--proof reads a proof, and --save-proof makes one") }
   }
+}
+
+extension ProofFile {
+  /// The proof of `--proof`.
+  package init(path: String, _ options: BaseOptions) throws {
+    guard let base = options.base?.key else {
+      throw ToolError(.usage, "--proof needs --base", hint: "a proof says nothing without the key of the registry")
+    }
+    var input = try RecordReader(path: path, framing: .whole, limit: Self.maximumByteCount)
+    try self.init(input.next() ?? [], name: path, base: base, checkpoint: options.system?.key)
+  }
+
+  package func write(to path: String) throws {
+    let file = try AtomicFile(path)
+    try file.output.write(bytes())
+    try file.commit()
+  }
+}
+
+extension BaseOptions {
+  package var name: RemoteRegistry.Name? { base.map { .base($0.key, checkpoint: system?.key) } }
 }

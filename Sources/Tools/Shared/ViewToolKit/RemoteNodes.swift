@@ -1,49 +1,44 @@
 package import ByteCoding
-package import HypercoreCrypto
 package import RegistryClient
-import ToolKit
-import Transport
-package import TransportToolKit
+package import Transport
 
-/// The way of one command to other nodes. All its calls, reads of views and downloads share one connection to each node.
+/// # VerifiedReader
+///
+/// Reads a database from nodes that it does not trust: ``RemoteRegistry`` finds the newest state that they prove,
+/// ``SparseView`` fetches each block with its proof, and ``ProofFile`` keeps an answer with all that proves it. The methods
+/// block, and print nothing.
+///
+/// This is the way of one reader to the nodes. All its calls, reads of views and downloads share one connection to each.
 /// Nothing is started before the first of them.
 package final class RemoteNodes {
-  package let dht: DHTOptions
   package let timeoutMilliseconds: UInt64
-  /// The store that keeps the blocks of views; nil to keep them only in memory.
-  package var directory: String?
-  package var isVerbose = false
-  /// Gives the key to prove when the user has named no identity; nil for a random one.
-  package var defaultKeyPair: () -> KeyPair? = { nil }
 
+  let surroundings: any Surroundings
+  private let directory: String?
   private var started: NodeConnections?
   /// A connection can carry a log only once.
   private var views: [Fixed32: SparseView] = [:]
 
-  package init(dht: DHTOptions, timeoutMilliseconds: UInt64) {
-    (self.dht, self.timeoutMilliseconds) = (dht, timeoutMilliseconds)
+  /// - Parameter directory: the store that keeps the blocks of views; nil to keep them only in memory.
+  package init(_ surroundings: any Surroundings, timeoutMilliseconds: UInt64, directory: String? = nil) {
+    (self.surroundings, self.timeoutMilliseconds, self.directory) = (surroundings, timeoutMilliseconds, directory)
   }
 
-  /// - Parameter servers: those that are to be reached, for which a DHT may be needed.
-  package func connections(to servers: [ServerArgument] = []) throws -> NodeConnections {
-    let connections =
-      try started
-      ?? NodeConnections(
-        as: Identity.keyPair() ?? defaultKeyPair() ?? .random(), timeoutMilliseconds: timeoutMilliseconds,
-        on: .forClients())
+  /// - Parameter servers: those that are to be reached.
+  package func connections(to servers: [PeerAddress] = []) throws -> NodeConnections {
+    let connections = try started ?? surroundings.connect(timeoutMilliseconds: timeoutMilliseconds)
     started = connections
-    try connections.loop.find(servers, in: dht)
+    try surroundings.prepare(connections.loop, for: servers)
     return connections
   }
 
-  /// The peers that announce a log in the DHT, which may be none.
-  package func announcers(of log: Fixed32, persists: Bool = false) throws -> [ServerArgument] {
-    try connections().loop.announcers(of: log, in: dht, timeoutMilliseconds: timeoutMilliseconds, persists: persists)
+  package func announcers(of log: Fixed32, persists: Bool = false) throws -> [PeerAddress] {
+    try surroundings.announcers(of: log, over: connections(), persists: persists)
   }
 
-  package func client(_ servers: [ServerArgument], persists: Bool = true) throws -> NodeClient {
-    NodeClient(servers.map(\.peer), over: try connections(to: servers), persists: persists) {
-      Messages.warning($0.toolError.message)
+  package func client(_ servers: [PeerAddress], persists: Bool = true) throws -> NodeClient {
+    NodeClient(servers, over: try connections(to: servers), persists: persists) { [surroundings] in
+      surroundings.report(.failover($0))
     }
   }
 
@@ -52,11 +47,10 @@ package final class RemoteNodes {
   /// - Parameters:
   ///   - peers: when there are none, the nodes that announce the view in the DHT.
   ///   - mayHaveEnded: whether a view will do that its indexers have left.
-  /// - Throws: ``ToolError`` with status 3 when no peer can be reached or none has the view, 4 when all reachable peers
-  ///   have other keys; ``ReplacedView``.
-  package func view(_ key: Fixed32, at peers: [ServerArgument], mayHaveEnded: Bool) throws -> SparseView {
+  /// - Throws: ``ReadFailure``, ``ReplacedView``, or an error of `NodeClient`.
+  package func view(_ key: Fixed32, at peers: [PeerAddress], mayHaveEnded: Bool) throws -> SparseView {
     let connections = try connections(to: peers)
-    let view = try views[key] ?? SparseView(key, over: connections, directory: directory, isVerbose: isVerbose)
+    let view = try views[key] ?? SparseView(key, over: connections, directory: directory, surroundings)
     views[key] = view
     try view.open(at: peers, mayHaveEnded: mayHaveEnded) { try announcers(of: $0) }
     return view

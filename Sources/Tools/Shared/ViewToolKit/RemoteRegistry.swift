@@ -1,13 +1,12 @@
 package import Autobase
+import Basics
 package import ByteCoding
 package import Hypercore
 import HypercoreCrypto
 import Registry
 import RegistryClient
 import RegistryNode
-import ToolKit
-import Transport
-package import TransportToolKit
+package import Transport
 
 /// A registry as a reader finds it by a key alone: the newest state that nodes prove, and its view (docs/formats/chain.md).
 package final class RemoteRegistry {
@@ -20,14 +19,14 @@ package final class RemoteRegistry {
 
   package struct Options {
     /// When there are none, the nodes that announce the key in the DHT.
-    package var servers: [ServerArgument]
+    package var servers: [PeerAddress]
     package let nodes: RemoteNodes
     /// Whether an older state will do, since the user reads at a given length.
     package var isPast = false
     /// Whether to wait a moment for the signatures of what the nodes have.
     package let awaitsSignatures: Bool
 
-    package init(_ servers: [ServerArgument], _ nodes: RemoteNodes, awaitsSignatures: Bool = false) {
+    package init(_ servers: [PeerAddress], _ nodes: RemoteNodes, awaitsSignatures: Bool = false) {
       (self.servers, self.nodes, self.awaitsSignatures) = (servers, nodes, awaitsSignatures)
     }
   }
@@ -37,14 +36,14 @@ package final class RemoteRegistry {
     package let state: SignedState
     package let view: Checkout
     /// The nodes that have that view, or may have it.
-    package let servers: [ServerArgument]
+    package let servers: [PeerAddress]
     /// Those that have proved to be indexers, and those that make no proofs.
-    package let (indexers, unproven): ([ServerArgument], [ServerArgument])
+    package let (indexers, unproven): ([PeerAddress], [PeerAddress])
     /// Whether a node has changes that were not signed in time.
     package fileprivate(set) var isBehind = false
     fileprivate let links: [Link]
     /// The node with the longest view, signed or not.
-    fileprivate let leader: (server: ServerArgument, length: UInt64)?
+    fileprivate let leader: (server: PeerAddress, length: UInt64)?
   }
 
   /// How long nodes may lag behind each other.
@@ -63,7 +62,7 @@ package final class RemoteRegistry {
     (self.name, self.options) = (name, options)
     _ = try options.nodes.connections(to: options.servers)
     if case .base(_, _?) = name { return }
-    seen = try SeenState.read(key)
+    seen = try options.nodes.surroundings.seenState(of: key)
   }
 
   /// The next reading looks for nodes anew.
@@ -104,12 +103,12 @@ package final class RemoteRegistry {
         goal = min(goal, options.awaitsSignatures ? found.leader?.length ?? 0 : 0)
         found.isBehind = found.view.length < goal
         if let seen, !options.isPast, seen.view == found.view.key, seen.length > found.view.length {
-          throw seen.refusal(key, found: "\(found.view.length) blocks of the view, not \(seen.length)")
+          throw ReadFailure.olderView(key, length: found.view.length, seen: seen.length)
         }
         guard found.isBehind, !isLast, let leader = found.leader else { return found }
-        try NodeClient([leader.server.peer], over: options.nodes.connections())
+        try NodeClient([leader.server], over: options.nodes.connections())
           .awaitSignatures(within: end - min(end, TransportLoop.now))
-      } catch let error as ToolError where error.status == .temporary && informants != nil && isAnswered && !isLast {}
+      } catch let error as ReadFailure where error.mayBeLag && isAnswered && !isLast {}
       // No call waits until a node has caught up.
       NodeClient.pause(since: asked, milliseconds: 20)
     }
@@ -121,7 +120,7 @@ package final class RemoteRegistry {
     if servers.isEmpty {
       let topic = if case .formerView = name { FormerViews.signpost(of: key) } else { key }
       servers = try options.nodes.announcers(of: topic)
-      guard !servers.isEmpty else { throw ToolError.notAnnounced(key, option: "--peer") }
+      guard !servers.isEmpty else { throw ReadFailure.notAnnounced(key) }
     }
     let new = try Informants(servers, over: options.nodes.connections())
     informants = new
@@ -157,71 +156,46 @@ package final class RemoteRegistry {
     }
     var none: WriterLogs?
     guard let state = try best(&none).result ?? nodes.read(best) else { throw try unproven(states, links) }
-    if case .base(let key, _?) = name, !state.isOf(key) {
-      throw ToolError(.integrity, "the core of --system belongs to another registry than \(KeyIdentifier.encode(key))")
-    }
-    if isUnsure, !exchange(&hasWarned, with: true) {
-      Messages.warning("the nodes lack the logs of most indexers: if these have changed, the state is old")
-    }
-    guard state.info.views.count <= 1 else {
-      throw ToolError(
-        .usage,
-        "the base has several views: " + state.info.views.map { KeyIdentifier.encode($0.key) }.joined(separator: " "),
-        hint: "--view KEY names one")
-    }
+    if case .base(let key, _?) = name, !state.isOf(key) { throw ReadFailure.foreignCheckpoint(key) }
+    if isUnsure, !exchange(&hasWarned, with: true) { options.nodes.surroundings.report(.logsOfIndexersMissing) }
+    guard state.info.views.count <= 1 else { throw ReadFailure.severalViews(state.info.views.map(\.key)) }
     let peers = zip(answers, offered).filter { $1 == nil || $1?.head.key == state.head.key }.map(\.0)
     return Found(
       state: state,
       view: state.info.views.first ?? Checkout(key: state.keyOfEmptyView(RegistryView.name, in: key), length: 0),
       servers: peers.map(\.server),
-      indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.key) == true }.map(
+      indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.publicKey) == true }.map(
         \.server),
       unproven: answers.filter { $0.reply == nil }.map(\.server), links: links,
       leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
   }
 
   /// Why no state counts.
-  private func unproven(_ states: [SignedState], _ links: [Link]) throws -> ToolError {
-    let checkpoint = "--system KEY trusts the core that `registry-admin status` shows on a node; ask an operator for it"
-    guard let state = states.max(by: { $1.isLater(than: $0) }) else {
-      return ToolError(
-        .temporary, "no node has a signed state of the registry \(KeyIdentifier.encode(key))",
-        hints: ["they may belong to another registry, or lack its older logs", checkpoint])
-    }
+  private func unproven(_ states: [SignedState], _ links: [Link]) throws -> ReadFailure {
+    guard let state = states.max(by: { $1.isLater(than: $0) }) else { return .noState(key) }
     var none: WriterLogs?
-    guard let seen, let core = seen.core, try anchor.trail(links, [state.head], &none)[state.head.key] != nil else {
-      return ToolError(
-        .integrity, "no chain of proofs leads from \(KeyIdentifier.encode(key)) to the state of the nodes",
-        hints: ["they may belong to another registry", checkpoint])
+    guard let core = seen?.core, try anchor.trail(links, [state.head], &none)[state.head.key] != nil else {
+      return .noChain(key)
     }
-    guard state.head.manifest.start > core.start || state.info.encryptionLength > 0 && state.head.length >= core.start
-    else {
-      return seen.refusal(key, found: "they do not know the later indexers")
-    }
-    return ToolError(
-      .integrity, "the state of the nodes does not follow the one that was read here before",
-      hints: ["the indexers were replaced by force, or somebody has the key of a former one", checkpoint])
+    let isLater =
+      state.head.manifest.start > core.start || state.info.encryptionLength > 0 && state.head.length >= core.start
+    return isLater ? .otherHistory : .olderIndexers(key)
   }
 
   /// The nodes to call. Their replies come without proofs, so one that the user has not named by its key must be an indexer.
-  package func servers() throws -> [ServerArgument] {
+  package func servers() throws -> [PeerAddress] {
     let found = try find()
     remember(found)
     let trusted = found.indexers + found.servers.filter { options.servers.contains($0) && !found.indexers.contains($0) }
     if !trusted.isEmpty { return trusted }
-    guard !found.unproven.isEmpty else {
-      throw ToolError(
-        .temporary, "no node that answers is an indexer of the registry",
-        hint: "to trust another, name it with its key: \(found.servers.map(\.description).joined(separator: " "))")
-    }
-    Messages.warning("nothing proves that these nodes belong to the registry: they are of another program or release")
-    Messages.hint("to trust one, name it with its key: \(found.unproven[0])")
+    guard let first = found.unproven.first else { throw ReadFailure.noIndexer(found.servers) }
+    options.nodes.surroundings.report(.unproven(first))
     return found.unproven
   }
 
   private func remember(_ found: Found) {
     let state = SeenState(core: found.state.head.manifest, view: found.view.key, length: found.view.length)
-    if !options.isPast, exchange(&seen, with: state) != state { state.write(key) }
+    if !options.isPast, exchange(&seen, with: state) != state { options.nodes.surroundings.remember(state, of: key) }
   }
 
   // MARK: The view
@@ -233,7 +207,7 @@ package final class RemoteRegistry {
     let sparse = try found.view.length == 0 ? nil : nodes.view(new, at: found.servers, mayHaveEnded: true)
     try sparse?.awaitLength(found.view.length)
     if case .formerView(let old) = name, sparse?.manifest()?.start ?? 0 < old.start {
-      throw ToolError(.temporary, "the nodes do not know the indexers of the view \(KeyIdentifier.encode(key)) yet")
+      throw ReadFailure.unknownIndexers(key)
     }
     remember(found)
     return sparse
@@ -251,8 +225,4 @@ package final class RemoteRegistry {
     if case .checkpoint(let key) = anchor { return found.links.filter { $0.key == key }.prefix(1) + links }
     return links
   }
-}
-
-extension BaseOptions {
-  package var name: RemoteRegistry.Name? { base.map { .base($0.key, checkpoint: system?.key) } }
 }

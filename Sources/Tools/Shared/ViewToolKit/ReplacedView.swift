@@ -1,10 +1,8 @@
 package import ByteCoding
 package import Hypercore
-import HypercoreCrypto
-package import ToolKit
 
 /// A view was named by a key that it had before its indexers changed.
-package struct ReplacedView: ToolErrorConvertible {
+package struct ReplacedView: Error {
   /// Beside a copy of a view: the key that a peer named as its successor.
   package static let successorKey = "hypertools/successor"
 
@@ -17,13 +15,5 @@ package struct ReplacedView: ToolErrorConvertible {
 
   package init(key: Fixed32, successor: Fixed32, teller: String? = nil, manifest: Manifest? = nil) {
     (self.key, self.successor, self.teller, self.manifest) = (key, successor, teller, manifest)
-  }
-
-  package var toolError: ToolError {
-    let new = KeyIdentifier.encode(successor)
-    let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
-    return ToolError(
-      .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
-      hints: ["--view \(new) reads the present records, and so does --base with the key of the registry"] + check)
   }
 }

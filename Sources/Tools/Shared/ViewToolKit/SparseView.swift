@@ -8,9 +8,7 @@ import Registry
 import RegistryClient
 import RegistryNode
 import Replication
-import ToolKit
 import Transport
-import TransportToolKit
 
 /// A view that is read from other nodes. Its head is fetched when it is opened, and each block when it is first read.
 ///
@@ -21,7 +19,7 @@ package final class SparseView: @unchecked Sendable {
   /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
   private let connections: NodeConnections
-  private let isVerbose: Bool
+  private let surroundings: any Surroundings
   private var hasHead = false
 
   // The following properties belong to the event loop.
@@ -31,8 +29,8 @@ package final class SparseView: @unchecked Sendable {
   private var line: NodeLine?
 
   /// - Parameter directory: the store that keeps the fetched blocks; nil to keep them only in memory.
-  init(_ key: Fixed32, over connections: NodeConnections, directory: String?, isVerbose: Bool) throws {
-    (self.key, self.connections, self.isVerbose) = (key, connections, isVerbose)
+  init(_ key: Fixed32, over connections: NodeConnections, directory: String?, _ surroundings: any Surroundings) throws {
+    (self.key, self.connections, self.surroundings) = (key, connections, surroundings)
     (store, core) = try connections.perform {
       var settings = StoreReplicationSettings()
       settings.opensStoredLogs = false
@@ -43,31 +41,26 @@ package final class SparseView: @unchecked Sendable {
   }
 
   /// See ``RemoteNodes/view(_:at:mayHaveEnded:)``. After the first time, the head follows the peers by itself.
-  func open(at peers: [ServerArgument], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [ServerArgument]) throws {
+  func open(at peers: [PeerAddress], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [PeerAddress]) throws {
     let answers = try peers.isEmpty ? search(announcers) : survey(peers)
     guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
-    if !hasHead { try fetch("the head of the view") { [core] done in core.update { _ in done() } } }
+    if !hasHead { try fetch(nil) { [core] done in core.update { _ in done() } } }
     let length = log().length
     guard length > 0 else { throw absence(answers) }
     if !mayHaveEnded { try checkPresence(answers, length) }
-    if !exchange(&hasHead, with: true), isVerbose { Messages.note("the view has \(counted(length, "block"))") }
+    if !exchange(&hasHead, with: true) { surroundings.report(.opened(length: length)) }
   }
 
-  private func absence(_ answers: [PeerAnswer]) -> ToolError {
+  private func absence(_ answers: [PeerAnswer]) -> any Error {
     let answers = withStatus(answers)
     for answer in answers { if let refusal = answer.refusal { return refusal } }
-    return ToolError(
-      .temporary, "no peer has blocks of the view \(KeyIdentifier.encode(key))",
-      hints: [
-        "the key changes when indexers are added or removed; --base takes the key of the registry, which does not"
-      ]
-        + answers.compactMap { $0.hint(key) })
+    return ReadFailure.noBlocks(key, claims: answers.compactMap { $0.hint(key) })
   }
 
   /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
   private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
     guard let manifest = manifest(), ViewIdentity.isOfView(manifest) else { return }
-    let seen = try SeenState.read(key)
+    let seen = try surroundings.seenState(of: key)
     func leave(for successor: Fixed32, teller: String?) throws {
       try connections.perform { [core] in try core.log.setUserData(ReplacedView.successorKey, successor.bytes) }
       throw ReplacedView(key: key, successor: successor, teller: teller, manifest: manifest)
@@ -76,9 +69,9 @@ package final class SparseView: @unchecked Sendable {
     let answers = withStatus(answers)
     for answer in answers { try answer.successor(of: manifest).map { try leave(for: $0, teller: "\(answer.peer)") } }
     if let seen, !hasGrown(to: seen.length, within: 2_000) {
-      throw seen.refusal(key, found: "\(length) blocks of the view, not \(seen.length)")
+      throw ReadFailure.olderView(key, length: length, seen: seen.length)
     }
-    if length > seen?.length ?? 0 { SeenState(view: key, length: length).write(key) }
+    if length > seen?.length ?? 0 { surroundings.remember(SeenState(view: key, length: length), of: key) }
     doubt = answers.contains { $0.confirms(key) } ? nil : (manifest, answers.compactMap { $0.hint(key) })
   }
 
@@ -88,7 +81,7 @@ package final class SparseView: @unchecked Sendable {
   }
 
   func awaitLength(_ goal: UInt64) throws {
-    if !hasGrown(to: goal, within: connections.timeoutMilliseconds) { throw lateness(of: "the head of the view") }
+    if !hasGrown(to: goal, within: connections.timeoutMilliseconds) { throw lateness(of: nil) }
   }
 
   func close() { connections.perform { [self] in connections.leave(store) } }
@@ -96,32 +89,29 @@ package final class SparseView: @unchecked Sendable {
   // MARK: Peers
 
   /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
-  private func search(_ announcers: (Fixed32) throws -> [ServerArgument]) throws -> [PeerAnswer] {
+  private func search(_ announcers: (Fixed32) throws -> [PeerAddress]) throws -> [PeerAnswer] {
     let peers = try announcers(key)
     let direct = peers.isEmpty ? nil : Result { try survey(peers) }
     if case .success(let answers)? = direct, answers.contains(where: { $0.holding != .lacks }) { return answers }
     let others = try announcers(FormerViews.signpost(of: key))
     if !others.isEmpty { return try survey(others) }
     if let direct { return try direct.get() }
-    throw ToolError(
-      .temporary, "no peer announces the log \(KeyIdentifier.encode(key)) in the DHT",
-      hint: "the nodes of a registry announce its key and that of its view; --peer KEY names a node")
+    throw ReadFailure.notAnnounced(key)
   }
 
   /// The answers of the peers that were reached, which is at least one. All are dialled at once, so each can have the whole time.
-  private func survey(_ peers: [ServerArgument]) throws -> [PeerAnswer] {
+  private func survey(_ peers: [PeerAddress]) throws -> [PeerAnswer] {
     let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
-      peers.map { offer(on: connections.line(to: $0.peer, persists: true)) }
+      peers.map { offer(on: connections.line(to: $0, persists: true)) }
     }
     let answers = zip(peers, results).compactMap { peer, result in
       (try? result?.get()).map { PeerAnswer(peer: peer, holding: $0) }
     }
     if !answers.isEmpty { return answers }
-    var failures: [ToolError] = []
-    for case .failure(let error)? in results { failures.append(ToolError(error)) }
-    // A temporary error is more useful, since another peer may be reachable later.
-    throw failures.first { $0.status != .integrity } ?? (failures.count == peers.count ? failures.first : nil)
-      ?? ToolError(.temporary, "no peer answered within \(connections.timeoutMilliseconds) ms")
+    var failures: [NodeClient.NoAnswer] = []
+    for case .failure(let error)? in results { failures.append(.unreachable(error)) }
+    if let failure = failures.first(where: { !$0.isWrongKey }) ?? (failures.count == peers.count ? failures.first : nil) { throw failure }
+    throw ReadFailure.noPeerAnswers(milliseconds: connections.timeoutMilliseconds)
   }
 
   /// Opens the view on a line, and returns a function that says what the peer does with it once that is known.
@@ -130,7 +120,7 @@ package final class SparseView: @unchecked Sendable {
     line.whenDialled { [self] in
       let count = store.streams.count
       stream = line.replicate(store)
-      if isVerbose, store.streams.count > count { Messages.note("connected to \(line.server)") }
+      if store.streams.count > count { surroundings.report(.connected(line.server)) }
       if let stream { store.offer(core.log.discoveryKey, on: stream) }
     }
     return { [self] in
@@ -149,16 +139,14 @@ package final class SparseView: @unchecked Sendable {
   private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
     var answers = answers
     let asked = answers.indices.filter { answers[$0].holding != .follows }
-    let servers = asked.map { answers[$0].peer.peer }
+    let servers = asked.map { answers[$0].peer }
     let replies = connections.survey(isUseful: { _ in false }) { [connections] in
       servers.map { connections.line(to: $0).call("status", timeoutMilliseconds: connections.timeoutMilliseconds) }
     }
     for (index, reply) in zip(asked, replies) {
       answers[index].status = (try? reply?.get()).flatMap { try? Status(decoding: $0) }
-      guard case .failure(let error)? = reply, let cause = error.cause, FailureCode(cause.code) == .notAuthorized else {
-        continue
-      }
-      answers[index].refusal = .notAuthorized(connections.keyPair, at: answers[index].peer.place, cause.message)
+      guard case .failure(let error)? = reply, FailureCode(error.cause?.code) == .notAuthorized else { continue }
+      answers[index].refusal = .init(server: answers[index].peer, caller: connections.keyPair, method: "status", error: error)
     }
     return answers
   }
@@ -166,7 +154,9 @@ package final class SparseView: @unchecked Sendable {
   // MARK: Blocks
 
   /// Runs `ask` on the loop, and waits until it calls `done`.
-  private func fetch(_ what: String, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
+  ///
+  /// - Parameter block: nil for the head.
+  private func fetch(_ block: UInt64?, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
     var (isAsked, isDone) = (false, false)
     let result: Void? = try connections.wait(within: connections.timeoutMilliseconds) { [self] in
       if !exchange(&isAsked, with: true) {
@@ -175,27 +165,27 @@ package final class SparseView: @unchecked Sendable {
       }
       guard !isDone, core.peers.isEmpty else { return isDone ? () : nil }
       let reason = if case .ended(let reason)? = line?.state { reason } else { TransportError.closed }
-      throw ToolError(.temporary, "the connection to the last peer ended: \(reason)")
+      throw ReadFailure.lastPeerLost(reason)
     }
-    if result == nil { throw lateness(of: what) }
+    if result == nil { throw lateness(of: block) }
   }
 
-  private func lateness(of what: String) -> ToolError {
-    ToolError(.temporary, "\(what) did not arrive within \(connections.timeoutMilliseconds) ms")
+  private func lateness(of block: UInt64?) -> ReadFailure {
+    .late(block: block, milliseconds: connections.timeoutMilliseconds)
   }
 
   /// The block at `index`. Fetches it if it is not stored.
   func block(at index: UInt64) throws -> [UInt8] {
     var block: Result<[UInt8], any Error> = .success([])
-    try fetch("block \(index)") { [self] done in
+    try fetch(index) { [self] done in
       if let stored = try? core.log.get(index) {
         block = .success(stored)
         return done()
       }
       core.get(index) { [self] result in
-        block = result.mapError { ToolError(.temporary, "block \(index) cannot be fetched: \($0)") }
+        block = result.mapError { ReadFailure.notFetched(block: index, $0) }
           .flatMap { _ in Result { try core.log.block(at: index) } }
-        if isVerbose, let count = try? block.get().count { Messages.note("fetched block \(index), \(count) bytes") }
+        if let count = try? block.get().count { surroundings.report(.fetched(block: index, byteCount: count)) }
         done()
       }
     }
@@ -221,10 +211,8 @@ package final class SparseView: @unchecked Sendable {
   }
 
   package func tell() {
-    guard isVerbose else { return }
     let (length, traffic) = connections.perform { [core] in (core.log.length, core.traffic) }
-    Messages.note(
-      "fetched \(traffic.blocksDownloaded) of \(counted(length, "block")), \(traffic.bytesDownloaded) bytes")
+    surroundings.report(.finished(length: length, blockCount: traffic.blocksDownloaded, byteCount: traffic.bytesDownloaded))
   }
 }
 

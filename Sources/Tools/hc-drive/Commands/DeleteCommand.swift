@@ -54,7 +54,7 @@ struct DeleteCommand: ParsableCommand {
     guard let branch = try signed.notes.refs(of: name).first(where: { $0.id == id && !$0.isTag }) else { return }
     throw ToolError(
       .refused, "the branch \(branch.name) names \(name)@\(id.short)",
-      hint: "move it first: `hc-drive tag \(Remedy.word(name)) VERSION \(Remedy.word(branch.name))`")
+      hint: "move it first: `hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))`")
   }
 
   /// The versions that go, and the size of their files that no other version of the model has.

@@ -38,8 +38,7 @@ struct DiffCommand: ParsableCommand {
         .pinned?.version
     }
     let before: ModelVersion?
-    do { before = try version(old) } catch let error as ToolError where error.status == .negative && UInt64(old) != nil
-    {
+    do { before = try version(old) } catch let error as any ToolErrorConvertible where error.toolError.status == .negative && UInt64(old) != nil {
       return nil
     }
     guard let before, let after = try version(new ?? ModelOperation.main) else { return nil }

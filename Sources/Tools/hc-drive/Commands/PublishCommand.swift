@@ -64,8 +64,8 @@ struct PublishCommand: ParsableCommand {
   /// - Parameter inPlace: whether large files are sent from where they are.
   private func importFolder(inPlace: Bool) throws -> (OpenDrive, PublishedDrive) {
     let (store, directory) = (try registry.location.open(create: true), try registry.location.resolve().path)
-    let published = try PublishedDrive(of: name, branch: version.branch, in: store)
-    let turn = try StoreLock(writing: directory)
+    let published = try PublishedDrive(of: name, branch: version.branch, in: store, onWait: Waiting.forDrive)
+    let turn = try StoreLock(writing: directory, onWait: Waiting.forStore)
     defer { withExtendedLifetime(turn) {} }
     let open = OpenDrive(published.drive, in: store, text: name)
     let exclusions = Exclusions(choice, in: folder)

@@ -70,7 +70,7 @@ struct TagCommand: ParsableCommand {
         .refused,
         present.isTag ? "\(ref) is a tag of \(present.id.short), and a tag never moves" : "\(ref) is a branch",
         hint:
-          "choose another name, or delete it first: `hc-drive tag --delete \(Remedy.word(name)) \(Remedy.word(ref))`")
+          "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))`")
     }
     guard let standing = try signed.notes.standing(name, target), !standing.isFinished,
       try access.holders().isShort(standing)

@@ -52,7 +52,7 @@ struct VersionsCommand: ParsableCommand {
       table.add(
         row.id.short,
         SafeText.line(labels.isEmpty ? row.standing.isFinished ? "-" : "(unfinished)" : labels.joined(separator: ",")),
-        LogTime.text(milliseconds: row.version.time).dropLast(5) + "Z", SafeText.line(row.version.author),
+        timeText(milliseconds: row.version.time).dropLast(5) + "Z", SafeText.line(row.version.author),
         sizeText(row.size.byteCount), "\(copies)",
         SafeText.line(String(row.version.message.prefix { !$0.isNewline })))
     }
@@ -68,7 +68,7 @@ struct VersionsCommand: ParsableCommand {
       ("tags", .array(refs.filter(\.isTag).map { .string($0.name) })),
       ("branches", .array(refs.filter { !$0.isTag }.map { .string($0.name) })),
       ("finished", .bool(row.standing.isFinished)),
-      ("time", .string(LogTime.text(milliseconds: version.time))), ("author", .string(version.author)),
+      ("time", .string(timeText(milliseconds: version.time))), ("author", .string(version.author)),
       ("message", .string(version.message)), ("files", .integer(Int64(row.size.fileCount))),
       ("size", .integer(Int64(row.size.byteCount))), ("copies", .integer(Int64(copies))),
       ("holders", .array(row.standing.holders.map { .string(options.text($0)) })),

@@ -115,3 +115,8 @@ extension Content {
     return true
   }
 }
+
+/// Runs `body`, and says what failed if the system refuses.
+func attempt<R>(_ failure: @autoclosure () -> String, _ body: () throws -> R) throws -> R {
+  do { return try body() } catch let error as Errno { throw ToolError.system(failure(), error.rawValue) }
+}

@@ -31,7 +31,7 @@ final class FolderTarget {
     root = isChanging || access(path, F_OK) == 0 || errno != ENOENT ? try OpenFolder(path) : nil
     self.path = path
     fullPath = FullPath.resolve(path) ?? path
-    if isChanging, let root { try root.descriptor.lock(root.path, waitingFor: "writes into the same folder") }
+    if isChanging, let root { try root.descriptor.lock(root.path, onWait: Waiting.forFolder) }
   }
 
   /// Why a path cannot be a file of the folder; nil if it can.

@@ -52,7 +52,7 @@ final class LargeFiles {
         || log.filedBlocks().contains(where: { $0.file.stamp == nil })
         || folder.names().contains(where: { $0.hasPrefix(FileFolder.partPrefix(log)) })
       {
-        lock = try LogLock(log.key, in: folder.store)
+        lock = try LogLock(waitingFor: log.key, in: folder.store, onWait: Waiting.forDrive)
         try removeOutdatedParts()
       }
     }

@@ -64,7 +64,7 @@ struct ModelLookup {
     if let remote = try remote(member) {
       let found = try remote.find()
       var model = try require(in: SignedRegistry(remote, found))
-      model.nodes = found.servers
+      model.nodes = found.servers.map { ServerArgument($0) }
       return model
     }
     guard let member else {
@@ -150,14 +150,14 @@ struct ModelLookup {
     var (failure, answering) = (ToolError?.none, ServerArgument?.none)
     for (position, peer) in options.peers.enumerated() {
       do {
-        let client = try nodes.client([peer], persists: options.peers.count == 1)
+        let client = try nodes.client([peer.peer], persists: options.peers.count == 1)
         try checkKind(client)
         let others = options.peers[position...].map(\.peer)
         let registry = try SignedRegistry(client, beside: others, nodes, view: options.view?.key)
         if let found = try find(in: registry) { return found }
         answering = peer
       } catch let other where options.peers.count > 1 {
-        guard other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure,
+        guard other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure || other is ReadFailure || other is ModelFailure,
           let error = (other as? any ToolErrorConvertible)?.toolError, error.status != .usage
         else { throw other }
         // A later peer that is down must not hide what an earlier one has said.
@@ -167,7 +167,7 @@ struct ModelLookup {
     }
     if let failure, answering == nil { throw failure }
     let dht = answering?.address == .dht && options.dht.isOnCommandLine ? " --dht NODES" : ""
-    let server = Remedy.word(answering?.description ?? "KEY@ADDRESS")
+    let server = SafeText.word(answering?.description ?? "KEY@ADDRESS")
     throw ToolError(
       .negative, "the registry has no entry \(text)",
       hint: "`rpc-call --server \(server)\(dht) list-entries` lists the entries")

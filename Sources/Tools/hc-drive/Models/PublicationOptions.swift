@@ -41,6 +41,7 @@ struct PublicationOptions: ParsableArguments {
     (options.message, options.tags, options.branch) = (message, tags, branch)
     options.author = author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
     var publisher = try Publisher(name, options, access)
+    publisher.onRefusal = { Messages.warning("\($0) cannot keep it: \($1)") }
     var progress: Progress?
     publisher.onWait = { count in
       if progress == nil { progress = Progress("copied", unit: .bytes) }

@@ -25,7 +25,7 @@ struct RegistryOptions: ParsableArguments {
     var servers = peers.servers + (peersAreNodes || member == nil && peers.servers.isEmpty ? peers.peers : [])
     if servers.isEmpty, member?.isRunning != true { servers = try ServerArgument.list(in: Settings()) }
     if !servers.isEmpty {
-      return RegistryAccess(.remote(try nodes.client(servers), nodes, proven: nil), view: peers.view?.key)
+      return RegistryAccess(.remote(try nodes.client(servers.map(\.peer)), nodes, proven: nil), view: peers.view?.key)
     }
     guard let member else {
       throw ToolError(

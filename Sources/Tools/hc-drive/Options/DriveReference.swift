@@ -69,7 +69,7 @@ struct DriveReference: ExpressibleByArgument, Hashable {
       guard try folder.has(name: "db") else {
         throw ToolError(
           .negative, "no drive is called \(name)",
-          hints: ["`hc-drive create \(Remedy.word(name))` makes one", "`hc-drive ls` lists the drives of the store"])
+          hints: ["`hc-drive create \(SafeText.word(name))` makes one", "`hc-drive ls` lists the drives of the store"])
       }
       return try folder.get(name: "db", isReadOnly: true).key
     case .model(let text): return try ModelLookup(text: text, location: location, peers: nil).find().drive

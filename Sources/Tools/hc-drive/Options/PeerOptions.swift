@@ -61,7 +61,7 @@ struct PeerOptions: ParsableArguments {
       throw ToolError(
         .usage, "no node of the registry is named", hint: "--peer HOST:PORT names one, and --dht NODES finds them")
     }
-    return try RemoteRegistry(name, .init(nodes, remote, awaitsSignatures: true))
+    return try RemoteRegistry(name, .init(nodes.map(\.peer), remote, awaitsSignatures: true))
   }
 
   /// A command makes this once.
@@ -69,9 +69,9 @@ struct PeerOptions: ParsableArguments {
   /// - Parameter location: a store whose key to prove, since peers may admit no other. Nobody knows that of a store which does
   ///   not exist yet.
   func remoteNodes(as location: StoreLocation? = nil) throws -> RemoteNodes {
-    let nodes = RemoteNodes(dht: dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
-    nodes.defaultKeyPair = { try? location?.open(isReadOnly: true).keyPair(named: "replicate") }
-    return nodes
+    RemoteNodes(
+      ToolSurroundings(dht) { try? location?.open(isReadOnly: true).keyPair(named: "replicate") },
+      timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
   }
 
   /// Runs `body`, and again without the key of the store if a node hangs up: it keeps one connection with each of its peers, and

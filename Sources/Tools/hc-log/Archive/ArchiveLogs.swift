@@ -26,7 +26,7 @@ struct ArchiveLogs {
     if references.isEmpty {
       throw ToolError(
         .usage, "the archive has \(logs.count) logs: name the ones to read",
-        hint: "`hc-log ls --archive \(Remedy.word(path))` lists them")
+        hint: "`hc-log ls --archive \(SafeText.word(path))` lists them")
     }
     return try references.map { reference in
       let named = logs.filter { $0.key == reference.key || $0.head.name?.isExactly(reference.text) == true }
@@ -34,7 +34,7 @@ struct ArchiveLogs {
       guard let log = named.first ?? shown.first else {
         throw ToolError(
           .negative, "the archive has no log \(reference.text)",
-          hint: "`hc-log ls --archive \(Remedy.word(path))` lists them")
+          hint: "`hc-log ls --archive \(SafeText.word(path))` lists them")
       }
       return (log, reference.text)
     }

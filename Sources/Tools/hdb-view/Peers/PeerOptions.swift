@@ -39,10 +39,10 @@ struct Fetching {
   /// - Parameter location: keeps the fetched blocks, if the user has named a store.
   func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
     let remote = RemoteNodes(
-      dht: nodes.dht, timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
-    remote.directory = location?.isNamed == true ? try location?.resolve().path : nil
-    remote.isVerbose = isVerbose
-    var options = RemoteRegistry.Options(nodes.peers, remote)
+      ToolSurroundings(nodes.dht, isVerbose: isVerbose),
+      timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)),
+      directory: location?.isNamed == true ? try location?.resolve().path : nil)
+    var options = RemoteRegistry.Options(nodes.peers.map(\.peer), remote)
     options.isPast = isPast
     return options
   }

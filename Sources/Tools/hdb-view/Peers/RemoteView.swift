@@ -49,9 +49,10 @@ final class RemoteView {
       return
     }
     guard try !peers.isEmpty || (stored == .nothing || stored == .copy) && !dht.nodes().isEmpty else { return nil }
-    do { way = try Self.way(to: key, options) } catch let error as ToolError
-      where stored == .copy && error.status == .temporary
+    do { way = try Self.way(to: key, options) } catch let failure as any ToolErrorConvertible
+      where stored == .copy && failure.toolError.status == .temporary
     {
+      let error = failure.toolError
       Messages.warning("these records are from the copy in the store, and may be old: \(error.message)")
       for hint in error.hints { Messages.hint(hint) }
       return nil
@@ -132,7 +133,7 @@ final class RemoteView {
   func persisting<R>(_ body: () throws -> R) throws -> R {
     let end = TransportLoop.now + options.nodes.timeoutMilliseconds
     while true {
-      do { return try body() } catch let error as ToolError where error.status == .temporary {
+      do { return try body() } catch let error as any ToolErrorConvertible where error.toolError.status == .temporary {
         guard let registry, TransportLoop.now < end else { throw error }
         registry.disconnect()
         usleep(200_000)

@@ -34,7 +34,7 @@ struct OwnLogs {
   }
 
   func warnOfLostKeys(at path: String) {
-    let store = " --store " + Remedy.word(path)
+    let store = " --store " + SafeText.word(path)
     Messages.warning("the restored store has new secrets, so it can read but never write \(text)")
     if hasDrives {
       Messages.hint(
@@ -58,18 +58,18 @@ struct OwnLogs {
     guard !isInDoubt else { return warnOfDoubt(at: path) }
     Messages.hint(
       "if the old store wrote \(text) after the copy was made, fetch that before you write: "
-        + "`hc-log replicate --store \(Remedy.word(path)) --peer KEY@ADDRESS`")
+        + "`hc-log replicate --store \(SafeText.word(path)) --peer KEY@ADDRESS`")
   }
 
   func finding(at path: String) -> Finding? {
     guard isInDoubt else { return nil }
     return .warn(
       "logs", "the store comes from a backup or an older copy, and writes no log of which peers may have more",
-      hint: "`hc-log confirm --store \(Remedy.word(path))` lists them; " + settling(at: path).joined(separator: "; "))
+      hint: "`hc-log confirm --store \(SafeText.word(path))` lists them; " + settling(at: path).joined(separator: "; "))
   }
 
   private func settling(at path: String) -> [String] {
-    let store = " --store " + Remedy.word(path)
+    let store = " --store " + SafeText.word(path)
     return (hasDrives ? ["`hc-drive ls\(store) --peer KEY@ADDRESS DRIVE` fetches the newer versions of a drive"] : [])
       + (hasLogs ? ["`hc-log replicate\(store) --peer KEY@ADDRESS LOG` fetches the newer blocks of a log"] : [])
       + ["if no peer has more of any: `hc-log confirm\(store) --all`"]

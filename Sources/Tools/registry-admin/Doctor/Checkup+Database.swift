@@ -33,8 +33,8 @@ extension Checkup {
         return .fail(
           "schema", .integrity, text, hint: "back up this store and restore the backup: the new store is correct")
       }
-      let file = Remedy.word(directory + "/store.db")
-      let statement = Remedy.word("DROP \(difference.type.uppercased()) \"\(difference.name)\"")
+      let file = SafeText.word(directory + "/store.db")
+      let statement = SafeText.word("DROP \(difference.type.uppercased()) \"\(difference.name)\"")
       let hint = "when no node runs: `sqlite3 \(file) \(statement)`"
       // Our current programs ignore triggers. Other programs and earlier versions run them.
       return difference.type == "trigger"
@@ -46,7 +46,7 @@ extension Checkup {
   /// Files that a killed `restore` has left.
   var leftovers: [Finding] {
     Restoration.leftovers(of: directory).map {
-      .warn("leftover", "\($0) was left by a `restore` that was killed", hint: "rm -r \(Remedy.word($0))")
+      .warn("leftover", "\($0) was left by a `restore` that was killed", hint: "rm -r \(SafeText.word($0))")
     }
   }
 }

@@ -101,7 +101,7 @@ struct Setup {
       throw ToolError(
         .refused, "the store holds \(held) with another schema than that of \(file)",
         hints: [
-          "to change it, run `registry-admin schema set \(Remedy.word(file))`; to keep it, leave out --schema",
+          "to change it, run `registry-admin schema set \(SafeText.word(file))`; to keep it, leave out --schema",
           elsewhere,
         ])
     }

@@ -11,7 +11,7 @@ enum NodeSearch {
     _ registry: BaseOptions, _ servers: [ServerArgument], _ dht: DHTOptions, timeoutMilliseconds: Int64
   ) throws -> [ServerArgument] {
     var words = [System.sibling("hdb-view") ?? "hdb-view", "nodes", "--timeout", "\(timeoutMilliseconds)ms"]
-    words += Messages.arguments + servers.flatMap { ["--peer", $0.lacksKey ? "\($0.address)" : "\($0)"] }
+    words += Messages.arguments + servers.flatMap { ["--peer", $0.peer.lacksKey ? "\($0.address)" : "\($0)"] }
     for (option, key) in [("--base", registry.base), ("--system", registry.system)] {
       if let key { words += [option, "\(key.key)"] }
     }

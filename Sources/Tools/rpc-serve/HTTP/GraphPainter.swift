@@ -1,6 +1,7 @@
 import ByteCoding
 import Corestore
 import HTTP
+import NodeServer
 import RegistryHTTP
 import RegistryNode
 import Transport

@@ -13,9 +13,4 @@ struct HTTPAddress: ExpressibleByArgument {
     guard let address = local ?? TransportAddress(String(text)) else { return nil }
     self.address = address
   }
-
-  /// The address as users type it into a browser or `curl`.
-  static func text(_ address: TransportAddress) -> String {
-    if case .unix = address { "\(address)" } else { "http://\(address)" }
-  }
 }

@@ -5,28 +5,24 @@ import RegistryCalls
 import RegistryHTTP
 import Transport
 
-/// Passes the calls of HTTP clients to the commands of `--exec` and `--exec-lines`. Use it only on the event loop.
-struct HTTPCommands {
-  let service: CommandService
-  let loop: TransportLoop
+/// Passes the calls of HTTP clients to the commands of `--exec` and `--exec-lines`.
+extension CommandService: HTTPMethods {
+  var methods: [String] { handlers.keys.sorted().map(\.text) }
 
-  var methods: [String] { service.handlers.keys.sorted().map(\.text) }
-
-  /// Calls one of ``methods``.
   func run(
-    _ method: String, _ value: [UInt8], for caller: Fixed32, isAbandoned: @escaping @Sendable () -> Bool,
+    _ method: String, _ value: [UInt8], for caller: Fixed32, on loop: TransportLoop, isAbandoned: @escaping @Sendable () -> Bool,
     _ reply: @escaping (HTTPResponse) -> Void
   ) {
-    if let text = service.refusal(ofCommand: method, for: caller, isLocal: false) {
+    if let text = refusal(ofCommand: method, for: caller, isLocal: false) {
       return reply(Router.refusal(.forbidden, code: FailureCode.notAuthorized.rawValue, text))
     }
     // It only travels through the thread of the command, back to the event loop.
     nonisolated(unsafe) let reply = reply
     let call = CommandCall(
-      caller: "http", method: method, value: value, timeout: service.commandTimeout, pending: service.pending,
-      isAbandoned: isAbandoned, answer: { [loop] result in loop.execute { reply(Self.response(result)) } })
-    service.pending.add()
-    if service.handlers[method]?.submit(call) != true { call.fail(.busy) }
+      caller: "http", method: method, value: value, timeout: commandTimeout, pending: pending,
+      isAbandoned: isAbandoned, answer: { result in loop.execute { reply(Self.response(result)) } })
+    pending.add()
+    if handlers[method]?.submit(call) != true { call.fail(.busy) }
   }
 
   private static func response(_ result: Result<[UInt8], RPCError>) -> HTTPResponse {

@@ -2,6 +2,7 @@ import ByteCoding
 import HTTP
 import HypercoreCrypto
 import ModelHub
+import NodeServer
 import Registry
 import RegistryHTTP
 import RegistryNode
@@ -18,14 +19,14 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
   private let loop: TransportLoop
   private let feeds: HTTPFeeds
   private let painter: GraphPainter
-  private let commands: HTTPCommands
+  private let extra: (any HTTPMethods)?
   private let readers = Readers()
 
-  init(_ host: NodeHost, router: Router, access: Access, hub: Hub, commands: HTTPCommands, on loop: TransportLoop) {
+  init(_ host: NodeHost, router: Router, access: Access, hub: Hub, extra: (any HTTPMethods)?, on loop: TransportLoop) {
     self.router = router
     self.access = access
     self.hub = hub
-    self.commands = commands
+    self.extra = extra
     self.host = host
     self.loop = loop
     feeds = HTTPFeeds(host, on: loop)
@@ -62,7 +63,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
         loop.turns.add { [self] in if !exchange.checkAbandoned() { take(step, exchange) } }
       }
     case .run(let method, let value):
-      commands.run(method, value, for: key(of: exchange.request), isAbandoned: exchange.hasEnded) { [self] in
+      extra?.run(method, value, for: key(of: exchange.request), on: loop, isAbandoned: exchange.hasEnded) { [self] in
         take(.answer($0), exchange)
       }
     case .work(let work, let otherwise):

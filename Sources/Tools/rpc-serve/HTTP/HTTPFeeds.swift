@@ -1,10 +1,11 @@
 import Autobase
+import Basics
 import ByteCoding
 import HTTP
+import NodeServer
 import Registry
 import RegistryHTTP
 import RegistryNode
-import ToolKit
 import Transport
 
 /// The clients that follow the changes. Each has at most one portion of events on its way. Use it only on the event loop.

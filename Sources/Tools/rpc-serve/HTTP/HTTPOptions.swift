@@ -5,6 +5,13 @@ import ToolKit
 import Transport
 import TransportToolKit
 
+/// Where the HTTP server listens, and for whom.
+struct HTTPSetup {
+  var address: TransportAddress
+  var access: Access
+  var permissions: SocketPermissions
+}
+
 /// Where HTTP requests are answered, and for whom.
 struct HTTPOptions: ParsableArguments {
   /// Who may read. The server cannot tell the clients of a proxy from local ones, so there is no choice between them.

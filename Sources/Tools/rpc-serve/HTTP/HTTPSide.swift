@@ -1,39 +1,54 @@
-import Glibc
-import HTTP
-import ModelHub
-import RegistryHTTP
-import RegistryNode
-import ToolKit
-import Transport
-import TransportToolKit
+import Basics
+package import ByteCoding
+package import HTTP
+package import ModelHub
+package import NodeServer
+package import RegistryHTTP
+package import RegistryNode
+package import Transport
 
-/// Where the HTTP server listens, and for whom.
-struct HTTPSetup {
-  var address: TransportAddress
-  var access: Access
-  var permissions: SocketPermissions
+/// Methods beside those of the database, which HTTP clients can call.
+package protocol HTTPMethods: ExtraMethods {
+  var methods: [String] { get }
+  /// Calls one of them. Both this and `reply` run on the loop.
+  func run(
+    _ method: String, _ value: [UInt8], for caller: Fixed32, on loop: TransportLoop,
+    isAbandoned: @escaping @Sendable () -> Bool, _ reply: @escaping (HTTPResponse) -> Void)
 }
 
-/// The HTTP server of a node, and what it knows of the node.
-final class HTTPSide: NodeObserver, @unchecked Sendable {
+/// # NodeHTTP
+///
+/// The HTTP server of a `NodeServer`: it carries out what `RegistryHTTP` makes of each request, and passes those of the hub's
+/// clients to `ModelHub`.
+package final class HTTPSide: NodeObserver, @unchecked Sendable {
   private let host: NodeHost
-  private let service: CommandService
-  private let book: CallBook
+  private let extra: (any HTTPMethods)?
+  private let callCounts: () -> [NodeFigures.CallKind: UInt64]
 
-  init(_ host: NodeHost, _ service: CommandService, _ book: CallBook) {
-    (self.host, self.service, self.book) = (host, service, book)
+  /// - Parameter callCounts: for the metrics; called on the event loop.
+  package init(
+    _ host: NodeHost, extra: (any HTTPMethods)? = nil, callCounts: @escaping () -> [NodeFigures.CallKind: UInt64] = { [:] }
+  ) {
+    (self.host, self.extra, self.callCounts) = (host, extra, callCounts)
   }
 
-  /// Starts to answer requests. Call this from the main thread, after the node has started.
-  func listen(
-    _ setup: HTTPSetup, hub: Hub, _ reporter: Reporter, on loop: TransportLoop
+  /// The address as users type it into a browser or `curl`.
+  private static func text(_ address: TransportAddress) -> String {
+    if case .unix = address { "\(address)" } else { "http://\(address)" }
+  }
+
+  /// Starts to answer requests. Call this after the node has started, and not on its loop.
+  ///
+  /// - Parameter widen: lets others use the Unix socket at a path, or says why it cannot.
+  package func listen(
+    at address: TransportAddress, access: Access, hub: Hub, _ reporter: Reporter, on loop: TransportLoop,
+    widen: (String) -> String? = { _ in nil }
   ) throws(TransportError) -> NodeServer.SideServer {
-    let commands = HTTPCommands(service: service, loop: loop)
     let index = IndexKeeper(host, reporter)
     var router = Router(
-      access: setup.access, observer: self, sharesDrives: host.sharesDrives, commands: commands.methods)
+      access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
     router.index = { index.index(at: $0) }
-    let face = HTTPFace(host, router: router, access: setup.access, hub: hub, commands: commands, on: loop)
+    let face = HTTPFace(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in
       host.onTurn = {
         face.viewMayHaveChanged()
@@ -44,31 +59,31 @@ final class HTTPSide: NodeObserver, @unchecked Sendable {
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
       do throws(TransportError) {
         return .success(
-          try await HTTPServer.start(on: loop, address: setup.address, service: face, logger: reporter.logger))
+          try await HTTPServer.start(on: loop, address: address, service: face, logger: reporter.logger))
       } catch {
         return .failure(error)
       }
     }.get()
-    if case .unix(let path) = setup.address, let reason = setup.permissions.apply(to: path) {
+    if case .unix(let path) = address, let reason = widen(path) {
       waiting { await server.drain(timeoutMilliseconds: 0) }
-      throw .listenFailed(setup.address, reason: reason)
+      throw .listenFailed(address, reason: reason)
     }
-    return NodeServer.SideServer(address: HTTPAddress.text(server.address)) {
+    return NodeServer.SideServer(address: Self.text(server.address)) {
       server.end { !hub.stillAdmits($0) }
     } drain: {
       await server.drain(timeoutMilliseconds: $0)
     }
   }
 
-  var node: RegistryNode { host.node }
+  package var node: RegistryNode { host.node }
 
-  func status() throws -> NodeStatus { try host.status() }
+  package func status() throws -> NodeStatus { try host.status() }
 
-  var figures: NodeFigures {
+  package var figures: NodeFigures {
     var figures = NodeFigures()
     figures.connectionCount = host.connectionCount
-    figures.waitingCallCount = service.unfinishedCount + host.calls.waitingCount
-    figures.callCounts = book.counts ?? [:]
+    figures.waitingCallCount = (extra?.unfinishedCount ?? 0) + host.calls.waitingCount
+    figures.callCounts = callCounts()
     figures.storeByteCount = host.storeByteCount
     figures.signing = host.signing
     figures.software = Version.current

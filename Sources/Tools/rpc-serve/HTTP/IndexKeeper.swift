@@ -1,14 +1,15 @@
 import Autobase
+import Basics
 import ByteCoding
 import Corestore
 import Glibc
 import Hypercore
+import NodeServer
 import Pipelines
 import ReadIndex
 import Registry
 import RegistryNode
 import Synchronization
-import ToolKit
 
 /// Lets a thread keep the index of a node's view, and gives that to lists. No write waits for it. Use it only on the event loop.
 final class IndexKeeper: @unchecked Sendable {

@@ -14,29 +14,10 @@ public enum LogTime {
   /// The time and a space, or an empty text.
   static var prefix: String { isShown.load(ordering: .relaxed) ? now() + " " : "" }
 
-  /// The time in UTC to the millisecond, as in RFC 3339: `2026-05-04T03:02:01.000Z`.
   public static func now() -> String {
     var time = timespec()
     clock_gettime(CLOCK_REALTIME, &time)
-    return text(time)
-  }
-
-  package static func text(milliseconds: UInt64) -> String {
-    text(timespec(tv_sec: Int(milliseconds / 1_000), tv_nsec: Int(milliseconds % 1_000) * 1_000_000))
-  }
-
-  static func text(_ time: timespec) -> String {
-    var seconds = time.tv_sec
-    var parts = tm()
-    gmtime_r(&seconds, &parts)
-    func digits(_ number: Int, _ count: Int) -> String {
-      let text = String(number)
-      return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
-    }
-    let date = [(Int(parts.tm_year) + 1900, 4), (Int(parts.tm_mon) + 1, 2), (Int(parts.tm_mday), 2)]
-    let clock = [parts.tm_hour, parts.tm_min, parts.tm_sec].map { digits(Int($0), 2) }
-    return date.map { digits($0.0, $0.1) }.joined(separator: "-") + "T" + clock.joined(separator: ":")
-      + "." + digits(time.tv_nsec / 1_000_000, 3) + "Z"
+    return timeText(milliseconds: UInt64(clamping: time.tv_sec * 1_000 + time.tv_nsec / 1_000_000))
   }
 
   /// Whether standard error is the systemd journal: `JOURNAL_STREAM` holds the device and inode of its socket.

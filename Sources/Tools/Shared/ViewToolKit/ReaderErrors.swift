@@ -1,0 +1,91 @@
+import ByteCoding
+import HypercoreCrypto
+package import ToolKit
+import Transport
+import TransportToolKit
+
+extension ReadFailure: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let checkpoint = "--system KEY trusts the core that `registry-admin status` shows on a node; ask an operator for it"
+    func text(_ key: Fixed32) -> String { KeyIdentifier.encode(key) }
+    func older(_ key: Fixed32, _ found: String) -> ToolError {
+      ToolError(
+        .temporary, "the nodes have an older state than was read here before: \(found)",
+        hints: [
+          "they may be catching up; name another node, or try again",
+          "--at LENGTH reads an older state; without \(ToolSurroundings.path(key) ?? "") any state will do",
+        ])
+    }
+    return switch self {
+    case .notAnnounced(let key): .notAnnounced(key, option: "--peer")
+    case .noNodeAnswers(let time): ToolError(.temporary, "no node answered within \(time) ms")
+    case .noPeerAnswers(let time): ToolError(.temporary, "no peer answered within \(time) ms")
+    case .noState(let key):
+      ToolError(
+        .temporary, "no node has a signed state of the registry \(text(key))",
+        hints: ["they may belong to another registry, or lack its older logs", checkpoint])
+    case .noChain(let key):
+      ToolError(
+        .integrity, "no chain of proofs leads from \(text(key)) to the state of the nodes",
+        hints: ["they may belong to another registry", checkpoint])
+    case .otherHistory:
+      ToolError(
+        .integrity, "the state of the nodes does not follow the one that was read here before",
+        hints: ["the indexers were replaced by force, or somebody has the key of a former one", checkpoint])
+    case .olderView(let key, let length, let seen): older(key, "\(length) blocks of the view, not \(seen)")
+    case .olderIndexers(let key): older(key, "they do not know the later indexers")
+    case .foreignCheckpoint(let key):
+      ToolError(.integrity, "the core of --system belongs to another registry than \(text(key))")
+    case .severalViews(let keys):
+      ToolError(
+        .usage, "the base has several views: " + keys.map(text).joined(separator: " "), hint: "--view KEY names one")
+    case .noIndexer(let nodes):
+      ToolError(
+        .temporary, "no node that answers is an indexer of the registry",
+        hint: "to trust another, name it with its key: \(nodes.map(\.description).joined(separator: " "))")
+    case .unknownIndexers(let key):
+      ToolError(.temporary, "the nodes do not know the indexers of the view \(text(key)) yet")
+    case .noBlocks(let key, let claims):
+      ToolError(
+        .temporary, "no peer has blocks of the view \(text(key))",
+        hints: [
+          "the key changes when indexers are added or removed; --base takes the key of the registry, which does not"
+        ] + claims)
+    case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
+    case .late(let block, let time):
+      ToolError(.temporary, "\(block.map { "block \($0)" } ?? "the head of the view") did not arrive within \(time) ms")
+    case .notFetched(let block, let reason): ToolError(.temporary, "block \(block) cannot be fetched: \(reason)")
+    }
+  }
+}
+
+extension ProofFile.Failure: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let copying = "--save-proof makes one; it is binary, so copy it unchanged"
+    return switch self {
+    case .noChain:
+      ToolError(
+        .temporary, "the node has no chain of proofs from the registry's key to its state",
+        hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
+    case .noProof(let path): ToolError(.usage, "\(path) is no proof", hint: copying)
+    case .laterVersion(let path): ToolError(.incompatible, "\(path) is a proof of a later version", hint: copying)
+    case .damaged(let path): ToolError(.integrity, "\(path) is damaged, or was changed")
+    case .foreign(let path, let base):
+      ToolError(
+        .integrity, "\(path) is no proof for the registry \(KeyIdentifier.encode(base))",
+        hint: "it may be one for another registry, be damaged, or need the --system with which it was made")
+    case .otherQuestion(let path):
+      ToolError(.integrity, "\(path) does not answer this question", hint: "a proof holds what one answer needs")
+    }
+  }
+}
+
+extension ReplacedView: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let new = KeyIdentifier.encode(successor)
+    let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
+    return ToolError(
+      .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
+      hints: ["--view \(new) reads the present records, and so does --base with the key of the registry"] + check)
+  }
+}

@@ -1,0 +1,22 @@
+import ByteCoding
+import HypercoreCrypto
+import ModelToolKit
+import Registry
+import ToolKit
+
+extension SignedRegistry {
+  /// Says that the answer may be old.
+  func warnIfBehind() {
+    if isBehind { Messages.warning("the node has changes that no majority has signed yet: this is the signed state") }
+  }
+
+  /// Says when the entry has been given another drive since `main` moved last.
+  func warnIfApart(_ name: String) throws {
+    guard let main = try notes.ref(name, ModelOperation.main), let entry = try entries.get(name),
+      try entry.driveKey != version(name, main.id).drive
+    else { return }
+    Messages.warning(
+      "the entry \(name) names another drive than its branch main: \(KeyIdentifier.encode(entry.driveKey))")
+    Messages.hint(Self.pinning(name))
+  }
+}
