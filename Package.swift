@@ -190,6 +190,10 @@ let package = Package(
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
     library("Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging]),
+    library("Service/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
+    library("Service/Models", ["Hyperdrive", "VerifiedReader", systemPackage]),
+    library("Service/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP"]),
+    library("Service/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
     library("Service/TypedRecords", ["RegistryClient"]),
     library("Service/DatabaseNode", ["NodeServer", "TypedRecords"]),
     library("Service/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
@@ -232,12 +236,8 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
-    library(
-      "Tools/Shared/ViewToolKit",
-      ["Registry", "RegistryClient", "RegistryNode", "ToolKit", "TransportToolKit", argumentParser]),
-    library(
-      "Tools/Shared/ModelToolKit", ["Hyperdrive", "StoreToolKit", "RegistryToolKit", "ViewToolKit", systemPackage]),
-    library("Tools/Shared/ModelHub", ["HubProtocol", "ModelCard", "ModelToolKit", "RegistryHTTP"]),
+    library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
+    library("Tools/Shared/ModelToolKit", ["Models", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
     library("Tools/Shared/NodeToolKit", ["NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
     tool(
       "hc-log",
@@ -282,7 +282,7 @@ let package = Package(
       [
         "ByteCoding", "JSON", "Pipelines", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "ProtomuxRPC", "Replication", "Transport", "HTTP", "Registry", "RegistryNode", "RegistryHTTP", "StoreToolKit",
-        "RegistryToolKit", "TransportToolKit", "NodeToolKit", "ModelHub", logging, deque,
+        "RegistryToolKit", "TransportToolKit", "NodeToolKit", "ModelToolKit", "NodeHTTP", logging, deque,
       ]),
     tool(
       "rpc-call",

@@ -5,7 +5,7 @@ import Hyperbee
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryClient
 import RegistryNode
@@ -15,7 +15,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
-import ViewToolKit
+import VerifiedReader
 
 /// Fetches blocks from peers into the store. What is stored already is not asked for again, so a download that was cut
 /// continues where it stopped.

@@ -1,7 +1,7 @@
 import Corestore
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import RegistryToolKit
 import StoreToolKit
 import ToolKit

@@ -2,7 +2,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 import Replication
@@ -10,7 +10,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
-import ViewToolKit
+import VerifiedReader
 
 /// A drive in a store, and the peers that have what the store lacks.
 struct OpenDrive {

@@ -4,6 +4,7 @@ import ByteCoding
 import Corestore
 import HTTP
 import ModelHub
+import NodeHTTP
 import RegistryCalls
 import RegistryNode
 import RegistryToolKit

@@ -2,6 +2,7 @@ import ByteCoding
 public import Hyperbee
 import HypercoreCrypto
 public import Hyperdrive
+package import Models
 import Registry
 import RegistryClient
 package import RegistryNode

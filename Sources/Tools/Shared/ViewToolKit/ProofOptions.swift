@@ -1,6 +1,7 @@
 package import ArgumentParser
 import ToolKit
 package import TransportToolKit
+package import VerifiedReader
 
 package struct ProofOptions: ParsableArguments {
   @Option(

@@ -3,6 +3,7 @@ import HypercoreCrypto
 package import ToolKit
 import Transport
 import TransportToolKit
+package import VerifiedReader
 
 extension ReadFailure: ToolErrorConvertible {
   package var toolError: ToolError {

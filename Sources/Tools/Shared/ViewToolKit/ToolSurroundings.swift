@@ -5,6 +5,7 @@ package import RegistryClient
 import ToolKit
 package import Transport
 package import TransportToolKit
+package import VerifiedReader
 
 /// Gives a reader the user's identity, DHT and files of seen states, and prints what happens.
 package struct ToolSurroundings: Surroundings {

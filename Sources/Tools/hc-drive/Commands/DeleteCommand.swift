@@ -1,7 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import StoreToolKit
 import ToolKit

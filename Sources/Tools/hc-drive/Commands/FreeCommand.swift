@@ -3,7 +3,7 @@ import Corestore
 import Hypercore
 import Hyperdrive
 import JSON
-import ModelToolKit
+import Models
 import RegistryToolKit
 import StoreToolKit
 import ToolKit

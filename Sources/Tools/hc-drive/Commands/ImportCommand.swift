@@ -2,7 +2,7 @@ import ArgumentParser
 import Corestore
 import Hyperdrive
 import JSON
-import ModelToolKit
+import Models
 import ToolKit
 
 struct ImportCommand: ParsableCommand {

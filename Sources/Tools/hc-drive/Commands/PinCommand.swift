@@ -3,7 +3,7 @@ import ByteCoding
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryClient
 import StoreToolKit

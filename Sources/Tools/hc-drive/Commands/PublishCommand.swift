@@ -5,7 +5,7 @@ import Corestore
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryClient
 import RegistryNode

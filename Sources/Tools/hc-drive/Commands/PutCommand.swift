@@ -2,7 +2,7 @@ import ArgumentParser
 import Corestore
 import Glibc
 import Hyperdrive
-import ModelToolKit
+import Models
 import SystemPackage
 import ToolKit
 

@@ -1,5 +1,5 @@
 import ArgumentParser
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 import StoreToolKit

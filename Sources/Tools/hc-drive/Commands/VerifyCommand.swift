@@ -1,7 +1,7 @@
 import ArgumentParser
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import ToolKit
 import TransportToolKit
 import ViewToolKit

@@ -1,7 +1,7 @@
 import Corestore
 import Glibc
 import Hyperdrive
-import ModelToolKit
+import Models
 import SystemPackage
 import ToolKit
 

@@ -3,7 +3,7 @@ import Corestore
 import Glibc
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import SystemPackage
 import ToolKit
 

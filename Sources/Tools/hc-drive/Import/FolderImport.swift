@@ -4,7 +4,7 @@ import Glibc
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
-import ModelToolKit
+import Models
 import StoreToolKit
 import SystemPackage
 import ToolKit

@@ -1,7 +1,7 @@
 import Glibc
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import ToolKit
 
 /// A folder on the disk, whose files can be copied into a drive.

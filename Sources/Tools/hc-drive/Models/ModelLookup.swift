@@ -1,7 +1,7 @@
 import ByteCoding
 import Corestore
 import HypercoreCrypto
-import ModelToolKit
+import Models
 import Registry
 import RegistryClient
 import RegistryNode
@@ -9,6 +9,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
+import VerifiedReader
 import ViewToolKit
 
 /// A model as readers get it.

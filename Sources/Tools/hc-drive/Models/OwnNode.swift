@@ -4,7 +4,7 @@ import Corestore
 import Glibc
 import Hypercore
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 import StoreToolKit

@@ -5,7 +5,7 @@ import Glibc
 import Hypercore
 import Hyperdrive
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import RegistryClient
 import RegistryNode

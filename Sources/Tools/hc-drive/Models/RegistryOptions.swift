@@ -1,13 +1,13 @@
 import ArgumentParser
 import Autobase
 import ByteCoding
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 import StoreToolKit
 import ToolKit
 import TransportToolKit
-import ViewToolKit
+import VerifiedReader
 
 /// Where the verbs about versions find the registry.
 struct RegistryOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import ByteCoding
 import HypercoreCrypto
-import ModelToolKit
+import Models
 import Registry
 import ToolKit
 

@@ -1,13 +1,14 @@
 import ArgumentParser
 import Autobase
 import Corestore
-import ModelToolKit
+import Models
 import ProtomuxRPC
 import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
 import TransportToolKit
+import VerifiedReader
 import ViewToolKit
 
 /// The peers to fetch missing blocks from.

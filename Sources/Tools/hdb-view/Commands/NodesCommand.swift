@@ -1,6 +1,7 @@
 import ArgumentParser
 import ToolKit
 import TransportToolKit
+import VerifiedReader
 import ViewToolKit
 
 struct NodesCommand: ParsableCommand {

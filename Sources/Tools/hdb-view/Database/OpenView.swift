@@ -9,6 +9,7 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 import TransportToolKit
+import VerifiedReader
 import ViewToolKit
 
 /// The log that contains a database, opened read-only: the view of the store's registry, or any other log.

@@ -10,6 +10,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
+import VerifiedReader
 import ViewToolKit
 
 /// A view that is read from other nodes, whatever becomes of its key.

@@ -1,5 +1,6 @@
 import ByteCoding
 import HTTP
+import NodeHTTP
 import ProtomuxRPC
 import RegistryCalls
 import RegistryHTTP

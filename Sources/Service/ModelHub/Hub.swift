@@ -3,7 +3,7 @@ package import HTTP
 package import HubProtocol
 import Hypercore
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import RegistryCalls
 import RegistryClient

@@ -3,7 +3,7 @@ import ByteCoding
 import HTTP
 import HubProtocol
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 

@@ -5,7 +5,7 @@ import Corestore
 import HubProtocol
 import Hypercore
 import HypercoreCrypto
-import ModelToolKit
+import Models
 import Pipelines
 import Registry
 import RegistryClient

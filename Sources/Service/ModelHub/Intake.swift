@@ -4,7 +4,7 @@ import HTTP
 import HubProtocol
 import HypercoreCrypto
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import RegistryHTTP
 import RegistryNode

@@ -5,7 +5,7 @@ import HubProtocol
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
-import ModelToolKit
+import Models
 import Registry
 import RegistryNode
 import Transport

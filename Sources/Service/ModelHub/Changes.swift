@@ -2,7 +2,7 @@ import ByteCoding
 import HTTP
 import HubProtocol
 import JSON
-import ModelToolKit
+import Models
 import Registry
 import RegistryCalls
 import RegistryHTTP

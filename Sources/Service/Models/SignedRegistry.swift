@@ -9,7 +9,7 @@ package import Registry
 package import RegistryClient
 import RegistryNode
 package import Transport
-package import ViewToolKit
+package import VerifiedReader
 
 /// The registry as a majority has signed it: in the store, or read from nodes with a proof of each block.
 package struct SignedRegistry {

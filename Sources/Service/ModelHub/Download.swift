@@ -3,7 +3,7 @@ import HTTP
 import HubProtocol
 import JSON
 import ModelCard
-import ModelToolKit
+import Models
 import Registry
 import RegistryHTTP
 

@@ -6,7 +6,7 @@ package import Registry
 package import RegistryClient
 package import RegistryNode
 import Transport
-package import ViewToolKit
+package import VerifiedReader
 
 /// # Models
 ///

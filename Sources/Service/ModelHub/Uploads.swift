@@ -5,7 +5,7 @@ import Glibc
 import HubProtocol
 import Hypercore
 import HypercoreCrypto
-import ModelToolKit
+import Models
 import Pipelines
 import Synchronization
 import SystemPackage
