@@ -398,6 +398,7 @@ let package = Package(
         "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
       ]),
     tests("Service/DatabaseNode"),
+    tests("Service/VerifiedReader", ["DatabaseNode", "Models"]),
     tests("Service/HubProtocol"),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
