@@ -189,7 +189,8 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
-    library("Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging]),
+    library(
+      "Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging]),
     library("Service/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
     library("Service/Models", ["Hyperdrive", "VerifiedReader", systemPackage]),
     library("Service/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP"]),

@@ -1,4 +1,3 @@
-import ByteCoding
 import Glibc
 public import Hypercore
 import HypercoreCrypto

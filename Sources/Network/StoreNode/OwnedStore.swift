@@ -2,7 +2,6 @@ import Corestore
 import Hypercore
 import HypercoreCrypto
 import Replication
-import Transport
 
 /// The store and its replication. Used on the event loop only.
 final class OwnedStore: @unchecked Sendable {

@@ -1,4 +1,3 @@
-internal import ByteCoding
 public import HypercoreCrypto
 internal import NIOCore
 public import Protomux

@@ -1,5 +1,4 @@
 public import ByteCoding
-internal import Glibc
 public import HypercoreCrypto
 public import Logging
 internal import NIOCore

@@ -22,7 +22,6 @@ struct DatagramQueue {
   /// The limit for datagrams without stream data. Further ones are dropped.
   private static let maximumByteCount = 256 << 10
 
-  var isEmpty: Bool { firstIndex == batches.count }
   /// Whether streams may add their data.
   var hasRoom: Bool { bytes.count < Self.fullByteCount }
   /// Whether a datagram may be added that can be lost as well.

@@ -1,5 +1,3 @@
-internal import ByteCoding
-
 extension UDXStream {
   /// The bytes of a stream or a message that fit into one datagram (docs/formats/udx.md §6).
   static let payloadByteCount = 1152

@@ -168,7 +168,8 @@ public final class DatabaseNode: DatabaseAccess {
   private static func prepareStore(_ options: Configuration, _ setup: NodeSetup) throws {
     let invitation = try options.join.map { try Invitation(token: $0) }
     let node = try RegistryNode(
-      Corestore(directory: options.directory), bootstrap: invitation?.registry, founding: invitation == nil ? setup.founding : nil,
+      Corestore(directory: options.directory), bootstrap: invitation?.registry,
+      founding: invitation == nil ? setup.founding : nil,
       programs: HandlerPrograms(options.operations))
     if let invitation { try Joining(invitation).perform(for: node) }
     let found = node.base.info.members > 0 ? try? node.records.definition() : nil

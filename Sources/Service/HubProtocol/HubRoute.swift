@@ -1,5 +1,3 @@
-import ByteCoding
-
 /// What a request of a hub's client asks for (docs/formats/hub.md).
 package enum HubRoute: Equatable, Sendable {
   package enum Action: Equatable, Sendable {

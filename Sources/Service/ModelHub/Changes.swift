@@ -5,7 +5,6 @@ import JSON
 import Models
 import Registry
 import RegistryCalls
-import RegistryHTTP
 import RegistryNode
 
 /// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has

@@ -1,7 +1,5 @@
 import ByteCoding
 import Corestore
-import Glibc
-import HubProtocol
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive

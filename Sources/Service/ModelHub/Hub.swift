@@ -1,10 +1,8 @@
-import Corestore
 package import HTTP
 package import HubProtocol
 import Hypercore
 import JSON
 import Models
-import Registry
 import RegistryCalls
 import RegistryClient
 package import RegistryHTTP

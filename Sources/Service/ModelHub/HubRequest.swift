@@ -1,10 +1,6 @@
-import ByteCoding
-import Corestore
 import HTTP
 import HubProtocol
-import HypercoreCrypto
 import JSON
-import Registry
 import RegistryCalls
 import RegistryHTTP
 import RegistryNode

@@ -4,9 +4,7 @@ import HTTP
 import HubProtocol
 import HypercoreCrypto
 import JSON
-import Models
 import Registry
-import RegistryHTTP
 import RegistryNode
 import SystemPackage
 

@@ -1,4 +1,3 @@
-import Autobase
 import Basics
 import ByteCoding
 import Corestore
@@ -8,7 +7,6 @@ import HypercoreCrypto
 import Models
 import Pipelines
 import Registry
-import RegistryClient
 import RegistryNode
 import Synchronization
 import Transport

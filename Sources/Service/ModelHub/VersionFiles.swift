@@ -1,9 +1,7 @@
-import ByteCoding
 import Corestore
 import Glibc
 import HubProtocol
 import Hypercore
-import HypercoreCrypto
 import Hyperdrive
 import Models
 import Registry

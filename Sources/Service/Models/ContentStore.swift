@@ -1,4 +1,3 @@
-import ByteCoding
 package import Corestore
 package import Hypercore
 package import Hyperdrive

@@ -1,4 +1,3 @@
-import ByteCoding
 import Corestore
 import JSON
 package import Registry
@@ -97,7 +96,8 @@ package struct Publisher {
         continue
       }
       guard reply?.obstacle == nil, TransportLoop.now < time + client.timeoutMilliseconds else {
-        throw ModelFailure.stalled(name, reply.map { .copies($0, place: client.place) } ?? .signatures(waits: access.waits()), isNew: isNew)
+        throw ModelFailure.stalled(
+          name, reply.map { .copies($0, place: client.place) } ?? .signatures(waits: access.waits()), isNew: isNew)
       }
       NodeClient.pause(since: asked)
     }

@@ -1,4 +1,3 @@
-import Autobase
 package import ByteCoding
 import Glibc
 import JSON

@@ -2,7 +2,6 @@ import Autobase
 import Basics
 package import ByteCoding
 import Corestore
-import Hyperbee
 import Hypercore
 import HypercoreCrypto
 package import Registry

@@ -15,7 +15,8 @@ package struct StoreMember {
   package let directory: String
 
   package init(directory: String) throws {
-    try self.init(Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true)), directory: directory)
+    try self.init(
+      Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true)), directory: directory)
   }
 
   /// - Parameter store: opened only to read.

@@ -27,7 +27,8 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
 
   /// - Parameter callCounts: for the metrics; called on the event loop.
   package init(
-    _ host: NodeHost, extra: (any HTTPMethods)? = nil, callCounts: @escaping () -> [NodeFigures.CallKind: UInt64] = { [:] }
+    _ host: NodeHost, extra: (any HTTPMethods)? = nil,
+    callCounts: @escaping () -> [NodeFigures.CallKind: UInt64] = { [:] }
   ) {
     (self.host, self.extra, self.callCounts) = (host, extra, callCounts)
   }

@@ -51,7 +51,9 @@ package struct Joining {
     guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["it can be found only in a DHT"]) }
     let nodes = NodeConnections(as: .random(), timeoutMilliseconds: Self.patienceMilliseconds, on: loop)
     defer { nodes.close() }
-    let lines = nodes.perform { addresses.map { nodes.line(to: PeerAddress(publicKey: invitation.server, address: $0)) } }
+    let lines = nodes.perform {
+      addresses.map { nodes.line(to: PeerAddress(publicKey: invitation.server, address: $0)) }
+    }
     let server = try nodes.wait { () throws(Failure) -> PeerAddress? in
       var reasons: [String] = []
       for line in lines {

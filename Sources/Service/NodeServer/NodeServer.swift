@@ -1,5 +1,4 @@
 import Basics
-import ByteCoding
 import Corestore
 import Glibc
 package import HypercoreCrypto

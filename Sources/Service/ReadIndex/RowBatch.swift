@@ -2,7 +2,6 @@ import CompactEncoding
 import Database
 import HyperDB
 import Hyperbee
-import Hypercore
 import IndexEncoder
 import JSON
 import SystemPackage

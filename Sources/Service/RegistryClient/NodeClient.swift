@@ -33,7 +33,9 @@ package final class NodeClient: @unchecked Sendable {
     case silent(PeerAddress?, RPCError)
 
     /// It is the least useful reason of several: the other nodes may answer later.
-    package var isWrongKey: Bool { if case .unreachable(.secureStream(.unexpectedRemoteKey)) = self { true } else { false } }
+    package var isWrongKey: Bool {
+      if case .unreachable(.secureStream(.unexpectedRemoteKey)) = self { true } else { false }
+    }
   }
 
   package let servers: [PeerAddress]

@@ -1,4 +1,3 @@
-import ByteCoding
 import Dispatch
 package import HypercoreCrypto
 import Synchronization

@@ -1,4 +1,3 @@
-import ByteCoding
 import HypercoreCrypto
 package import Protomux
 package import ProtomuxRPC

@@ -2,7 +2,6 @@ import Autobase
 import Basics
 import ByteCoding
 import Corestore
-import Hypercore
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls

@@ -3,7 +3,6 @@ package import ByteCoding
 import Corestore
 package import Hypercore
 import HypercoreCrypto
-import Registry
 package import RegistryNode
 
 /// A signed view as far as one question needs it, with all that ties it to the key of its registry (docs/formats/chain.md).

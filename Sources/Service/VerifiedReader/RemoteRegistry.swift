@@ -164,8 +164,9 @@ package final class RemoteRegistry {
       state: state,
       view: state.info.views.first ?? Checkout(key: state.keyOfEmptyView(RegistryView.name, in: key), length: 0),
       servers: peers.map(\.server),
-      indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.publicKey) == true }.map(
-        \.server),
+      indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.publicKey) == true }
+        .map(
+          \.server),
       unproven: answers.filter { $0.reply == nil }.map(\.server), links: links,
       leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
   }

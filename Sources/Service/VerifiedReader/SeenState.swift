@@ -1,6 +1,5 @@
 package import ByteCoding
 package import Hypercore
-import HypercoreCrypto
 
 /// The newest signed state that this user has read under a key. Without it, any node could pass off an old one as the present.
 package struct SeenState: Equatable {

@@ -2,7 +2,6 @@ import Autobase
 package import CompactEncoding
 import Corestore
 package import Hypercore
-import HypercoreCrypto
 import ProtomuxRPC
 import Registry
 import RegistryClient
@@ -110,7 +109,10 @@ package final class SparseView: @unchecked Sendable {
     if !answers.isEmpty { return answers }
     var failures: [NodeClient.NoAnswer] = []
     for case .failure(let error)? in results { failures.append(.unreachable(error)) }
-    if let failure = failures.first(where: { !$0.isWrongKey }) ?? (failures.count == peers.count ? failures.first : nil) { throw failure }
+    if let failure = failures.first(where: { !$0.isWrongKey }) ?? (failures.count == peers.count ? failures.first : nil)
+    {
+      throw failure
+    }
     throw ReadFailure.noPeerAnswers(milliseconds: connections.timeoutMilliseconds)
   }
 
@@ -146,7 +148,8 @@ package final class SparseView: @unchecked Sendable {
     for (index, reply) in zip(asked, replies) {
       answers[index].status = (try? reply?.get()).flatMap { try? Status(decoding: $0) }
       guard case .failure(let error)? = reply, FailureCode(error.cause?.code) == .notAuthorized else { continue }
-      answers[index].refusal = .init(server: answers[index].peer, caller: connections.keyPair, method: "status", error: error)
+      answers[index].refusal = .init(
+        server: answers[index].peer, caller: connections.keyPair, method: "status", error: error)
     }
     return answers
   }
@@ -212,7 +215,8 @@ package final class SparseView: @unchecked Sendable {
 
   package func tell() {
     let (length, traffic) = connections.perform { [core] in (core.log.length, core.traffic) }
-    surroundings.report(.finished(length: length, blockCount: traffic.blocksDownloaded, byteCount: traffic.bytesDownloaded))
+    surroundings.report(
+      .finished(length: length, blockCount: traffic.blocksDownloaded, byteCount: traffic.bytesDownloaded))
   }
 }
 

@@ -1,17 +1,14 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
-import Hyperbee
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
 import Models
 import Registry
 import RegistryClient
-import RegistryNode
 import Replication
 import ReplicationToolKit
-import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
@@ -42,7 +39,7 @@ final class DrivePeers {
     _ version: ModelVersion?, _ member: StoreMember?
   ) {
     (named, dht) = (options.peers.map(\.peer), options.dht)
-    (self.nodes, self.store, self.storeDirectory) = ( nodes, store, storeDirectory)
+    (self.nodes, self.store, self.storeDirectory) = (nodes, store, storeDirectory)
     (self.version, hasNode, dials) = (version, member != nil, Dials(named: named))
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
     lender = Lender(

@@ -3,7 +3,6 @@ import Hypercore
 import Hyperdrive
 import Models
 import RegistryToolKit
-import StoreToolKit
 import ToolKit
 
 extension Drive {

@@ -2,7 +2,6 @@ import ByteCoding
 import Corestore
 import Hyperbee
 import Hypercore
-import HypercoreCrypto
 import Hyperdrive
 import JSON
 import Replication

@@ -1,4 +1,3 @@
-import ByteCoding
 import Corestore
 import Hypercore
 import Hyperdrive

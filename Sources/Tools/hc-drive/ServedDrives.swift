@@ -5,7 +5,6 @@ import HypercoreCrypto
 import Hyperdrive
 import Replication
 import ReplicationToolKit
-import StoreToolKit
 import ToolKit
 
 /// The logs that `serve` lets peers read. Once the server runs, it belongs to the event loop.

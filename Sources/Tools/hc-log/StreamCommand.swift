@@ -1,6 +1,5 @@
 import ArgumentParser
 import RecordStream
-import ToolKit
 
 struct StreamCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -2,9 +2,7 @@ import ArgumentParser
 import Autobase
 import CompactEncoding
 import Corestore
-import HypercoreCrypto
 import JSON
-import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit

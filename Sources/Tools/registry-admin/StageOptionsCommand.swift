@@ -1,6 +1,5 @@
 import ArgumentParser
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 struct StageOptionsCommand: ParsableCommand {

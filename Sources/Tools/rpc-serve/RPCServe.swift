@@ -1,5 +1,4 @@
 import ArgumentParser
-import Autobase
 import ByteCoding
 import Corestore
 import HTTP
@@ -7,7 +6,6 @@ import ModelHub
 import NodeHTTP
 import RegistryCalls
 import RegistryNode
-import RegistryToolKit
 import StoreToolKit
 import ToolKit
 import Transport

@@ -1,6 +1,5 @@
 import CompactEncoding
 import Hyperschema
-import IndexEncoder
 import JSON
 
 /// Resolves the names and paths in a definition.

@@ -1,7 +1,6 @@
 package import ByteCoding
 package import Corestore
 package import Hypercore
-import HypercoreCrypto
 
 /// The SHA-256 of contents, by which equal ones are found in other drives.
 extension Content {

@@ -1,5 +1,4 @@
 import Hyperbee
-import Hypercore
 import IndexEncoder
 
 /// A file or link of a drive, as one version has it.

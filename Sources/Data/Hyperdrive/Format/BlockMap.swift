@@ -1,5 +1,4 @@
 import ByteCoding
-import Hypercore
 
 /// The pieces of a file that shares blocks with its earlier versions.
 ///

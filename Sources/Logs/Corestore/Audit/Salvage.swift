@@ -1,6 +1,4 @@
-import ByteCoding
 internal import CSQLite
-import Hypercore
 
 extension Corestore {
   /// Copies the readable content of a store with damaged pages into a new database file, where ``writeSnapshot(to:)``

@@ -1,5 +1,4 @@
 import Basics
-import ByteCoding
 package import Hypercore
 
 /// Names each file once, when a server finds that it no longer has its blocks.

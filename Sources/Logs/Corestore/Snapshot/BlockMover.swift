@@ -1,4 +1,3 @@
-import ByteCoding
 import Hypercore
 import HypercoreCrypto
 

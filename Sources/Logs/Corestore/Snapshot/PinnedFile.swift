@@ -1,5 +1,4 @@
 package import ByteCoding
-import Glibc
 import HypercoreCrypto
 import SystemPackage
 

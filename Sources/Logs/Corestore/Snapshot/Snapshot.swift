@@ -1,4 +1,3 @@
-import ByteCoding
 import Glibc
 import Hypercore
 

@@ -1,4 +1,3 @@
-internal import ByteCoding
 internal import HypercoreCrypto
 
 /// Hashes stored blocks in order and finds the largest subtrees whose stored nodes are all correct.

@@ -1,4 +1,3 @@
-internal import ByteCoding
 internal import HypercoreCrypto
 
 /// Checks proofs of many blocks of one log, and stores the proven blocks together.

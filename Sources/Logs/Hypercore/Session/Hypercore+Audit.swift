@@ -1,5 +1,3 @@
-internal import ByteCoding
-
 /// The tree of a log, for making and checking proofs.
 extension Hypercore: NodeReader {
   /// The stored tree node at a flat-tree index, or nil when it is not stored.

@@ -1,4 +1,3 @@
-internal import ByteCoding
 internal import Corestore
 internal import Glibc
 internal import HypercoreCrypto

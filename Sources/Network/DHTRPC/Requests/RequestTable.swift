@@ -1,5 +1,3 @@
-import ByteCoding
-
 /// The requests that have not ended: when they are sent, again and for the last time (docs/formats/dht.md §9).
 struct RequestTable: Sendable {
   private var requests: [UInt16: PendingRequest] = [:]

@@ -1,6 +1,5 @@
 public import ByteCoding
 public import DHTRPC
-internal import HypercoreCrypto
 public import UDX
 
 /// # HyperDHT

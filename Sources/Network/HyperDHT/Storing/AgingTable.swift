@@ -14,8 +14,6 @@ struct AgingTable<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     clock = GenerationClock(period: period)
   }
 
-  var count: Int { young.count + old.count }
-
   subscript(key: Key) -> Value? { young[key] ?? old[key] }
 
   mutating func set(_ value: Value, for key: Key, now: UInt64) {

@@ -13,8 +13,6 @@ struct TopicTable: Sendable {
     clock = GenerationClock(period: period)
   }
 
-  var count: Int { young.count + old.count }
-
   mutating func insert(_ record: PeerRecord, topic: Fixed32, now: UInt64) {
     advance(to: now)
     if young.count >= capacity { turn(at: now) }

@@ -1,4 +1,3 @@
-import ByteCoding
 import DequeModule
 import Hypercore
 import Protomux

@@ -1,6 +1,5 @@
 public import ByteCoding
 internal import DHTRPC
-internal import Glibc
 internal import HyperDHT
 public import HypercoreCrypto
 internal import NIOCore

@@ -1,4 +1,3 @@
-internal import ByteCoding
 internal import NIOCore
 
 /// Calls the state machine of a ``DatagramSocket``.

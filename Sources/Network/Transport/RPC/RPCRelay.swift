@@ -1,7 +1,6 @@
 internal import ByteCoding
 package import HypercoreCrypto
 internal import NIOCore
-internal import Protomux
 internal import ProtomuxRPC
 
 /// Passes calls on to another server, which answers them as if their callers had connected there.

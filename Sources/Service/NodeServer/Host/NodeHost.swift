@@ -6,7 +6,6 @@ import Glibc
 import Hypercore
 package import HypercoreCrypto
 package import JSON
-import ProtomuxRPC
 import Registry
 import RegistryCalls
 package import RegistryNode

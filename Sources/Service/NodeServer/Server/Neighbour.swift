@@ -1,6 +1,5 @@
 import ByteCoding
 import HypercoreCrypto
-import ProtomuxRPC
 import Registry
 import Transport
 

@@ -1,7 +1,6 @@
 public import ByteCoding
 public import HyperDB
 public import Hypercore
-import HypercoreCrypto
 
 /// The number of records of a collection at one length of the view, which the node keeps beside the log.
 ///

@@ -1,10 +1,8 @@
-import ByteCoding
 public import Hyperbee
 import HypercoreCrypto
 public import Hyperdrive
 package import Models
 import Registry
-import RegistryClient
 package import RegistryNode
 public import ToolKit
 import ViewToolKit
@@ -64,7 +62,8 @@ extension ModelFailure: ToolErrorConvertible {
     return switch self {
     case .nodeNotRunning:
       ToolError(
-        .temporary, "the node of this store is not running", hint: "start it, or name another with --server KEY@ADDRESS")
+        .temporary, "the node of this store is not running", hint: "start it, or name another with --server KEY@ADDRESS"
+      )
     case .otherView(let found, let place):
       ToolError(
         .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
@@ -79,7 +78,8 @@ extension ModelFailure: ToolErrorConvertible {
     case .badName(let flaw): ToolError(.usage, "the model's \(flaw)")
     case .nameOfVersion(let name):
       ToolError(
-        .usage, "\(name) is not a name for a new model", hint: "give the name alone; --tag and --branch name the version")
+        .usage, "\(name) is not a name for a new model",
+        hint: "give the name alone; --tag and --branch name the version")
     case .earlierChangeUnsigned(let waits):
       ToolError(
         .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits)
@@ -91,7 +91,8 @@ extension ModelFailure: ToolErrorConvertible {
           + (silence?.toolError.message ?? "it waits for a majority of the indexers"),
         hints: waits + ["the same command finds that out, and does what is left"])
     case .stalled(let name, let obstacle, let isNew):
-      Self.error(name, obstacle, isNew ? "the version is on no branch, and will not take effect" : "nothing has changed")
+      Self.error(
+        name, obstacle, isNew ? "the version is on no branch, and will not take effect" : "nothing has changed")
     }
   }
 

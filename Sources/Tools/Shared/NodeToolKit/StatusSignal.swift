@@ -11,8 +11,7 @@ enum StatusSignal {
   /// - Returns: a descriptor with one byte for each request, or fewer when many requests arrive at once.
   static func catchRequests() throws(ToolError) -> Int32 {
     guard let pipe = Pipe() else { throw .system("cannot make a pipe", errno) }
-    pipe.setNonblocking(pipe.readEnd)
-    pipe.setNonblocking(pipe.writeEnd)
+    pipe.setNonblocking()
     pipeEnd.store(pipe.writeEnd, ordering: .sequentiallyConsistent)
     signal(SIGUSR1, handle)
     return pipe.readEnd

@@ -1,7 +1,5 @@
 package import Corestore
-import Hyperbee
 package import Hypercore
-import HypercoreCrypto
 import Hyperdrive
 package import Registry
 import RegistryNode

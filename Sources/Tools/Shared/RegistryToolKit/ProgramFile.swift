@@ -2,7 +2,6 @@ import ApplyProgram
 import ByteCoding
 import Corestore
 import Glibc
-import Hypercore
 import HypercoreCrypto
 import JSON
 import Registry

@@ -5,7 +5,6 @@ import Hypercore
 package import JSON
 package import Registry
 package import RegistryNode
-import ToolKit
 
 /// Runs the programs of operations from a folder; see hdb-program(5).
 ///

@@ -10,7 +10,6 @@ package struct ReplicationGoal {
   /// Whether the user named this log. Then it is a failure when no peer has it.
   package let isExplicit: Bool
   package let policy: DownloadPolicy
-  package let initialLength: UInt64
   /// Whether a server in a DHT announces the log when it takes it up.
   package var isAnnounced = false
 
@@ -19,7 +18,6 @@ package struct ReplicationGoal {
     self.text = text
     self.isExplicit = isExplicit
     self.policy = policy
-    initialLength = log.length
   }
 
   /// What is missing, as far as it is known; nil when everything requested is stored.

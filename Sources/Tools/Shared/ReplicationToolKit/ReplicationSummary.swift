@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteCoding
 import Hypercore
 import JSON
 import Replication

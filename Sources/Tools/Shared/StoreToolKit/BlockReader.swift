@@ -28,8 +28,6 @@ public struct BlockReader {
   public var length: UInt64 { snapshot.length }
   /// The number of truncations when the reader was created.
   public var fork: UInt64 { snapshot.fork }
-  /// The keys that may sign the log, if known.
-  public var manifest: Manifest? { snapshot.manifest }
   /// At least this many leading blocks of the log are unchanged since then.
   public var unchangedLength: UInt64 { snapshot.sharedLength }
 

@@ -1,7 +1,6 @@
 public import Autobase
 public import ByteCoding
 public import RecordStream
-import ToolKit
 
 extension StreamNode {
   /// Decodes an oplog block.

@@ -21,7 +21,9 @@ extension NodeClient.NoAnswer: ToolErrorConvertible {
 
 extension NodeClient.Refusal: ToolErrorConvertible {
   package var toolError: ToolError {
-    let (place, status) = (NodeClient.place(of: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity)
+    let (place, status) = (
+      NodeClient.place(of: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity
+    )
     return switch code {
     case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
     case .unknownMethod:

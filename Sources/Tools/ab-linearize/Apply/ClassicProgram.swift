@@ -1,7 +1,5 @@
 import ApplyProgram
 import AutobaseClassic
-import ByteCoding
-import Hypercore
 import HypercoreCrypto
 
 /// Uses a program as the apply function of a classic view. Each request holds a batch and, to save round trips, the

@@ -1,8 +1,6 @@
 import ApplyProgram
 import ArgumentParser
-import Autobase
 import Corestore
-import Glibc
 import NodeToolKit
 import StoreToolKit
 import ToolKit

@@ -1,6 +1,5 @@
 import ArgumentParser
 import AutobaseClassic
-import ByteCoding
 import Corestore
 import Hypercore
 import JSON

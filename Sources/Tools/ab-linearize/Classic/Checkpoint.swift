@@ -1,5 +1,4 @@
 import AutobaseClassic
-import ByteCoding
 import Glibc
 import HypercoreCrypto
 import JSON

@@ -1,6 +1,5 @@
 import ArgumentParser
 import AutobaseClassic
-import ByteCoding
 import JSON
 import StoreToolKit
 import ToolKit

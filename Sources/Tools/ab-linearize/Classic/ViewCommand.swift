@@ -1,8 +1,6 @@
 import ApplyProgram
 import ArgumentParser
 import AutobaseClassic
-import ByteCoding
-import Corestore
 import Hypercore
 import StoreToolKit
 import ToolKit

@@ -1,5 +1,5 @@
-import Autobase
 import AutobaseClassic
+import HypercoreCrypto
 import JSON
 import ToolKit
 

@@ -1,6 +1,6 @@
-import Autobase
 import AutobaseClassic
 import GraphDrawing
+import HypercoreCrypto
 import ToolKit
 
 /// Writes an explanation of a node's position in the causal order, for people.

@@ -1,7 +1,6 @@
 import ArgumentParser
 import Autobase
 import AutobaseClassic
-import ByteCoding
 import GraphDrawing
 import JSON
 import ToolKit

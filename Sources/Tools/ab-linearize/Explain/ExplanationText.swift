@@ -1,5 +1,4 @@
 import Autobase
-import ByteCoding
 import GraphDrawing
 import ToolKit
 

@@ -1,5 +1,6 @@
 import Autobase
 import GraphDrawing
+import HypercoreCrypto
 import ToolKit
 
 /// The part of an order that is shown.

@@ -5,7 +5,6 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 import StoreToolKit
-import ToolKit
 
 /// The base of a database, built again in memory with only the operations that change its members. The order depends on
 /// nothing else, so it needs neither records nor programs.

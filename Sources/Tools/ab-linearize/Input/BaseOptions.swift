@@ -4,7 +4,6 @@ import ByteCoding
 import Corestore
 import Hypercore
 import Registry
-import StoreToolKit
 import ToolKit
 
 /// The options that select a base: `--namespace`, `--base`, and the key of an encrypted base.

@@ -1,6 +1,6 @@
-import Autobase
 import AutobaseClassic
 import ByteCoding
+import HypercoreCrypto
 
 /// The nodes of classic inputs, converted to nodes of a base with votes.
 struct ClassicHistory {

@@ -3,7 +3,6 @@ import ByteCoding
 import GraphDrawing
 import HypercoreCrypto
 import StoreToolKit
-import ToolKit
 
 extension OpenLogs {
   /// The short name of a log for people: its name, or enough of its key to tell it from other inputs.

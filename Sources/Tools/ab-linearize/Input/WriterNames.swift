@@ -1,4 +1,3 @@
-import Autobase
 import ByteCoding
 import Corestore
 import GraphDrawing

@@ -8,7 +8,6 @@ import HypercoreCrypto
 import Pipelines
 import RecordStream
 import StoreToolKit
-import ToolKit
 
 /// The logs to order, collected from records of `hc-stream(5)`. Records of different logs may be mixed, but each log
 /// must be in sequence.

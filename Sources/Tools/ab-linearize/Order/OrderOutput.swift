@@ -1,6 +1,4 @@
-import Autobase
 import AutobaseClassic
-import ByteCoding
 import GraphDrawing
 import HypercoreCrypto
 import JSON

@@ -1,5 +1,4 @@
 import Corestore
-import StoreToolKit
 
 /// A reason to wait, or a gap in what is known, that the status of the base does not contain.
 struct MoreWait {

@@ -3,7 +3,6 @@ import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
-import StoreToolKit
 import ToolKit
 
 struct StatusCommand: ParsableCommand {

@@ -2,7 +2,6 @@ import Autobase
 import ByteCoding
 import Corestore
 import GraphDrawing
-import StoreToolKit
 import ToolKit
 
 struct StatusText {

@@ -1,7 +1,5 @@
 import ArgumentParser
 import ByteCoding
-import DHTRPC
-import HyperDHT
 import JSON
 import ToolKit
 import TransportToolKit

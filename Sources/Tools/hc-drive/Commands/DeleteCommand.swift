@@ -3,7 +3,6 @@ import ByteCoding
 import JSON
 import Models
 import Registry
-import StoreToolKit
 import ToolKit
 
 struct DeleteCommand: ParsableCommand {

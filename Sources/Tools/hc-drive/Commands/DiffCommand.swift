@@ -3,7 +3,6 @@ import Hyperdrive
 import JSON
 import Registry
 import ToolKit
-import ViewToolKit
 
 struct DiffCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -38,7 +37,9 @@ struct DiffCommand: ParsableCommand {
         .pinned?.version
     }
     let before: ModelVersion?
-    do { before = try version(old) } catch let error as any ToolErrorConvertible where error.toolError.status == .negative && UInt64(old) != nil {
+    do { before = try version(old) } catch let error as any ToolErrorConvertible
+      where error.toolError.status == .negative && UInt64(old) != nil
+    {
       return nil
     }
     guard let before, let after = try version(new ?? ModelOperation.main) else { return nil }

@@ -5,7 +5,6 @@ import Hyperdrive
 import JSON
 import Models
 import RegistryToolKit
-import StoreToolKit
 import ToolKit
 
 struct FreeCommand: ParsableCommand {
@@ -35,7 +34,13 @@ struct FreeCommand: ParsableCommand {
         hint: "`hc-drive rm` and `free` without --all delete what is not needed")
     }
     // No version lists the blocks of a running import yet.
-    let locks = try dryRun ? nil : (LogLock(waitingFor: log.key, in: directory, onWait: Waiting.forDrive), StoreLock(writing: directory, onWait: Waiting.forStore))
+    let locks =
+      try dryRun
+      ? nil
+      : (
+        LogLock(waitingFor: log.key, in: directory, onWait: Waiting.forDrive),
+        StoreLock(writing: directory, onWait: Waiting.forStore)
+      )
     defer { withExtendedLifetime(locks) {} }
     // Files outside of the store stay as they are.
     let outside = try log.filedBlocks().filter { !$0.file.isOwned }.map(\.blocks)

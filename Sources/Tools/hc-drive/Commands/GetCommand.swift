@@ -1,9 +1,7 @@
 import ArgumentParser
 import Corestore
-import Glibc
 import Hypercore
 import Hyperdrive
-import JSON
 import ToolKit
 
 struct GetCommand: ParsableCommand {

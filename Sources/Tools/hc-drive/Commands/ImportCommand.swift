@@ -1,8 +1,6 @@
 import ArgumentParser
-import Corestore
 import Hyperdrive
 import JSON
-import Models
 import ToolKit
 
 struct ImportCommand: ParsableCommand {

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Corestore
 import Hypercore
 import Hyperdrive
 import JSON

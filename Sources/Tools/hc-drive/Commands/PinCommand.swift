@@ -6,7 +6,6 @@ import Hyperdrive
 import Models
 import Registry
 import RegistryClient
-import StoreToolKit
 import ToolKit
 import TransportToolKit
 
@@ -41,7 +40,8 @@ struct PinCommand: ParsableCommand {
     var (opening, peers) = (DriveOptions(), registry.peers)
     (opening.location, opening.encryptionKey, opening.drive) = (registry.location, nil, reference)
     if case .remote(let client, _, _) = access.place { peers.servers = client.servers.map { ServerArgument($0) } }
-    let open = try OpenDrive(reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true, over: nodes)
+    let open = try OpenDrive(
+      reading: opening, peers, at: state.version, isChanging: true, asksRegistry: true, over: nodes)
     try checkFork(of: open.drive, name, signed)
     if let failure = try LargeFiles(open.drive.files().collect(), of: open).fetch().failure { throw failure }
     let result = try publisher.run(open, source: ModelVersion.pinned, registry.location, access)

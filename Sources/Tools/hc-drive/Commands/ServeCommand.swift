@@ -1,7 +1,6 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
-import Hypercore
 import HypercoreCrypto
 import Hyperdrive
 import Replication

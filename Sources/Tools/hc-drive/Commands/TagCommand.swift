@@ -2,7 +2,6 @@ import ArgumentParser
 import Models
 import Registry
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 struct TagCommand: ParsableCommand {
@@ -70,7 +69,8 @@ struct TagCommand: ParsableCommand {
         .refused,
         present.isTag ? "\(ref) is a tag of \(present.id.short), and a tag never moves" : "\(ref) is a branch",
         hint:
-          "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))`")
+          "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(SafeText.word(ref))`"
+      )
     }
     guard let standing = try signed.notes.standing(name, target), !standing.isFinished,
       try access.holders().isShort(standing)

@@ -1,10 +1,8 @@
 import ArgumentParser
-import ByteCoding
 import JSON
 import Models
 import Registry
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 struct VersionsCommand: ParsableCommand {

@@ -4,7 +4,6 @@ import Hyperdrive
 import Models
 import StoreToolKit
 import SystemPackage
-import ToolKit
 
 /// The space that a download needs on the disks of the store and of the target folder. When in doubt, it counts too
 /// little: each large file takes its space before it is written.

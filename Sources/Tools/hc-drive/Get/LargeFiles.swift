@@ -1,6 +1,5 @@
 import ByteCoding
 import Corestore
-import Glibc
 import Hypercore
 import Hyperdrive
 import Models

@@ -1,7 +1,6 @@
 import Corestore
 import Glibc
 import Hyperdrive
-import Models
 import SystemPackage
 import ToolKit
 

@@ -1,12 +1,9 @@
 import ByteCoding
-import Corestore
 import Glibc
 import HypercoreCrypto
 import Hyperdrive
 import JSON
 import Registry
-import RegistryNode
-import StoreToolKit
 import SystemPackage
 import ToolKit
 

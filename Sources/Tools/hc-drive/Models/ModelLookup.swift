@@ -1,11 +1,8 @@
 import ByteCoding
-import Corestore
-import HypercoreCrypto
 import Models
 import Registry
 import RegistryClient
 import RegistryNode
-import StoreToolKit
 import ToolKit
 import Transport
 import TransportToolKit
@@ -43,7 +40,9 @@ struct ModelLookup {
   private let nodes: RemoteNodes?
 
   init(text: String, location: StoreLocation, peers: PeerOptions?, over nodes: RemoteNodes? = nil) throws {
-    (self.text, self.location, self.peers, self.nodes) = (text, location, peers, try nodes ?? peers?.remoteNodes(as: location))
+    (self.text, self.location, self.peers, self.nodes) = (
+      text, location, peers, try nodes ?? peers?.remoteNodes(as: location)
+    )
   }
 
   private func remote(_ member: StoreMember?) throws -> RemoteRegistry? {
@@ -97,7 +96,9 @@ struct ModelLookup {
   private func prove(to path: String) throws -> FoundModel {
     let member = try StoreMember(location)
     let remote = try remote(member)
-    guard let proof = try remote.map(ProofFile.init) ?? (peers?.peers.isEmpty == true ? member?.current(ProofFile.init) : nil)
+    guard
+      let proof = try remote.map(ProofFile.init)
+        ?? (peers?.peers.isEmpty == true ? member?.current(ProofFile.init) : nil)
     else {
       throw ToolError(.usage, "--save-proof needs the store of a node, or --base")
     }
@@ -158,7 +159,9 @@ struct ModelLookup {
         if let found = try find(in: registry) { return found }
         answering = peer
       } catch let other where options.peers.count > 1 {
-        guard other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure || other is ReadFailure || other is ModelFailure,
+        guard
+          other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure || other is ReadFailure
+            || other is ModelFailure,
           let error = (other as? any ToolErrorConvertible)?.toolError, error.status != .usage
         else { throw other }
         // A later peer that is down must not hide what an earlier one has said.

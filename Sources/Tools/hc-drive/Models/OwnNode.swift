@@ -2,7 +2,6 @@ import ArgumentParser
 import ByteCoding
 import Corestore
 import Glibc
-import Hypercore
 import Hyperdrive
 import Models
 import Registry

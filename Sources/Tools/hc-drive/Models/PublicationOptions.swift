@@ -1,6 +1,4 @@
 import ArgumentParser
-import ByteCoding
-import Corestore
 import Glibc
 import Hypercore
 import Hyperdrive

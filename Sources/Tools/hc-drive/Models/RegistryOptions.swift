@@ -1,10 +1,7 @@
 import ArgumentParser
-import Autobase
-import ByteCoding
 import Models
 import Registry
 import RegistryNode
-import StoreToolKit
 import ToolKit
 import TransportToolKit
 import VerifiedReader

@@ -1,4 +1,3 @@
-import ByteCoding
 import HypercoreCrypto
 import Models
 import Registry

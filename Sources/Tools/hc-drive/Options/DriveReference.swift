@@ -3,7 +3,6 @@ import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
-import StoreToolKit
 import ToolKit
 
 /// A drive on the command line: its name in the store, its key in any form, a link, or `model:NAME[@REVISION]` for

@@ -1,4 +1,3 @@
-import ByteCoding
 import RecordStream
 import StoreToolKit
 import ToolKit

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto

@@ -1,5 +1,4 @@
 import ArgumentParser
-import CompactEncoding
 import HyperDB
 import IndexEncoder
 import JSON

@@ -4,7 +4,6 @@ import HyperDB
 import Hyperbee
 import IndexEncoder
 import JSON
-import StoreToolKit
 import ToolKit
 
 struct ScanCommand: ParsableCommand {

@@ -1,4 +1,3 @@
-import ByteCoding
 import HyperDB
 import Registry
 import ToolKit

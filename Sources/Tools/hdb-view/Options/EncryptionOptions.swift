@@ -1,6 +1,5 @@
 import ArgumentParser
 import Autobase
-import CompactEncoding
 import Hypercore
 import Registry
 import StoreToolKit

@@ -1,5 +1,4 @@
 import CompactEncoding
-import Hyperschema
 import JSON
 import ToolKit
 

@@ -4,7 +4,6 @@ import Glibc
 import Hypercore
 import HypercoreArchive
 import JSON
-import Registry
 import RegistryNode
 import StoreToolKit
 import ToolKit

@@ -4,7 +4,6 @@ import Corestore
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
-import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit

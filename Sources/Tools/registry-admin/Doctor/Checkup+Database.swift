@@ -1,6 +1,5 @@
 import Corestore
 import HypercoreArchive
-import StoreToolKit
 import ToolKit
 
 extension Checkup {

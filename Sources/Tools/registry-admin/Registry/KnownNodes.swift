@@ -1,7 +1,6 @@
 import Autobase
 import CompactEncoding
 import RegistryNode
-import RegistryToolKit
 import ToolKit
 
 /// The names of a registry's nodes, and which of them are up according to the running node. Without a running node,

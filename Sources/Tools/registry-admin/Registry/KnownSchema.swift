@@ -5,7 +5,6 @@ import JSON
 import Registry
 import RegistryNode
 import RegistryToolKit
-import StoreToolKit
 import ToolKit
 
 /// Which database a store holds, as far as the store can tell.

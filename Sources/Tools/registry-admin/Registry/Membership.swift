@@ -2,9 +2,7 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
-import HypercoreCrypto
 import JSON
-import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit

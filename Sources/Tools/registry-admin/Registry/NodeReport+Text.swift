@@ -1,9 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
-import Registry
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 extension NodeReport {

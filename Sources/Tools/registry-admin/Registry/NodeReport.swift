@@ -6,7 +6,6 @@ import Hypercore
 import JSON
 import Registry
 import RegistryNode
-import StoreToolKit
 import ToolKit
 
 struct NodeReport {

@@ -1,8 +1,6 @@
 import CompactEncoding
 import Corestore
 import RegistryNode
-import RegistryToolKit
-import StoreToolKit
 import ToolKit
 
 /// Why a replacement is refused, and what to do instead.

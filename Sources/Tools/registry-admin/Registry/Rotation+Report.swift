@@ -1,4 +1,3 @@
-import CompactEncoding
 import JSON
 import ToolKit
 

@@ -1,8 +1,5 @@
 import Autobase
-import CompactEncoding
-import Corestore
 import Glibc
-import Hypercore
 import JSON
 import NodeServer
 import Registry

@@ -1,11 +1,8 @@
 import Autobase
-import CompactEncoding
 import Corestore
-import Hypercore
 import JSON
 import Registry
 import RegistryNode
-import RegistryToolKit
 import StoreToolKit
 import ToolKit
 

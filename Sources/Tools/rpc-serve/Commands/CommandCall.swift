@@ -1,5 +1,3 @@
-import ByteCoding
-import Glibc
 import HypercoreCrypto
 import ProtomuxRPC
 import ToolKit

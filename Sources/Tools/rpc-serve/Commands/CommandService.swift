@@ -2,7 +2,6 @@ import ByteCoding
 import ProtomuxRPC
 import RegistryCalls
 import RegistryNode
-import ToolKit
 import Transport
 
 /// Answers the methods of `--exec` and `--exec-lines`. Use it only on the event loop, except where a comment says otherwise.

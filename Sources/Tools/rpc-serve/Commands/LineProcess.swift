@@ -24,8 +24,7 @@ final class LineProcess: CommandHandler {
     self.reporter = reporter
     guard let wake = Pipe() else { throw ToolError.system("cannot make a pipe", errno) }
     self.wake = wake
-    wake.setNonblocking(wake.readEnd)
-    wake.setNonblocking(wake.writeEnd)
+    wake.setNonblocking()
     do throws(WorkerThreadError) {
       try WorkerThread.detach(stackByteCount: 512 << 10) { [self] in work() }
     } catch {

@@ -11,7 +11,8 @@ extension CommandService: HTTPMethods {
   var methods: [String] { handlers.keys.sorted().map(\.text) }
 
   func run(
-    _ method: String, _ value: [UInt8], for caller: Fixed32, on loop: TransportLoop, isAbandoned: @escaping @Sendable () -> Bool,
+    _ method: String, _ value: [UInt8], for caller: Fixed32, on loop: TransportLoop,
+    isAbandoned: @escaping @Sendable () -> Bool,
     _ reply: @escaping (HTTPResponse) -> Void
   ) {
     if let text = refusal(ofCommand: method, for: caller, isLocal: false) {

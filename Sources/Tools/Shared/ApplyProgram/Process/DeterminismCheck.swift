@@ -1,4 +1,3 @@
-import ByteCoding
 import HypercoreCrypto
 
 /// Runs the same program twice and compares the answers. Returns those of the first run.

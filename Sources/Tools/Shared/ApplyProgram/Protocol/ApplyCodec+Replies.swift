@@ -1,5 +1,4 @@
 import ByteCoding
-import HypercoreCrypto
 import JSON
 
 extension ApplyCodec {

@@ -27,7 +27,6 @@ extension JSONObject {
   /// The flag that announces the JSON text of these members.
   var frameFlag: FrameFlags { isEmpty ? [] : .extra }
 
-  func measureFrame(_ size: inout Size) { if !isEmpty { size.buffer(JSON.object(self).utf8()) } }
   func encodeFrame(into writer: inout Writer) { if !isEmpty { writer.buffer(JSON.object(self).utf8()) } }
 
   /// Reads members that ``encodeFrame(into:)`` wrote.

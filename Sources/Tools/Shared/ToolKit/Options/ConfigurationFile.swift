@@ -1,5 +1,3 @@
-import Glibc
-
 /// A configuration file with lines of the form `name = value`.
 ///
 /// Blank lines and lines that begin with `#` or `;` are ignored. A name without a value counts as not set, like an

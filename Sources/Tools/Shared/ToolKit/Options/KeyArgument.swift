@@ -6,8 +6,6 @@ public import HypercoreCrypto
 public struct KeyArgument: ExpressibleByArgument, Hashable, Sendable {
   public let key: Fixed32
 
-  public init(_ key: Fixed32) { self.key = key }
-
   /// Parses a key; nil when the text has none of these forms.
   public init?(argument: String) {
     guard let key = try? KeyIdentifier.decode(argument) else { return nil }

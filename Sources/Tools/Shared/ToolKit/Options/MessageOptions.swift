@@ -1,5 +1,3 @@
-import JSON
-
 /// The options that every command of every tool takes, wherever they stand: how it writes its messages.
 struct MessageOptions: Equatable {
   enum Form: String, CaseIterable {

@@ -3,9 +3,7 @@ public enum Terminal {
   public static let outputIsTerminal = System.isTerminal(1)
   public static let errorIsTerminal = System.isTerminal(2)
 
-  /// Whether stdout shows colours: as ``MessageOptions`` say, else on a terminal that is not dumb, without `NO_COLOR`.
-  public static let outputHasColour = hasColour(isTerminal: outputIsTerminal)
-  /// Whether stderr shows colours, by the same rule.
+  /// Whether stderr shows colours: as ``MessageOptions`` say, else on a terminal that is not dumb, without `NO_COLOR`.
   public static let errorHasColour = hasColour(isTerminal: errorIsTerminal)
 
   /// The width of stdout in characters: from the terminal, else the environment variable `COLUMNS`, else 100.

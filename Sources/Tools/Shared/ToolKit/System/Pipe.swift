@@ -13,8 +13,8 @@ public struct Pipe: Sendable {
     (readEnd, writeEnd) = (ends[0], ends[1])
   }
 
-  /// Makes reads and writes of an end return at once.
-  public func setNonblocking(_ end: Int32) { _ = fcntl(end, F_SETFL, O_NONBLOCK) }
+  /// Makes reads and writes return at once.
+  public func setNonblocking() { for end in [readEnd, writeEnd] { _ = fcntl(end, F_SETFL, O_NONBLOCK) } }
 
   /// Appends the available bytes of a nonblocking pipe to `bytes`; false at its end.
   package static func read(_ end: Int32, into bytes: inout [UInt8]) -> Bool {

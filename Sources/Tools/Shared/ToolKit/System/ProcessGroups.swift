@@ -30,10 +30,8 @@ public enum ProcessGroups {
 
   private static let handle: @convention(c) (Int32) -> Void = { number in
     let saved = errno
-    ProcessGroups.endAll()
     // The signal is blocked until the handler returns, and then ends the process.
-    signal(number, SIG_DFL)
-    raise(number)
+    ProcessGroups.endAll(andThisProcessBy: number)
     errno = saved
   }
 
@@ -47,6 +45,12 @@ public enum ProcessGroups {
       let group = places[index].exchange(0, ordering: .relaxed)
       if group > 1 { kill(-group, SIGKILL) }
     }
+  }
+
+  static func endAll(andThisProcessBy number: Int32) {
+    endAll()
+    signal(number, SIG_DFL)
+    raise(number)
   }
 
   static func add(_ group: pid_t) {

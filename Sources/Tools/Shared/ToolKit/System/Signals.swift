@@ -39,8 +39,7 @@ public enum Signals {
 
   private static func catchOnly(_ numbers: [Int32], finishingWithin seconds: UInt32) throws(ToolError) -> Int32 {
     guard let pipe = Pipe() else { throw .system("cannot make a pipe", errno) }
-    pipe.setNonblocking(pipe.readEnd)
-    pipe.setNonblocking(pipe.writeEnd)
+    pipe.setNonblocking()
     // A signal handler must not initialise globals, so do it here.
     ProcessGroups.prepare()
     requested.store(0, ordering: .sequentiallyConsistent)
@@ -82,9 +81,7 @@ public enum Signals {
   public static func passOnTermination() throws(ToolError) {
     guard let number = termination else { return }
     try Output.standard().finish()
-    ProcessGroups.endAll()
-    signal(number, SIG_DFL)
-    raise(number)
+    ProcessGroups.endAll(andThisProcessBy: number)
   }
 
   private static let handle: @convention(c) (Int32) -> Void = { number in
@@ -95,17 +92,12 @@ public enum Signals {
       _ = write(pipeEnd.load(ordering: .relaxed), &byte, 1)
       alarm(secondsToFinish.load(ordering: .relaxed))
     } else {
-      ProcessGroups.endAll()
-      signal(number, SIG_DFL)
-      raise(number)
+      ProcessGroups.endAll(andThisProcessBy: number)
     }
     errno = saved
   }
 
   private static let handleTimeOver: @convention(c) (Int32) -> Void = { _ in
-    ProcessGroups.endAll()
-    let number = requested.load(ordering: .relaxed)
-    signal(number, SIG_DFL)
-    raise(number)
+    ProcessGroups.endAll(andThisProcessBy: requested.load(ordering: .relaxed))
   }
 }

@@ -1,22 +1,10 @@
-public import ByteCoding
+package import ByteCoding
 import Glibc
 import HypercoreCrypto
-public import ToolKit
-public import Transport
+package import ToolKit
+package import Transport
 
 extension TransportLoop {
-  /// Finds the peers that announce a log in the DHT. Of a registry, the log is its first writer's or its view.
-  ///
-  /// - Parameter option: names a peer instead.
-  /// - Throws: a usage error when no DHT is chosen, a temporary one when nobody announces the log.
-  public func peers(
-    of log: Fixed32, in options: DHTOptions, timeoutMilliseconds: UInt64, option: String = "--peer"
-  ) throws(ToolError) -> [ServerArgument] {
-    let peers = try announcers(of: log, in: options, timeoutMilliseconds: timeoutMilliseconds)
-    guard peers.isEmpty else { return peers }
-    throw .notAnnounced(log, option: option)
-  }
-
   /// The peers that announce a log in the DHT, which may be none.
   ///
   /// - Parameter persists: whether to go on until the timeout while no node answers.
