@@ -276,7 +276,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram", "ViewToolKit",
+        "ApplyProgram", "ViewToolKit", "Models",
       ]),
     tool(
       "rpc-serve",

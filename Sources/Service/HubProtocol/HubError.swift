@@ -17,6 +17,8 @@ package struct HubError: Error, Equatable {
   package static func noModel(_ name: String) -> Self {
     Self(404, "the registry has no model \(name)", code: "RepoNotFound")
   }
+  package var isAboutAbsentModel: Bool { code == "RepoNotFound" || code == "RevisionNotFound" }
+
   package static func noRevision(_ text: String) -> Self { Self(404, text, code: "RevisionNotFound") }
 
   /// Only the list of a signed version may be the reason for this.

@@ -74,7 +74,7 @@ struct Changes {
 
   func makeRef(_ ref: String, isTag: Bool, _ name: String, _ revision: String) throws {
     try ModelOperation.flaw(ofRef: ref).map { throw HubError.bad("the \($0)") }
-    try change(ref) { registry in
+    try change(ref, naming: revision) { registry in
       let id = try registry.resolve(name, revision)
       guard try registry.notes.ref(name, ref) == nil else { throw HubError(409, "\(name) has \(ref) already") }
       guard ref != ModelOperation.main || !isTag else { throw HubError.bad("main stays a branch") }
@@ -93,8 +93,11 @@ struct Changes {
     }
   }
 
-  private func change(_ text: String, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
+  private func change(
+    _ text: String, naming revision: String = "", _ decide: (SignedRegistry) throws -> ModelOperation
+  ) throws {
     let access = try shelf.access(for: request.caller)
+    _ = try SignedRegistry.catchUp(for: revision, at: access.client)
     try access.retrying { registry -> Void? in
       let operation = try decide(registry)
       try request.transfer.checkWaiting()

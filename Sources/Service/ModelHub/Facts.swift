@@ -68,7 +68,7 @@ struct Facts {
   }
 
   func commits(_ name: String, _ revision: String) throws {
-    let (commits, next) = try shelf.read { registry in
+    let (commits, next) = try shelf.read(naming: revision) { registry in
       var (commits, next) = ([JSON](), Optional(try registry.resolve(name, request["cursor"] ?? revision)))
       // The history ends at a version that was deleted.
       while let id = next.take(), let version = try registry.notes.version(name, id) {

@@ -161,6 +161,8 @@ package final class Hub: Sendable {
       return response
     case let refusal as NodeClient.Refusal where refusal.code == .notAuthorized:
       return HubError(403, refusal.reason).response()
+    case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
+      return HubError(503, refusal.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
     default:
       let problem = shelf.settings.explain(error)

@@ -41,7 +41,18 @@ final class Shelf: @unchecked Sendable {
 
   /// Reads the signed view, once that has what the node had when the request came. Clients hide a refusal behind what they
   /// have cached, so this rather waits for blocks that are on their way.
-  func read<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
+  ///
+  /// - Parameter revision: the one that the client names. Where there is no such model or revision, the node catches up first.
+  func read<R>(naming revision: String = "", _ body: (SignedRegistry) throws -> R) throws -> R {
+    do { return try readAsItIs(body) } catch let error as HubError where error.isAboutAbsentModel {
+      guard try SignedRegistry.catchUp(for: revision, at: { try borrow { try clients.way(to: $0)() } }) else {
+        throw error
+      }
+      return try readAsItIs(body)
+    }
+  }
+
+  private func readAsItIs<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
     let end = TransportLoop.now + TimeScale.scaled(UInt64(5_000))
     var watcher: StoreWatcher?
     while true {
@@ -63,7 +74,7 @@ final class Shelf: @unchecked Sendable {
   }
 
   func listing(_ name: String, _ revision: String) throws -> Listing {
-    try read { try listing(name, $0.resolve(name, revision), $0) }
+    try read(naming: revision) { try listing(name, $0.resolve(name, revision), $0) }
   }
 
   func listing(_ name: String, _ id: VersionID, _ registry: SignedRegistry) throws -> Listing {

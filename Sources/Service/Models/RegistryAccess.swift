@@ -28,10 +28,17 @@ package struct RegistryAccess {
 
   package func read() throws -> SignedRegistry {
     switch place {
-    case .store(let member, let client): try SignedRegistry(member, view: view, waitingWith: client)
+    case .store(let member, let client): try .whole(at: member, view: view, waitingWith: client)
     case .remote(_, _, let proven?): try SignedRegistry(proven, proven.find())
     case .remote(let client, let nodes, nil): try SignedRegistry(client, beside: client.servers, nodes, view: view)
     }
+  }
+
+  /// The same, and never an old state that lacks `NAME[@REVISION]`.
+  package func read(naming text: String) throws -> SignedRegistry {
+    let first = try read()
+    if case .store(let member, _) = place, !member.isRunning { return first }
+    return try first.catchUp(toKnow: text, at: client) ? read() : first
   }
 
   package func client() throws -> NodeClient {

@@ -2,6 +2,7 @@ import Autobase
 import Basics
 package import ByteCoding
 import Corestore
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
 package import Registry
@@ -110,6 +111,53 @@ package struct SignedRegistry {
   }
 
   package func has(_ name: String) throws -> Bool { try notes.has(name) || entries.get(name) != nil }
+
+  /// Whether it has the model, or the finished version, that `NAME[@REVISION]` names.
+  private func knows(_ text: String) throws -> Bool {
+    let (name, revision) = try split(text)
+    guard let revision else { return try has(name) }
+    return try (try? id(of: name, revision)).flatMap { try notes.standing(name, $0) }?.isFinished == true
+  }
+
+  /// Lets a node catch up with all that is signed, before it says that a model or a version does not exist.
+  ///
+  /// - Parameter revision: if it may be an id, the caller has it from somewhere, so a node that reaches no majority must not
+  ///   deny it. For names, such a node answers by its own state, as it does in other reads.
+  /// - Returns: whether the node may know more now.
+  package static func catchUp(for revision: some StringProtocol, at client: () throws -> NodeClient) throws -> Bool {
+    do { _ = try client().freshStatus() } catch let refusal as NodeClient.Refusal where refusal.code != .noMajority {
+      return false
+    } catch {
+      if revision.utf8.count >= 5, revision.allSatisfy(\.isHexDigit) { throw error }
+      return false
+    }
+    return true
+  }
+
+  /// The same, if this state lacks `NAME[@REVISION]`.
+  package func catchUp(toKnow text: String, at client: () throws -> NodeClient) throws -> Bool {
+    try !knows(text) && Self.catchUp(for: text.split(separator: "@").dropFirst().last ?? "", at: client)
+  }
+
+  /// The registry of a store, once its running node has fetched the blocks that a fast-forward has skipped, or has had some time.
+  static func whole(
+    at member: StoreMember, view key: Fixed32?, waitingWith client: @escaping () throws -> NodeClient
+  ) throws -> SignedRegistry {
+    let end = TransportLoop.now + 5 * patienceMilliseconds
+    var watcher: StoreWatcher?
+    while true {
+      let isLast = TransportLoop.now >= end || !member.isRunning
+      do {
+        let registry = try SignedRegistry(member, view: key, waitingWith: client)
+        if isLast || (registry.notes.bee.log as? Hypercore)?.contiguousLength ?? .max >= registry.length {
+          return registry
+        }
+      } catch LogError.blockNotAvailable where !isLast {}
+      // The first time, the commit may have come before the watcher.
+      _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
+      watcher = watcher ?? StoreWatcher(directory: member.directory)
+    }
+  }
 
   /// The name and the revision in `NAME[@REVISION]`. Names may have an `@` themselves.
   package func split(_ text: String) throws -> (name: String, revision: String?) {

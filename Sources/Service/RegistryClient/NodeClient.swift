@@ -121,6 +121,11 @@ package final class NodeClient: @unchecked Sendable {
 
   package func status() throws -> Status { try Status(decoding: call(NodeMethod.status.rawValue)) }
 
+  /// The status after a fresh read: the node's signed state has all that was signed before this call.
+  package func freshStatus() throws -> Status {
+    try Status(decoding: call(CallTerms(.fresh).method(NodeMethod.status.rawValue)))
+  }
+
   /// Returns when the node says that all it has is signed, when it cannot say so, or when the time is over.
   package func awaitSignatures(within milliseconds: UInt64) {
     _ = attempt(RegistryMethod.waitSigned, [], within: milliseconds)

@@ -22,6 +22,8 @@ public struct RegistryClient: Sendable {
   /// The connection, for calls of other methods.
   public let connection: RPCClient
 
+  package private(set) var terms = CallerTerms()
+
   /// Makes a client on an existing connection.
   public init(_ connection: RPCClient) { self.connection = connection }
 
@@ -35,22 +37,36 @@ public struct RegistryClient: Sendable {
     RegistryClient(try await RPCClient.connect(to: node, keyPair: keyPair, on: loop))
   }
 
+  /// A client on the same connection whose reads show such a state.
+  public func reading(_ consistency: Consistency) -> RegistryClient {
+    var client = self
+    client.terms.consistency = consistency
+    return client
+  }
+
+  /// A client on the same connection whose writes count once: the same write with the same key, at any node, has no further effect.
+  public func once(_ key: String) -> RegistryClient {
+    var client = self
+    client.terms.key = key
+    return client
+  }
+
   /// Adds an entry, or replaces the one with its name.
-  public func put(_ entry: Entry) async throws(RPCError) { _ = try await connection.call("put-entry", entry.encoded()) }
+  public func put(_ entry: Entry) async throws(RPCError) { _ = try await send("put-entry", entry.encoded()) }
 
   /// Puts an entry unless the registry holds exactly that entry already.
   public func ensure(_ entry: Entry) async throws(RPCError) {
-    _ = try await connection.call("ensure-entry", entry.encoded())
+    _ = try await send("ensure-entry", entry.encoded())
   }
 
   /// Deletes the entry with a name, if there is one.
   public func delete(_ name: String) async throws(RPCError) {
-    _ = try await connection.call("delete-entry", EntryName(name).encoded())
+    _ = try await send("delete-entry", EntryName(name).encoded())
   }
 
   /// Gives an entry another name.
   public func rename(_ name: String, to newName: String) async throws(RPCError) {
-    _ = try await connection.call("rename-entry", Renaming(name, to: newName).encoded())
+    _ = try await send("rename-entry", Renaming(name, to: newName).encoded())
   }
 
   /// Returns when all that the node has stored so far is final and signed. No later write, at any node, can then come
@@ -79,7 +95,7 @@ public struct RegistryClient: Sendable {
 
   /// The state of the node and its registry.
   public func status() async throws(RPCError) -> Status {
-    try decode(await connection.call("status", []), Status.self)
+    try decode(await send("status", []), Status.self)
   }
 
   /// Lets the node with this local key write. Needs the right `admin`.
@@ -107,7 +123,7 @@ public struct RegistryClient: Sendable {
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try Self.json(ofReply: await connection.call(method, request.utf8()))
+    try Self.json(ofReply: await send(method, request.utf8()))
   }
 
   package static func json(ofReply reply: [UInt8]) throws(RPCError) -> JSON {
@@ -133,10 +149,14 @@ public struct RegistryClient: Sendable {
   /// Closes the connection.
   public func close() { connection.close() }
 
+  private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
+    try await connection.call(terms.method(method, request), request)
+  }
+
   private func call<Reply: CompactDecodable>(
     _ method: String, _ request: some CompactEncodable, _ reply: Reply.Type
   ) async throws(RPCError) -> Reply {
-    try decode(await connection.call(method, request.encoded()), reply)
+    try decode(await send(method, request.encoded()), reply)
   }
 
   private func decode<Reply: CompactDecodable>(_ bytes: [UInt8], _ reply: Reply.Type) throws(RPCError) -> Reply {

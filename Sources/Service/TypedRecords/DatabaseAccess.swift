@@ -1,6 +1,6 @@
 public import JSON
 public import ProtomuxRPC
-import RegistryCalls
+public import RegistryCalls
 public import RegistryClient
 
 /// # TypedRecords
@@ -60,9 +60,50 @@ extension DatabaseAccess {
     try await send(operation, RecordEncoder.json(request), wait)
   }
 
+  /// The same database, whose reads show such a state.
+  public func reading(_ consistency: Consistency) -> some DatabaseAccess {
+    var access = TermedAccess(self)
+    access.terms.consistency = consistency
+    return access
+  }
+
+  /// The same database, whose writes count once: the same write with the same key, at any node, has no further effect.
+  public func once(_ key: String) -> some DatabaseAccess {
+    var access = TermedAccess(self)
+    access.terms.key = key
+    return access
+  }
+
   func send(_ method: String, _ request: JSON, _ wait: WriteWait) async throws -> JSON {
-    let reply = try await call(method, json: request)
-    if wait.isSigned { try await waitUntilSigned(reply) }
+    guard wait.isSigned else { return try await call(method, json: request) }
+    let access = TermedAccess(self)
+    let reply: JSON
+    do {
+      reply = try await access.database.call(access.terms.method(method, request.utf8(), waits: true), json: request)
+    } catch  where error.code == .unknownMethod {
+      // A node of an earlier release judges by its own state.
+      reply = try await call(method, json: request)
+    }
+    try await waitUntilSigned(reply)
     return reply
   }
+}
+
+private struct TermedAccess: DatabaseAccess {
+  let database: any DatabaseAccess
+  var terms = CallerTerms()
+
+  init(_ database: some DatabaseAccess) {
+    if let same = database as? TermedAccess {
+      self = same
+    } else {
+      (self.database, terms) = (database, (database as? RegistryClient)?.terms ?? CallerTerms())
+    }
+  }
+
+  func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON {
+    try await database.call(terms.method(method, request.utf8()), json: request)
+  }
+
+  func waitUntilSigned(_ reply: JSON) async throws(RPCError) { try await database.waitUntilSigned(reply) }
 }

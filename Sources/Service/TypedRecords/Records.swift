@@ -1,14 +1,21 @@
 public import JSON
+public import RegistryCalls
 
 /// Fields by their names: the key of a record, or the first fields of a key or an index.
 public typealias RecordKey = [String: any Encodable & Sendable]
 
-/// The records of one collection. Reads show the node's present state, with writes that are not signed yet.
+/// The records of one collection. Unless told otherwise, reads show the node's present state, with writes that are not signed yet.
 public struct Records<Record: Codable & Sendable>: Sendable {
   private let database: any DatabaseAccess
   private let form: RecordForm
 
   init(_ database: any DatabaseAccess, _ form: RecordForm) { (self.database, self.form) = (database, form) }
+
+  /// The same records, whose reads show such a state.
+  public func reading(_ consistency: Consistency) -> Records { Records(database.reading(consistency), form) }
+
+  /// The same records, whose writes count once: the same write with the same key, at any node, has no further effect.
+  public func once(_ key: String) -> Records { Records(database.once(key), form) }
 
   /// The record with a key; nil when there is none.
   public func get(_ key: RecordKey) async throws -> Record? {

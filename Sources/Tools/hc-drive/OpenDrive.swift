@@ -98,6 +98,11 @@ struct OpenDrive {
       self.drive = chosen
       self.version = try pinned.map { try VersionCheck($0, chosen) }
     } catch LogError.blockNotAvailable {
+      if self.peers != nil, let pin = pinned?.version.list, drive.log.fork == pin.fork {
+        throw ToolError(
+          .temporary, "the nodes do not have the list of files of \(text) yet",
+          hint: "`hc-drive versions` tells which nodes have the version")
+      }
       // Not every verb has the option.
       let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))`" : "--peer KEY@ADDRESS"
       throw ToolError(

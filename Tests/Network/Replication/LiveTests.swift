@@ -256,6 +256,27 @@ let liveSeeds: Range<UInt64> = 0..<(getenv("HYPERTOOLS_LONG") == nil ? 6 : 300)
     #expect(try reader.equals(writer))
   }
 
+  /// A partition that drops packets leaves connections open, with requests for a head and for blocks on them.
+  @Test(arguments: [1, 2, 3], [1, 40]) func silentPeersLeaveNoHole(silentCount: Int, blockCount: Int) throws {
+    let network = TestNetwork(seed: 3)
+    let (writer, reader) = try pair(network, .everything, blocks: 5)
+    var silent: Set<ObjectIdentifier> = []
+    for _ in 0..<silentCount {
+      let other = network.add(try TestNode(nil, key: writer.log.key))
+      other.replicator.downloadPolicy = .everything
+      try network.connect(writer, other)
+      silent.insert(ObjectIdentifier(try network.connect(other, reader).0))
+    }
+    try network.run(milliseconds: 10_000)
+    network.stalled = silent
+    try writer.append(testBlocks(0..<blockCount, "more"))
+    try network.run(milliseconds: 200)
+    try #require(reader.log.length == 5)
+    try network.connect(writer, reader)
+    try network.run(milliseconds: 15_000)
+    #expect(try reader.equals(writer))
+  }
+
   /// One peer sends damaged blocks: it is not asked again, and the rest comes from the other.
   @Test(arguments: liveSeeds) func damagedBlocksAreFetchedElsewhere(seed: UInt64) throws {
     let network = TestNetwork(seed: seed)

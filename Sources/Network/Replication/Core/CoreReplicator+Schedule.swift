@@ -33,6 +33,10 @@ extension CoreReplicator {
     guard wantsHead else { return }
     // Ask one peer at a time, and another one if it does not answer.
     if let upgrade, upgrade.peer === peer || upgrade.time + settings.hotswapMilliseconds > now { return }
+    // Two silent peers must not take turns while a third one would answer.
+    if upgrade != nil, peer.requests.entries.contains(where: { $0.kind != .free && $0.hasUpgrade && !$0.isEarlier }) {
+      return
+    }
     let remote = peer.remote
     if remote.length == 0 && peer.tellsManifest && !peer.wasAskedForManifest { return peer.askForManifest() }
     guard remote.fork == state.fork, remote.length > state.length, remote.canUpgrade,

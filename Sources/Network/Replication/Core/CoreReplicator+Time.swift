@@ -4,14 +4,18 @@ extension CoreReplicator {
   /// Requests blocks that a peer has not sent for a while from another peer that is idle.
   func hotswap() throws {
     guard peers.count > 1 else { return }
+    func isLate(_ entry: RequestTable.Entry) -> Bool { entry.time + settings.hotswapMilliseconds <= now }
     for slow in peers where slow.requests.blockCount > 0 {
       takeSections(from: slow)
-      let late = slow.requests.outstanding.filter { late in
-        late.entry.kind == .block && !late.entry.hasUpgrade && late.entry.time + settings.hotswapMilliseconds <= now
+      // One that was asked for together with a head counts, too, once another peer has sent the head.
+      let late = slow.requests.entries.filter {
+        $0.kind == .block && isLate($0) && !$0.isEarlier && $0.target < state.length && inFlight.contains($0.target)
       }
       guard !late.isEmpty else { continue }
       for fast in peers where fast !== slow && fast.canBeAsked && fast.requests.count == 0 {
-        for (_, entry) in late.prefix(16) where fast.have.contains(entry.target) && extraRequests[entry.target] == nil {
+        // The second peer may be silent as well.
+        let awaited = Set(peers.flatMap(\.requests.entries).filter { $0.kind == .block && !isLate($0) }.map(\.target))
+        for entry in late.filter({ fast.have.contains($0.target) && !awaited.contains($0.target) }).prefix(16) {
           _ = try fast.ask(for: entry.target, priority: 1)
         }
       }

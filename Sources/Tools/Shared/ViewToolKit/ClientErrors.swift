@@ -25,6 +25,8 @@ extension NodeClient.Refusal: ToolErrorConvertible {
       NodeClient.place(of: server), code.flatMap { ExitStatus(rawValue: $0.kind.rawValue) } ?? .integrity
     )
     return switch code {
+    case .unknownMethod where method.contains("/"):
+      ToolError(.incompatible, "\(place) makes no fresh reads", hint: "JavaScript nodes and earlier releases do not")
     case .notAuthorized: .notAuthorized(caller, at: place, error.cause?.message ?? "")
     case .unknownMethod:
       ToolError(

@@ -42,6 +42,8 @@ struct TagCommand: ParsableCommand {
 
   func run() throws {
     let (access, name) = (try registry.open(), ModelName.plain(model))
+    // An old state could also show that nothing needs to move.
+    _ = try SignedRegistry.catchUp(for: first, at: access.client)
     var (target, hasTried) = (VersionID?.none, false)
     try access.retrying { signed -> Void? in
       let present = try signed.notes.ref(name, ref)

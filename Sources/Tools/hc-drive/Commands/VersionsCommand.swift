@@ -24,7 +24,7 @@ struct VersionsCommand: ParsableCommand {
 
   func run() throws {
     let access = try registry.open()
-    let signed = try access.read()
+    let signed = try access.read(naming: ModelName.plain(model))
     let (name, revision) = try signed.split(ModelName.plain(model))
     let chosen = try revision.map { try signed.id(of: name, $0) }
     let rows = try signed.notes.standings(of: name).filter { chosen ?? $0.id == $0.id }.map { id, standing in

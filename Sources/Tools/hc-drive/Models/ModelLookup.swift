@@ -62,8 +62,13 @@ struct ModelLookup {
   private func search() throws -> FoundModel {
     let (member, asked) = (try StoreMember(location), peers.flatMap { $0.peers.isEmpty ? nil : $0 })
     if let remote = try remote(member) {
-      let found = try remote.find()
-      var model = try require(in: SignedRegistry(remote, found))
+      var found = try remote.find()
+      var registry = try SignedRegistry(remote, found)
+      if let nodes, try registry.catchUp(toKnow: text, at: { try nodes.client(found.servers) }) {
+        found = try remote.find()
+        registry = try SignedRegistry(remote, found)
+      }
+      var model = try require(in: registry)
       model.nodes = found.servers.map { ServerArgument($0) }
       return model
     }
@@ -77,9 +82,9 @@ struct ModelLookup {
       if let asked, let nodes { return try ask(asked, over: nodes) }
       throw noRegistry("the store holds the database \(other.name)")
     }
-    let registry = try SignedRegistry(
-      member, view: asked == nil ? peers?.view?.key : nil,
-      waitingWith: StoreClients(timeoutMilliseconds: SignedRegistry.patienceMilliseconds).way(to: member))
+    let client = StoreClients(timeoutMilliseconds: 10_000).way(to: member)
+    let access = RegistryAccess(.store(member, client: client), view: asked == nil ? peers?.view?.key : nil)
+    let registry = try access.read(naming: text)
     let name = try registry.split(text).name
     // What a node that is not running has of versions can be of any age.
     let isOld = try !member.isRunning && registry.notes.has(name)
@@ -88,9 +93,8 @@ struct ModelLookup {
     {
       return try ask(asked, over: nodes)
     }
-    let found = try require(in: registry)
     if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
-    return found
+    return try require(in: registry)
   }
 
   private func prove(to path: String) throws -> FoundModel {
@@ -155,13 +159,17 @@ struct ModelLookup {
         let client = try nodes.client([peer.peer], persists: options.peers.count == 1)
         try checkKind(client)
         let others = options.peers[position...].map(\.peer)
-        let registry = try SignedRegistry(client, beside: others, nodes, view: options.view?.key)
+        func read() throws -> SignedRegistry {
+          try SignedRegistry(client, beside: others, nodes, view: options.view?.key)
+        }
+        var registry = try read()
+        if try registry.catchUp(toKnow: text, at: { client }) { registry = try read() }
         if let found = try find(in: registry) { return found }
         answering = peer
       } catch let other where options.peers.count > 1 {
         guard
           other is ToolError || other is NodeClient.NoAnswer || other is Publication.Failure || other is ReadFailure
-            || other is ModelFailure,
+            || other is ModelFailure || other is NodeClient.Refusal,
           let error = (other as? any ToolErrorConvertible)?.toolError, error.status != .usage
         else { throw other }
         // A later peer that is down must not hide what an earlier one has said.

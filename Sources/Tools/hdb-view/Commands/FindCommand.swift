@@ -27,7 +27,7 @@ struct FindCommand: ParsableCommand {
   }
 
   func run() throws {
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let (entry, terms) = try filter.target(terms, in: specification)

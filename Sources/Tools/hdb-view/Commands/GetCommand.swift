@@ -32,7 +32,7 @@ struct GetCommand: ParsableCommand {
   }
 
   func run() throws {
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true, proof: proof.source)
+    let opened = try OpenView(location, view, peers.fetching, version, proof: proof.source)
     let made = try proof.target.map { (path: $0, file: try opened.beginProof()) }
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification

@@ -31,7 +31,7 @@ struct HistoryCommand: ParsableCommand {
   var name: String?
 
   func run() throws {
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try collection.map { try specification.collection(named: $0) }

@@ -17,7 +17,7 @@ struct InfoCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
 
   func run() throws {
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at, readsRecords: false)
     let specification = reading.specification
     let (state, length) = (reading.state, reading.length)

@@ -30,7 +30,7 @@ struct ScanCommand: ParsableCommand {
 
   func run() throws {
     if raw { return try scanRaw() }
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try collection.map { try specification.entry(named: $0) } ?? specification.onlyCollection()
@@ -48,7 +48,7 @@ struct ScanCommand: ParsableCommand {
   private func scanRaw() throws {
     let range = KeyRange(
       gt: try bytes(bounds.gt), gte: try bytes(bounds.gte), lt: try bytes(bounds.lt), lte: try bytes(bounds.lte))
-    let opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true)
+    let opened = try OpenView(location, view, peers.fetching, version)
     let state = try opened.current()
     let output = Output.standard()
     var entries = try opened.read {

@@ -44,7 +44,7 @@ struct SchemaCommand: ParsableCommand {
   private func specification() throws -> Specification {
     if let folder = view.spec { return try Specification(directory: folder) }
     let opened: OpenView
-    do { opened = try OpenView(location, view, peers.fetching, isPast: version.at?.isNumber == true) } catch let error
+    do { opened = try OpenView(location, view, peers.fetching, version) } catch let error
       as ToolError
       where !location.isNamed && view.view == nil && view.registry == nil && peers.nodes.peers.isEmpty
       && (error.status == .negative || !hasStore)

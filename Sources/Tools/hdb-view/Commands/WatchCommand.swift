@@ -27,7 +27,7 @@ struct WatchCommand: ParsableCommand {
   func run() throws {
     let clock = ContinuousClock()
     let deadline = timeout.map { clock.now + .milliseconds($0.milliseconds) }
-    let opened = try OpenView(location, view, Fetching(nodes: nodes))
+    let opened = try OpenView(location, view, Fetching(nodes: nodes), version, follows: true)
     // Made before the first read, so that no commit in between is missed.
     let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
     let first = try opened.reading(at: version.at)

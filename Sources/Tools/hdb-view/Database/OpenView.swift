@@ -4,7 +4,9 @@ import Corestore
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
+import Models
 import Registry
+import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -76,6 +78,29 @@ final class OpenView {
       throw ToolError(
         .negative, "the store holds no registry",
         hints: ["`registry-admin init` creates one", "--view names another log, `hc-log ls` lists them"])
+    }
+  }
+
+  /// - Parameter follows: whether later states are read, too.
+  convenience init(
+    _ location: StoreLocation, _ options: ViewOptions, _ peers: Fetching, _ version: VersionOptions,
+    follows: Bool = false,
+    proof: String? = nil
+  ) throws {
+    try self.init(location, options, peers, isPast: version.at?.isNumber == true && !follows, proof: proof)
+    switch (version.consistency, source) {
+    case (.local?, .peers), (.local?, .proof):
+      throw ToolError(
+        .usage, "only a node's own store has its local state", hint: "`rpc-call` reads that of other nodes")
+    case (.fresh?, .registry(let node)):
+      let member = try StoreMember(node.store, directory: location.resolve().path)
+      guard member.isRunning else {
+        throw ToolError(.temporary, "a fresh read needs the store's node, which is not running")
+      }
+      _ = try member.client(timeoutMilliseconds: peers.timeoutMilliseconds()).freshStatus()
+    case (.fresh?, .peers(let view)): try view.catchUp()
+    case (.fresh?, _): throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
+    default: break
     }
   }
 

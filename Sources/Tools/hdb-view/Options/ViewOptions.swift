@@ -1,4 +1,5 @@
 import ArgumentParser
+import RegistryCalls
 import StoreToolKit
 import TransportToolKit
 
@@ -28,7 +29,26 @@ struct VersionOptions: ParsableArguments {
   @Option(
     name: .customLong("at"),
     help: ArgumentHelp("An earlier length of the view, or `signed`.", valueName: "length"))
-  var at: LengthArgument?
+  private var length: LengthArgument?
+
+  @Option(
+    name: .customLong("consistency"),
+    help: ArgumentHelp("The state to read: local (default in a store), signed or fresh.", valueName: "kind"),
+    completion: .list(Consistency.all.map(\.description)), transform: Consistency.parse)
+  var consistency: Consistency?
+
+  var at: LengthArgument? { consistency ?? .local == .local ? length : .signed }
+
+  func validate() throws {
+    if length != nil, consistency != nil { throw ValidationError("--at names a state, so leave out --consistency") }
+  }
+}
+
+extension Consistency {
+  fileprivate static func parse(_ name: String) throws -> Consistency {
+    guard let named = Consistency(named: name) else { throw ValidationError("expected local, signed or fresh") }
+    return named
+  }
 }
 
 /// A length of a view on the command line: a number, or `signed` for the length that a quorum of indexers signed.

@@ -37,11 +37,13 @@ struct Fetching {
   var timeout: DurationArgument?
   var isVerbose = false
 
+  func timeoutMilliseconds() throws -> UInt64 { UInt64(clamping: try Settings.timeoutMilliseconds(timeout)) }
+
   /// - Parameter location: keeps the fetched blocks, if the user has named a store.
   func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
     let remote = RemoteNodes(
       ToolSurroundings(nodes.dht, isVerbose: isVerbose),
-      timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)),
+      timeoutMilliseconds: try timeoutMilliseconds(),
       directory: location?.isNamed == true ? try location?.resolve().path : nil)
     var options = RemoteRegistry.Options(nodes.peers.map(\.peer), remote)
     options.isPast = isPast

@@ -5,6 +5,8 @@ import Corestore
 import Glibc
 import Hypercore
 import HypercoreCrypto
+import RegistryCalls
+import RegistryClient
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -26,6 +28,8 @@ final class RemoteView {
   /// The view of the last state; nil while it is empty.
   private var view: SparseView?
   private var length: UInt64 = 0
+  /// What a fresh read must show.
+  private var leastLength: UInt64 = 0
 
   /// Nil when the view is read from the store.
   init?(_ location: StoreLocation, _ named: ViewOptions, _ fetching: Fetching, isPast: Bool) throws {
@@ -106,6 +110,14 @@ final class RemoteView {
 
   var registry: RemoteRegistry? { if case .proven(let registry) = way { registry } else { nil } }
 
+  /// Lets a node make a fresh read, so that the next state has all that was signed before.
+  func catchUp() throws {
+    let servers = try registry?.servers() ?? options.servers
+    guard !servers.isEmpty else { throw ToolError(.usage, "a fresh read needs --base or --peer") }
+    leastLength = try options.nodes.client(servers).freshStatus().signedLength
+    if case .named(let view) = way { _ = view.hasGrown(to: leastLength, within: options.nodes.timeoutMilliseconds) }
+  }
+
   func current(_ encryption: EncryptionOptions) throws -> ViewState {
     let key: Fixed32
     switch way {
@@ -113,6 +125,9 @@ final class RemoteView {
     case .proven(let registry):
       let found = try registry.find()
       (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
+    }
+    guard length >= exchange(&leastLength, with: 0) else {
+      throw ToolError(.temporary, "the nodes give an older state of the view than one of them has confirmed")
     }
     let (view, cipher) = (view, try view.flatMap { try encryption.cipher($0.manifest()) })
     let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
