@@ -155,6 +155,11 @@ extension Definition {
     try types.json(types.encoding(program.requestType).decode(request), program.requestType)
   }
 
+  /// The operations that a `once` has in it, or else the message itself.
+  package func parts(of message: [UInt8]) -> [[UInt8]] {
+    if case .once(let once)? = try? operation(message) { once.writes.flatMap(\.messages) } else { [message] }
+  }
+
   /// An operation for people; nil for bytes that members ignore.
   package func shown(_ message: [UInt8]) -> (name: String, request: JSON)? {
     guard let operation = try? operation(message) else { return nil }

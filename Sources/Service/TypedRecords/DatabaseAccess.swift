@@ -79,7 +79,7 @@ extension DatabaseAccess {
     let access = TermedAccess(self)
     let reply: JSON
     do {
-      reply = try await access.database.call(access.terms.method(method, request.utf8(), waits: true), json: request)
+      reply = try await access.database.call(access.terms.method(method, json: request, waits: true), json: request)
     } catch  where error.code == .unknownMethod {
       // A node of an earlier release judges by its own state.
       reply = try await call(method, json: request)
@@ -102,7 +102,7 @@ private struct TermedAccess: DatabaseAccess {
   }
 
   func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON {
-    try await database.call(terms.method(method, request.utf8()), json: request)
+    try await database.call(terms.method(method, json: request), json: request)
   }
 
   func waitUntilSigned(_ reply: JSON) async throws(RPCError) { try await database.waitUntilSigned(reply) }

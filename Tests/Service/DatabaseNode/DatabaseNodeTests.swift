@@ -109,6 +109,25 @@ import Transport
     await node.stop()
   }
 
+  @Test mutating func writesWithAKeyCountOnceAtEitherDoor() async throws {
+    let writer = KeyPair.random()
+    (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
+    let node = try await DatabaseNode.start(configuration)
+    let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)
+    let items = try await client.collection("item", of: Item.self)
+    try await items.once("a").put(Item(id: 1, owner: "ann"), if: .absent, wait: .signed)
+    try await items.once("a").put(Item(id: 1, owner: "ann"), if: .absent, wait: .signed)
+    try await node.once("b").perform("move", Move(id: 1, by: 2))
+    try await client.once("b").perform("move", Move(id: 1, by: 2), wait: .signed)
+    try await client.once("b").call("move", json: ["by": 2, "id": 1])
+    try await client.once("c").reading(.fresh).perform("move", Move(id: 1, by: 2))
+    #expect(try await items.reading(.fresh).get(["id": 1])?.count == 4)
+    let signed = try await node.reading(.signed).collection("item", of: Item.self)
+    #expect(try await signed.list().reduce(into: []) { $0.append($1.count) } == [4])
+    #expect(await code { try await node.once("d").perform("move", Move(id: 1, by: -9)) } == "REFUSED")
+    await node.stop()
+  }
+
   @Test func aTypeThatDoesNotFitNamesTheField() async throws {
     struct Misspelt: Codable { var id: UInt, onwer: String }
     struct Narrow: Codable { var id: UInt, count: UInt8 }

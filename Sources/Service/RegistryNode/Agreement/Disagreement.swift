@@ -66,7 +66,9 @@ struct Disagreement {
     let all = batches.flatMap { batch in
       batch.values.map { (entry: Checkout(key: batch.writer, length: $0.length), $0.value) }
     }
-    let ofPrograms = all.filter { if case .program = try? definition.operation($0.1) { true } else { false } }
+    let ofPrograms = all.filter {
+      definition.parts(of: $0.1).contains { if case .program = try? definition.operation($0) { true } else { false } }
+    }
     let suspects = ofPrograms.isEmpty ? all : ofPrograms
     return suspects.first.map { node.text(of: $0.entry, name) + (suspects.count > 1 ? " or soon after" : "") }
   }
@@ -76,7 +78,8 @@ extension RegistryNode {
   /// A log entry for people, with the name of its operation.
   func text(of entry: Checkout, _ name: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> String {
     let operation = (try? base.storage.isStored(entry.key) && entry.length > 0 ? base.value(of: entry) : nil).flatMap {
-      try? records.definition().shown($0)?.name
+      value in
+      (try? records.definition()).flatMap { $0.shown($0.parts(of: value).first ?? value)?.name }
     }
     return (operation.map { "the operation \($0) in " } ?? "") + "log entry \(entry.length) of \(name(entry.key))"
   }

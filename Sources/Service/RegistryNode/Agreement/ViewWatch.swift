@@ -86,7 +86,9 @@ final class ViewWatch {
     (nextDeadline, wantedBlocks) = (now + Self.lookMilliseconds, [])
     // A block that it read now would be fetched alone, and the download would stand back for it.
     awaitsViews = base.awaitsViews
-    guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else { return }
+    guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else {
+      return
+    }
     let stored = try node.viewRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true

@@ -256,7 +256,8 @@ public final class RegistryService {
   }
 
   private func requireFresh(_ call: Call) throws {
-    guard let majority, let progress = call.progress, progress.question != nil || majority.canBeAsked(isSilent: isSilent)
+    guard let majority, let progress = call.progress,
+      progress.question != nil || majority.canBeAsked(isSilent: isSilent)
     else {
       guard call.terms.consistency == .fresh else { return }
       throw RegistryFailure.refused(

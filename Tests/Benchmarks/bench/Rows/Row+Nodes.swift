@@ -38,7 +38,8 @@ extension Row {
   private static let window = 64
 
   private static func fresh(
-    _ name: String, _ title: String, _ unit: Unit, _ measure: @escaping @Sendable (HTTPCallers, () -> String) throws -> Sample
+    _ name: String, _ title: String, _ unit: Unit,
+    _ measure: @escaping @Sendable (HTTPCallers, () -> String) throws -> Sample
   ) -> Row {
     Row(
       name: name, title: "3 processes, fresh get over HTTP, \(title)", unit: unit, aim: .share(0.5),
