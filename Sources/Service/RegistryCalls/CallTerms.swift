@@ -32,6 +32,7 @@ package struct CallTerms: Sendable, Hashable {
   }
 
   package func method(_ name: String) -> String {
+    guard self != CallTerms() else { return name }
     let once = id.map { "once/\(Hex.encode($0.series))/\($0.number)/" } ?? ""
     return (consistency == .local ? "" : "\(consistency)/") + once + name
   }

@@ -1,17 +1,20 @@
 /// Which state of the database a read shows (docs/consistency.md).
 public struct Consistency: Hashable, Sendable, CustomStringConvertible {
   /// All that the node has applied. What is not signed yet may still change.
-  public static let local = Consistency(description: "local")
+  public static let local = Consistency(kind: .local)
   /// Only what a majority of the indexers has signed. It never changes, but it may be old.
-  public static let signed = Consistency(description: "signed")
+  public static let signed = Consistency(kind: .signed)
   /// A signed state with every write that was signed before the read began. The node asks a majority of the indexers.
-  public static let fresh = Consistency(description: "fresh")
+  public static let fresh = Consistency(kind: .fresh)
   /// For a caller that waits for signatures. A read waits until all that the node has is signed, and is then fresh. A write that
   /// would change nothing is judged by such a state. Where too few indexers know the question, a signed state must do.
-  package static let settled = Consistency(description: "settled")
+  package static let settled = Consistency(kind: .settled)
+
+  private enum Kind: String { case local, signed, fresh, settled }
+  private let kind: Kind
 
   /// The word by which users name it.
-  public let description: String
+  public var description: String { kind.rawValue }
 }
 
 extension Consistency {

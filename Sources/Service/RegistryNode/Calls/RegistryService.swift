@@ -248,7 +248,8 @@ public final class RegistryService {
   /// Lets a read wait until the signed state is one that it may show.
   private func requireState(for call: Call) throws {
     // Two methods wait for what their requests name.
-    guard [.fresh, .settled].contains(call.terms.consistency), !RegistryMethod.waits(call.method) else { return }
+    guard call.terms.consistency == .fresh || call.terms.consistency == .settled, !RegistryMethod.waits(call.method)
+    else { return }
     if call.terms.consistency == .settled, try !(call.progress ?? CallProgress()).isSigned(by: node) {
       throw RegistryFailure.notSigned
     }
