@@ -1,0 +1,77 @@
+"""What an operation has at hand: a node to ask, chance, and what the callers have learnt so far."""
+
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+from random import Random
+from typing import Any
+
+from .cluster import Cluster
+from .history import Entry, Outcome
+from .node import Node, Response
+from .processes import Result, Tools
+
+
+@dataclass(frozen=True)
+class Revision:
+    model: str
+    version: str
+    name: str  # the version's id, or a tag
+
+
+@dataclass
+class Knowledge:
+    values: dict[str, str | None] = field(default_factory=dict)  # of each record, the last that was seen
+    revisions: list[Revision] = field(default_factory=list)
+    erased: set[str] = field(default_factory=set)
+
+
+@dataclass
+class Caller:
+    name: str
+    cluster: Cluster
+    known: Knowledge
+    random: Random
+    node: Node
+    timeout: float
+
+    def record(self, kind: str, key: str, **data: Any) -> AbstractContextManager[Entry]:
+        # A node of the last release may say no from an old state.
+        sure = self.node.tools.knows("--consistency")
+        return self.cluster.history.record(kind, self.node.name, key, **{"sure": sure, **data})
+
+    def run(self, entry: Entry, outcomes: dict[int, Outcome], tool: str, *arguments: str,
+            tools: Tools | None = None, text: str = "") -> Result:
+        """Runs a tool, whose exit status gives the entry its outcome."""
+        result = self.cluster.processes.run(
+            tools or self.cluster.tools, tool, *arguments, "--timeout", f"{self.timeout}s", limit=4 * self.timeout, text=text)
+        entry.outcome = "unknown"
+        if result.status is not None:
+            crashed = result.status == 2 or not 0 <= result.status <= 7
+            entry.outcome = outcomes.get(result.status, "broken" if crashed else "unknown")
+        entry.data["by"] = " ".join([tool, *(word for word in arguments if "@unix:" not in word and "{" not in word)])
+        if result.status != 0:
+            entry.data.update(status=result.status, error=result.errors)
+        return result
+
+    def http(self, entry: Entry, outcomes: dict[int, Outcome], method: str, path: str, body: Any = None,
+             **headers: str) -> Response:
+        """Makes a request, whose status gives the entry its outcome."""
+        response = self.cluster.http(self.node, method, path, self.timeout, body, **headers)
+        entry.outcome = outcomes.get(response.status, "unknown")
+        entry.data["by"] = f"{method} {path}"
+        if not 200 <= response.status < 300:
+            entry.data.update(status=response.status, error=response.body.decode(errors="replace"))
+        return response
+
+    def access(self, *nodes: Node) -> list[str]:
+        return ["--identity", "caller.key", *(word for node in nodes or [self.node] for word in ("--server", node.server))]
+
+
+@dataclass(frozen=True)
+class Operation:
+    name: str
+    weight: float
+    run: Callable[[Caller], Entry | None]  # None if there was nothing to do
+    database: str = ""  # the only one that has it
+    needs: str = ""  # the option of rpc-call that came with it

@@ -1,0 +1,139 @@
+"""The promises. Each check takes a whole history, and yields a text for each place that breaks its promise."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+
+from .history import Entry
+from .order import WRITES, Order
+
+Entries = list[Entry]
+
+# How far the least use may rise from one third of a process's life to the next, twice in a row.
+ALLOWED_RISE = {"descriptors": 8, "megabytes": 24}
+# A younger process still fills its caches.
+LEAST_LIFE = 180
+
+
+def of(entries: Entries, *kinds: str) -> Entries:
+    return [entry for entry in entries if entry.kind in kinds]
+
+
+def by_key(entries: Entries) -> dict[str, Entries]:
+    groups = defaultdict(list)
+    for entry in entries:
+        groups[entry.key].append(entry)
+    return groups
+
+
+def orders(entries: Entries) -> Iterator[Order]:
+    """None if the run got stuck, which another check then reports."""
+    records = by_key(of(entries, "read", *WRITES))
+    for final in of(entries, "order"):
+        for key in sorted(records.keys() | final.data["values"].keys()):
+            yield Order(final.data["values"].get(key, []), records.get(key, []))
+
+
+def linearizable(entries: Entries) -> Iterator[str]:
+    """Signed writes and fresh reads are linearizable, record by record, and no write counts twice."""
+    for order in orders(entries):
+        yield from order.wrong_changes()
+        yield from order.not_linearizable()
+
+
+def reads(entries: Entries) -> Iterator[str]:
+    """A signed read shows only what was signed, and no read shows what nobody wrote."""
+    for order in orders(entries):
+        yield from order.wrong_reads()
+
+
+def nothing_lost(entries: Entries) -> Iterator[str]:
+    """Acknowledged writes take effect, in the order of their node. A lost disk takes only what was not signed."""
+    excused: set[int] = set()
+    for loss in of(entries, "loss"):
+        writes = [entry for entry in of(entries, *WRITES) if entry.node == loss.node]
+        signed = max((entry.start for entry in writes if entry.outcome == "done"), default=0)
+        excused |= {entry.id for entry in writes if entry.outcome == "stored" and entry.end >= signed}
+    for order in orders(entries):
+        yield from order.lost(excused)
+
+
+def minority(entries: Entries) -> Iterator[str]:
+    """Without a majority, no write is signed and no read is fresh."""
+    final = [entry for entry in entries if entry.outcome == "done"
+             and (entry.kind in WRITES or entry.data.get("consistency") == "fresh")]
+    for episode in of(entries, "episode"):
+        for entry in final:
+            if entry.node in episode.data["minority"] and episode.start < entry.start and entry.end < episode.end:
+                yield f"needs a majority: {entry}\n    during {episode}"
+
+
+def downloads(entries: Entries) -> Iterator[str]:
+    """A download has the bytes that were published under its id."""
+    published = {entry.data.get("version"): entry for entry in of(entries, "publish")}
+    for entry in of(entries, "download"):
+        if entry.outcome == "done" and entry.data["files"] != published[entry.data["version"]].data["files"]:
+            yield f"has other bytes: {entry}\n    than {published[entry.data['version']]}"
+
+
+def versions(entries: Entries) -> Iterator[str]:
+    """Nobody is told that a version is missing, until it is deleted; then it is gone. Callers name only published ones."""
+    erasures = defaultdict(list)
+    for entry in of(entries, "erase"):
+        if entry.outcome in ("done", "unknown"):
+            erasures[entry.data["version"]].append(entry)
+    for entry in of(entries, "download", "tag", "erase"):
+        before = [erasure for erasure in erasures[entry.data["version"]] if erasure.start < entry.end]
+        settled = entry.data.get("settled")
+        if entry.outcome == "missing" and not before and (settled or entry.data["sure"]):
+            yield f"misses a version that was not deleted: {entry}"
+        if entry.outcome == "done" and settled and any(erasure.outcome == "done" for erasure in before):
+            yield f"gives a version that was deleted: {entry}"
+
+
+def privacy(entries: Entries) -> Iterator[str]:
+    """A stranger gets nothing of a private database."""
+    if any(entry.data["private"] for entry in of(entries, "scenario")):
+        for entry in of(entries, "stranger"):
+            if entry.outcome == "done" or entry.data.get("got"):
+                yield f"a stranger was answered: {entry}"
+
+
+def in_time(*kinds: str) -> Callable[[Entries], Iterator[str]]:
+    """The waits of these kinds have ended."""
+    return lambda entries: (f"waited in vain: {entry}" for entry in of(entries, *kinds) if entry.outcome != "done")
+
+
+def nothing_broken(entries: Entries) -> Iterator[str]:
+    """No node ends by itself, no tool crashes or finds damage, and a repeat gets the outcome of its write."""
+    return (str(entry) for entry in entries if entry.outcome == "broken")
+
+
+def levels_off(entries: Entries) -> Iterator[str]:
+    """Memory and descriptors do not keep growing. Load makes peaks, so the least use counts."""
+    for samples in by_key(of(entries, "sample")).values():
+        third = len(samples) // 3
+        if third and samples[-1].start - samples[0].start >= LEAST_LIFE:
+            for what, rise in ALLOWED_RISE.items():
+                least = [min(sample.data[what] for sample in samples[n * third:(n + 1) * third]) for n in range(3)]
+                if least[1] - least[0] > rise and least[2] - least[1] > rise:
+                    yield f"the {what} of {samples[0].key} at {samples[0].node} keep growing: {least}"
+
+
+CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
+    "linearizable": linearizable,
+    "reads": reads,
+    "nothing-lost": nothing_lost,
+    "minority": minority,
+    "downloads": downloads,
+    "versions": versions,
+    "privacy": privacy,
+    "signing": in_time("signing"),
+    "alarm": in_time("alarm"),
+    "recovery": in_time("setup", "recovery"),
+    "nothing-broken": nothing_broken,
+    "levels-off": levels_off,
+}
+
+
+def failures(entries: Entries) -> dict[str, list[str]]:
+    return {name: found for name, check in CHECKS.items() if (found := list(check(entries)))}

@@ -1,0 +1,207 @@
+"""What happens to a cluster. An event is a generator: it does its harm, yields, and then mends it."""
+
+import json
+import resource
+import signal
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, field
+from itertools import combinations
+from pathlib import Path
+from random import Random
+
+from .cluster import Cluster
+from .links import Link
+from .node import Node
+from .processes import Process
+
+
+@dataclass
+class Episode:
+    """Events that hold at the same time."""
+
+    cluster: Cluster
+    random: Random
+    harmed: dict[Node, str] = field(default_factory=dict)  # nothing is expected of these
+    away: list[Node] = field(default_factory=list)  # these surely do nothing
+
+    def sound(self) -> list[Node]:
+        return [node for node in self.cluster.nodes if node not in self.harmed]
+
+    def victims(self, staged: bool = False) -> list[Node]:
+        # One stays sound, so that somebody can say what is wrong.
+        return [node for node in self.sound() if len(self.sound()) > 1 and (len(node.parts) > 1 or not staged)]
+
+    def harm(self, how: str, node: Node | None = None, away: bool = False) -> Node:
+        node = node or self.random.choice(self.victims())
+        self.harmed[node] = how
+        self.away += [node] * away
+        return node
+
+    def harm_stage(self, how: str) -> tuple[Node, str]:
+        node = self.random.choice(self.victims(staged=True))
+        part = self.random.choice(node.parts)
+        return self.harm(f"{how} {part}", node), part
+
+
+def end_gently(cluster: Cluster, node: Node) -> None:
+    for process in node.stop(how=signal.SIGTERM):
+        cluster.wait("recovery", node, "SIGTERM ends it", lambda: process.poll() is not None)
+        # 3 says that calls were still open, as they are without a majority.
+        cluster.history.note("exit", node.name, "SIGTERM", "done" if process.returncode in (0, 3) else "broken",
+                             status=process.returncode)
+
+
+def kill(episode: Episode) -> Iterator[None]:
+    node = episode.harm("killed", away=True)
+    node.stop()
+    yield
+    node.start()
+
+
+def kill_stage(episode: Episode) -> Iterator[None]:
+    node, part = episode.harm_stage("killed")
+    node.stop(part)
+    yield
+    node.start(part)
+
+
+def kill_all(episode: Episode) -> Iterator[None]:
+    nodes = episode.sound()
+    for node in nodes:
+        node.stop()
+    for node in nodes:
+        node.start()
+    for node in nodes:
+        episode.cluster.wait("recovery", node, "it answers again", lambda: bool(episode.cluster.status(node)))
+    yield
+
+
+def paused(cluster: Cluster, node: Node, processes: list[Process]) -> Iterator[None]:
+    def stands(process: Process) -> bool:
+        with suppress(OSError):
+            return all("\nState:\tT" in path.read_text() for path in Path(f"/proc/{process.pid}/task").glob("*/status"))
+        return False
+
+    for process in processes:
+        process.send_signal(signal.SIGSTOP)
+    cluster.wait("setup", node, "it stands still", lambda: all(map(stands, processes)))
+    yield
+    for process in processes:
+        process.send_signal(signal.SIGCONT)
+
+
+def pause(episode: Episode) -> Iterator[None]:
+    node = episode.harm("paused", away=True)
+    return paused(episode.cluster, node, list(node.running.values()))
+
+
+def pause_stage(episode: Episode) -> Iterator[None]:
+    node, part = episode.harm_stage("paused")
+    return paused(episode.cluster, node, [node.running[part]])
+
+
+def partition(episode: Episode) -> Iterator[None]:
+    links, random = episode.cluster.links, episode.random
+    names = random.sample([node.name for node in episode.cluster.nodes], len(episode.cluster.nodes))
+    side = names[:random.randint(1, len(names) // 2)]
+    pairs = [Link(pair) for pair in combinations(names, 2)]
+    two_sides = [pair for pair in pairs if len(pair.intersection(side)) == 1]
+    bridged = [pair for pair in two_sides if names[-1] not in pair]
+    links.resets = random.random() < 0.5
+    links.cut = set(random.choice([two_sides, two_sides, two_sides, bridged, pairs]))
+    yield
+    links.cut = set()
+
+
+def full_disk(episode: Episode) -> Iterator[None]:
+    """A limit on the size of files needs no privilege. With the larger one, the writes at the start of a file still work."""
+    node = episode.harm("disk full")
+    usual = resource.getrlimit(resource.RLIMIT_FSIZE)
+
+    def limit(size: int) -> None:
+        for process in node.running.values():
+            with suppress(ProcessLookupError):
+                resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (size, usual[1]))
+
+    limit(episode.random.choice([4096, 1 << 20]))
+    yield
+    limit(usual[0])
+
+
+def upgrade(episode: Episode) -> Iterator[None]:
+    node = episode.harm("upgraded", old_nodes(episode)[0], away=True)
+    end_gently(episode.cluster, node)
+    yield
+    node.tools = episode.cluster.tools
+    node.start()
+
+
+def old_nodes(episode: Episode) -> list[Node]:
+    return [node for node in episode.victims() if node.tools is not episode.cluster.tools]
+
+
+def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
+    """A node is lost with its disk, and a new one takes its place."""
+    cluster = episode.cluster
+    lost = episode.harm("lost", away=True)
+    if from_backup:
+        cluster.admin(lost, "backup", "node.backup")
+    lost.stop()
+    cluster.history.note("loss", lost.name)
+    yield
+    others = [node for node in cluster.nodes if node is not lost]
+    new = cluster.make(cluster.tools, staged=len(lost.parts) > 1)
+    making = ["restore", "--as-writer", "node.backup"] if from_backup else ["init", "--bootstrap", lost.keys["baseKey"]]
+    new.keys = cluster.admin(new, *making, "--json").lines()[0]
+    cluster.install_program(new)
+    member = episode.random.choice(others)
+    new.options += ["--peer", f"{member.keys['rpcKey']}@{member.options[member.options.index('--advertise') + 1]}"]
+    new.start()
+    cluster.wait("recovery", member, f"{new.name} replaces {lost.name}",
+                 lambda: cluster.attempt(member, "rotate", lost.keys["localKey"], new.keys["localKey"]))
+    cluster.nodes = [new if node is lost else node for node in cluster.nodes]
+    cluster.wait_for_indexers()
+
+
+def change_schema(episode: Episode) -> Iterator[None]:
+    """Adds an index, perhaps without a majority, and completes that at any node afterwards."""
+    cluster, node = episode.cluster, episode.random.choice(episode.sound())
+    schema = json.loads(cluster.admin(node, "schema", "show").output)
+    indexes = schema.setdefault("indexes", [])
+    # Each index slows every write, so a long run goes on with the last.
+    if len(indexes) < 8:
+        indexes.append({"name": f"entry-by-{len(indexes)}", "collection": "@soak/entry", "key": ["description"]})
+    Path("schema.json").write_text(json.dumps(schema))
+    cluster.attempt(node, "schema", "set", "schema.json", "--timeout", "2s")
+    yield
+    node = episode.random.choice(cluster.nodes)
+    cluster.wait("recovery", node, "the new schema holds", lambda: cluster.attempt(node, "schema", "set", "schema.json"))
+
+
+@dataclass(frozen=True)
+class Event:
+    name: str
+    weight: float
+    run: Callable[[Episode], Iterator[None]]
+    possible: Callable[[Episode], object] = Episode.victims
+
+
+def may_lose(episode: Episode) -> bool:
+    return bool(episode.victims()) and "lost" not in episode.harmed.values()
+
+
+# Events of one episode begin and end in this order, so those whose end needs a majority come last.
+EVENTS = [
+    Event("partition", 6, partition, lambda episode: not episode.cluster.links.cut),
+    Event("kill-all", 1, kill_all),
+    Event("upgrade", 2, upgrade, old_nodes),
+    Event("kill", 4, kill),
+    Event("pause", 4, pause),
+    Event("kill-stage", 3, kill_stage, lambda episode: episode.victims(staged=True)),
+    Event("pause-stage", 3, pause_stage, lambda episode: episode.victims(staged=True)),
+    Event("full-disk", 3, full_disk),
+    Event("rotate", 1, lambda episode: replace(episode, from_backup=False), may_lose),
+    Event("restore", 1, lambda episode: replace(episode, from_backup=True), may_lose),
+    Event("schema", 2, change_schema, lambda episode: episode.cluster.scenario.database == "own"),
+]

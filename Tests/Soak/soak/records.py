@@ -1,0 +1,183 @@
+"""Operations on records. A value is WRITE:COUNT, the id of the entry that wrote it and the increments since a put."""
+
+import json
+from contextlib import AbstractContextManager, ExitStack
+from dataclasses import replace
+from functools import partial
+from uuid import uuid4
+
+from .caller import Caller, Operation
+from .history import Entry, Outcome
+
+# Few, so that writes meet.
+KEYS = [f"record-{number}" for number in range(6)]
+
+
+def record(caller: Caller, key: str, value: str) -> dict[str, str]:
+    required = {"type": "text", "driveKey": "7" * 64} if caller.cluster.scenario.database == "registry" else {}
+    return {"name": key, "description": value, **required}
+
+
+def request(caller: Caller, entry: Entry) -> dict[str, str]:
+    return {"name": entry.key} if entry.kind == "delete" else record(caller, entry.key, f"{entry.id}:0")
+
+
+def change(caller: Caller, conditional: bool) -> AbstractContextManager[Entry]:
+    """Begins a put, a deletion or an increment. A conditional put has the value that it expects, or None, in `expect`."""
+    key = caller.random.choice(KEYS)
+    if conditional:
+        return caller.record("put", key, expect=caller.known.values.get(key))
+    kinds = ["put"] * 4 + ["delete"] + ["increment"] * 4 * (caller.cluster.scenario.database == "own")
+    return caller.record(caller.random.choice(kinds), key)
+
+
+def call(caller: Caller, entry: Entry, *options: str) -> str:
+    if "expect" in entry.data:
+        expected = entry.data["expect"]
+        options += ("--if-unchanged", json.dumps(record(caller, entry.key, expected))) if expected else ("--if-absent",)
+    method = "increment" if entry.kind == "increment" else f"{entry.kind}-entry"
+    signed = "--wait-signed" in options
+    result = caller.run(entry, {0: "done" if signed else "stored"}, "rpc-call", *options, method,
+                        json.dumps(request(caller, entry)))
+    if result.status == 5 and "CONDITION_FAILED" in result.errors:
+        entry.outcome = "refused"
+        entry.data["sure"] &= signed
+    if entry.outcome == "done" and entry.kind == "put":
+        caller.known.values[entry.key] = f"{entry.id}:0"
+    return result.output
+
+
+def write(caller: Caller, signed: bool, conditional: bool = False) -> Entry:
+    with change(caller, conditional) as entry:
+        # Without --once, a repeated write may count twice.
+        call(caller, entry, *caller.access(), "--retries", "0", *["--wait-signed"] * signed)
+    return entry
+
+
+def probe(caller: Caller) -> bool:
+    """Whether a write at the node is signed."""
+    with caller.record("put", "probe") as entry:
+        call(caller, entry, *caller.access(), "--retries", "0", "--wait-signed")
+    return entry.outcome == "done"
+
+
+def write_and_ask(caller: Caller) -> Entry:
+    """Takes the ticket of a conditional write to any node."""
+    with change(caller, conditional=True) as entry:
+        ticket = call(caller, entry, *caller.access(), "--retries", "0")
+        if entry.outcome == "stored" and ticket:
+            other = caller.random.choice(caller.cluster.nodes)
+            result = caller.run(entry, {0: "done"}, "rpc-call", *caller.access(other), "outcome", ticket.strip())
+            if result.status in (None, 1, 3, 4, 5):
+                entry.outcome = "refused" if "CONDITION_FAILED" in result.errors else "stored"
+            entry.data.update(asked=other.name, sure=True)
+    return entry
+
+
+def write_once(caller: Caller) -> Entry:
+    nodes = caller.cluster.nodes
+    with change(caller, conditional=caller.random.random() < 0.3) as entry:
+        entry.node = ""
+        entry.data["sure"] = all(node.tools.knows("--consistency") for node in nodes)
+        call(caller, entry, *caller.access(*nodes), "--once", "--wait-signed")
+    return entry
+
+
+def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
+    path, method = f"/entry/{entry.key}", "DELETE" if entry.kind == "delete" else "PUT"
+    body: object = None if entry.kind == "delete" else request(caller, entry)
+    if entry.kind == "increment":
+        path, method = "/calls/increment", "POST"
+    elif "expect" in entry.data:
+        expected = entry.data["expect"]
+        condition: dict[str, object]
+        condition = {"ifUnchanged": record(caller, entry.key, expected)} if expected else {"ifAbsent": True}
+        path, method, body = "/write", "POST", {"changes": [{"put": "entry", "record": body, **condition}]}
+    outcomes: dict[int, Outcome] = {status: "done" if signed else "stored" for status in (200, 201, 204)}
+    caller.http(entry, {**outcomes, 202: "stored", 412: "refused"}, method, path + "?wait=signed" * signed, body, **headers)
+    entry.data["sure"] &= signed
+
+
+def write_by_http(caller: Caller) -> Entry:
+    with change(caller, conditional=caller.random.random() < 0.3) as entry:
+        send(caller, entry, signed=caller.random.random() < 0.6)
+    return entry
+
+
+def write_twice(caller: Caller) -> Entry:
+    """Repeats a request under its key, as a caller does that has lost the answer."""
+    # The last release ignores the header.
+    able = [node for node in caller.cluster.nodes if node.tools.knows("--once")]
+    with change(caller, conditional=caller.random.random() < 0.3) as entry:
+        entry.node, key, outcomes = "", str(uuid4()), []
+        for node in caller.random.sample(able, 2):
+            send(replace(caller, node=node), entry, signed=True, Idempotency_Key=key)
+            outcomes.append(entry.outcome)
+            if entry.outcome == "refused":
+                break
+        entry.data["answers"] = outcomes
+        if outcomes[0] == "done":
+            entry.outcome = "broken" if entry.outcome == "refused" else "done"
+    return entry
+
+
+def batch(caller: Caller) -> Entry:
+    """Many puts at once, which leave a node that is away far behind."""
+    with ExitStack() as stack:
+        keys = caller.random.sample(range(500), caller.random.choice([5, 50, 300]))
+        entries = [stack.enter_context(caller.record("put", f"bulk-{key}")) for key in keys]
+        signed = caller.random.random() < 0.5
+        result = caller.run(
+            entries[0], {}, "rpc-call", *caller.access(), "--retries", "0", *["--wait-signed"] * signed, "--batch",
+            "put-entry", text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
+        for entry, line in zip(entries, result.lines() if result.status is not None else []):
+            if line["ok"]:
+                entry.outcome = "done" if signed else "stored"
+    return entries[0]
+
+
+def read(caller: Caller, consistency: str) -> Entry:
+    """By a call or over HTTP. A node that does not know this kind of read is asked too, and must not pretend."""
+    with caller.record("read", caller.random.choice(KEYS), consistency=consistency) as entry:
+        named = consistency != "local"
+        if caller.random.random() < 0.5:
+            text = caller.run(entry, {0: "done", 1: "missing"}, "rpc-call", *caller.access(),
+                              *["--consistency", consistency] * named, "get-entry", json.dumps({"name": entry.key})).output
+        else:
+            path = f"/entry/{entry.key}" + f"?consistency={consistency}" * named
+            text = caller.http(entry, {200: "done", 404: "missing"}, "GET", path).body.decode()
+        note_value(caller, entry, text)
+    return entry
+
+
+def read_with_proof(caller: Caller) -> Entry:
+    with caller.record("read", caller.random.choice(KEYS), consistency="signed") as entry:
+        # Status 4 is a proof that does not hold, or a state that does not follow one that was signed.
+        result = caller.run(entry, {0: "done", 1: "missing", 4: "broken"}, "hdb-view", "get", "--json", entry.key, "--base",
+                            caller.node.keys["baseKey"], "--peer", caller.node.server, "--identity", "caller.key")
+        note_value(caller, entry, result.output)
+    return entry
+
+
+def note_value(caller: Caller, entry: Entry, text: str) -> None:
+    if entry.outcome in ("done", "missing"):
+        value = json.loads(text)["description"] if entry.outcome == "done" else None
+        entry.outcome, entry.data["value"] = "done", value
+        caller.known.values[entry.key] = value
+
+
+OPERATIONS = [
+    Operation("write", 8, partial(write, signed=False)),
+    Operation("signed-write", 8, partial(write, signed=True)),
+    Operation("condition", 2, partial(write, signed=False, conditional=True)),
+    Operation("signed-condition", 5, partial(write, signed=True, conditional=True)),
+    Operation("ticket", 3, write_and_ask),
+    Operation("http-write", 10, write_by_http),
+    Operation("once", 5, write_once, needs="--once"),
+    Operation("idempotency-key", 5, write_twice, needs="--once"),
+    Operation("batch", 0.5, batch),
+    Operation("local-read", 8, partial(read, consistency="local")),
+    Operation("signed-read", 8, partial(read, consistency="signed"), needs="--consistency"),
+    Operation("fresh-read", 20, partial(read, consistency="fresh"), needs="--consistency"),
+    Operation("proven-read", 3, read_with_proof),
+]

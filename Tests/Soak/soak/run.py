@@ -1,0 +1,192 @@
+"""One run: forms a cluster, loads it while episodes of events come and go, and records how it ends."""
+
+import os
+import re
+import time
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path
+from random import Random
+from threading import Event as Flag
+
+from . import models, records, strangers
+from .caller import Caller, Knowledge, Operation, Revision
+from .cluster import Cluster, Stuck
+from .events import EVENTS, Episode, end_gently
+from .node import Node
+from .processes import Tools
+
+OPERATIONS = records.OPERATIONS + models.OPERATIONS + strangers.OPERATIONS
+# The problems by which a node says that nothing is signed; see HEALTH in registry-admin(1).
+ALARMS = {"quorum", "stalled", "no-agreement"}
+
+
+class Run:
+    def __init__(self, cluster: Cluster, only: list[str] | None) -> None:
+        self.cluster = cluster
+        self.history = cluster.history
+        self.random = Random(f"events {cluster.scenario.seed}")
+        self.known = Knowledge()
+        self.operations = [
+            operation for operation in OPERATIONS if operation.database in ("", cluster.scenario.database)
+            and cluster.tools.knows(operation.needs) and (not only or operation.name in only)]
+        self._unloaded = Flag()
+
+    def play(self, old: Tools | None, duration: float, script: list[list[str]] | None) -> None:
+        """Plays the episodes of the script, or else those of the seed for the duration."""
+        cluster = self.cluster
+        with ThreadPoolExecutor(2 * cluster.scenario.nodes + 1) as pool:
+            try:
+                cluster.form(old)
+                self._recover()
+                self._make_models()
+                self._try_each_operation()
+                threads = [pool.submit(self._sample)]
+                threads += [pool.submit(self._load, number) for number in range(2 * cluster.scenario.nodes)]
+                end = self.history.now() + duration
+                for names in self._choose_episodes(end) if script is None else script:
+                    self._episode(names)
+                    self._raise_faults_of(threads)
+                time.sleep(max(0, end - self.history.now()))
+                self._unloaded.set()
+                for thread in threads:
+                    thread.result()
+                self._try_each_operation()
+                self._finish()
+            except Stuck:
+                pass
+            finally:
+                self._unloaded.set()
+                cluster.close()
+
+    @staticmethod
+    def _raise_faults_of(threads: list[Future[None]]) -> None:
+        for thread in threads:
+            if thread.done():
+                thread.result()
+
+    def _caller(self, node: Node, timeout: float = 30) -> Caller:
+        return Caller("operator", self.cluster, self.known, Random(f"{self.cluster.scenario.seed} {self.history.now()}"),
+                      node, min(timeout, self.cluster.patience))
+
+    def _load(self, number: int) -> None:
+        scenario = self.cluster.scenario
+        random = Random(f"caller {scenario.seed} {number}")
+        while not self._unloaded.wait(random.expovariate(1000 / scenario.rest)):
+            operation = random.choices(self.operations, [operation.weight for operation in self.operations])[0]
+            node = self.cluster.nodes[number % scenario.nodes]
+            # With the short time, callers give up while their calls are under way.
+            operation.run(Caller(f"caller-{number}", self.cluster, self.known, random, node, random.choice([0.5, 2, 2, 8])))
+
+    def _sample(self) -> None:
+        while not self._unloaded.wait(2):
+            for node in self.cluster.nodes:
+                for part, process in list(node.running.items()):
+                    with suppress(OSError):
+                        if memory := re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{process.pid}/status").read_text()):
+                            self.history.note("sample", node.name, f"{part} {process.pid}", megabytes=int(memory[1]) // 1024,
+                                              descriptors=len(os.listdir(f"/proc/{process.pid}/fd")))
+
+    def _make_models(self) -> None:
+        node = self.cluster.nodes[0]
+        for model in models.MODELS if self.cluster.scenario.database == "registry" else []:
+            body = dict(zip(("organization", "name"), model.split("/")))
+            self.cluster.wait("setup", node, f"{model} is made",
+                              lambda: self.cluster.http(node, "POST", "/api/repos/create", 60, body).status in (200, 409))
+
+    def _try_each_operation(self) -> None:
+        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster."""
+        def answered(operation: Operation, node: Node) -> Callable[[], bool]:
+            return lambda: (entry := operation.run(self._caller(node))) is None or entry.outcome != "unknown"
+
+        for operation in self.operations:
+            if all(node.tools.knows(operation.needs) for node in self.cluster.nodes):
+                node = self.random.choice(self.cluster.nodes)
+                self.cluster.wait("recovery", node, f"{operation.name} is answered", answered(operation, node))
+
+    def _choose_episodes(self, end: float) -> Iterator[list[str]]:
+        # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
+        liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "upgrade")]
+        while self.history.now() < end:
+            events = [event for event in liked if event.possible(Episode(self.cluster, self.random))]
+            chosen = self.random.choices(events, [event.weight for event in events], k=self.random.choice([1, 1, 2, 2, 3]))
+            yield [event.name for event in chosen]
+            time.sleep(self.random.uniform(0, 3))
+
+    def _episode(self, names: list[str]) -> None:
+        cluster, episode, begun = self.cluster, Episode(self.cluster, self.random), []
+        for event in EVENTS:
+            for _ in range(names.count(event.name)):
+                if event.possible(episode):
+                    begun.append((event.name, event.run(episode)))
+                    next(begun[-1][1])
+        able = cluster.in_majority(episode.sound())
+        hopeful = cluster.in_majority([node for node in cluster.nodes if node not in episode.away])
+        with self.history.record(
+            "episode", key="+".join(name for name, _ in begun), harmed={node.name: how for node, how in episode.harmed.items()},
+            cut=sorted("-".join(sorted(link)) for link in cluster.links.cut),
+            minority=[node.name for node in cluster.nodes if node not in hopeful],
+        ) as entry:
+            print(f"{entry.start:7.1f} s  {entry.key} {entry.data}", flush=True)
+            # The long one outlasts the ten seconds after which a node counts as silent.
+            end = entry.start + self.random.choice([0.5, 2, 5, 13])
+            if able:
+                self._expect_signing(able)
+            else:
+                self._expect_alarm(episode.sound())
+            time.sleep(max(0, end - self.history.now()))
+            entry.outcome = "done"
+        for _, rest in begun:
+            next(rest, None)
+        self._recover()
+
+    def _expect_signing(self, nodes: list[Node]) -> None:
+        for node in nodes:
+            try:
+                self.cluster.wait("signing", node, "a write is signed", lambda: records.probe(self._caller(node)))
+            except Stuck:
+                self._expect_alarm(nodes)
+                raise
+
+    def _expect_alarm(self, nodes: list[Node]) -> None:
+        """Harmed nodes may still sign. The probe also gives the others something to wait for."""
+        def signs_or_says_so() -> bool:
+            problems = [problem for node in nodes for problem in self.cluster.status(node).get("problems", [])]
+            return any(problem["reason"] in ALARMS for problem in problems) or records.probe(self._caller(nodes[0], 2))
+
+        self.cluster.wait("alarm", None, "a write is signed, or a node says why not", signs_or_says_so)
+
+    def _recover(self) -> None:
+        cluster = self.cluster
+        self._expect_signing(cluster.nodes)
+        for node in cluster.nodes:
+            cluster.wait("recovery", node, "it is healthy", lambda: cluster.http(node, "GET", "/health", 30).status == 200)
+
+    def _finish(self) -> None:
+        """Records the order that all nodes have signed, and what each gives of every version."""
+        def agree() -> bool:
+            views = [cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store).lines()[0]
+                     for node in cluster.nodes]
+            return all(view["treeHash"] == views[0]["treeHash"] and view["signedLength"] == view["length"] for view in views)
+
+        def gives(node: Node, revision: Revision) -> bool:
+            entry = models.download(self._caller(node), revision, settled=True)
+            return entry is not None and entry.outcome != "unknown"
+
+        cluster = self.cluster
+        self._recover()
+        cluster.wait("recovery", None, "all nodes have the same signed view", agree)
+        node = self.random.choice(cluster.nodes)
+        order: dict[str, list[str | None]] = defaultdict(list)
+        for change in cluster.must(node.tools, "hdb-view", "history", "--json", "--store", node.store).lines():
+            if change["value"]["name"] not in models.MODELS:
+                order[change["value"]["name"]].append(change["value"]["description"] if change["op"] == "put" else None)
+        self.history.note("order", node.name, values=order)
+        for node in cluster.nodes:
+            for revision in self.known.revisions:
+                cluster.wait("recovery", node, f"it answers for {revision.name}", lambda: gives(node, revision))
+        for node in cluster.nodes:
+            end_gently(cluster, node)
+            cluster.admin(node, "doctor")

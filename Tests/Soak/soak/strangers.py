@@ -1,0 +1,40 @@
+"""What a caller without a permission asks. It knows every key and name, and a public database answers it."""
+
+import json
+from functools import partial
+from tempfile import TemporaryDirectory
+
+from .caller import Caller, Operation
+from .history import Entry
+from .models import MODELS
+
+
+def by_tool(caller: Caller, way: str) -> Entry:
+    server, base = caller.node.server, caller.node.keys["baseKey"]
+    with caller.record("stranger", way) as entry, TemporaryDirectory(dir=".") as store:
+        command = {
+            "call": ["rpc-call", "--server", server, "get-entry", json.dumps({"name": "probe"})],
+            "view": ["hdb-view", "get", "probe", "--base", base, "--peer", server],
+            "drive": ["hc-drive", "cat", f"model:{MODELS[0]}", "config.json", "--store", store, "--server", server],
+        }[way]
+        entry.data["got"] = caller.run(entry, {0: "done", 5: "refused"}, *command).output[:200]
+    return entry
+
+
+def by_http(caller: Caller) -> Entry:
+    paths = ["/entry/probe", "/entry", "/entry/probe/history", "/status", "/metrics", "/schema", "/graph"]
+    if caller.cluster.scenario.database == "registry":
+        paths += ["/api/models", f"/{MODELS[0]}/resolve/main/config.json"]
+    with caller.record("stranger", caller.random.choice(paths)) as entry:
+        response = caller.node.http("GET", entry.key, None, {}, caller.timeout)
+        entry.outcome = "done" if response.status == 200 else "refused" if response.status in (401, 403) else "unknown"
+        entry.data["got"] = response.body[:200].decode(errors="replace") if entry.outcome == "done" else ""
+    return entry
+
+
+OPERATIONS = [
+    Operation("stranger-call", 0.5, partial(by_tool, way="call")),
+    Operation("stranger-view", 0.5, partial(by_tool, way="view")),
+    Operation("stranger-drive", 0.5, partial(by_tool, way="drive"), "registry"),
+    Operation("stranger-http", 2, by_http),
+]
