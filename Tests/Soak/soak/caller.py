@@ -35,6 +35,10 @@ class Caller:
     node: Node
     timeout: float
 
+    @property
+    def collection(self) -> str:
+        return self.cluster.scenario.collection
+
     def record(self, kind: str, key: str, **data: Any) -> AbstractContextManager[Entry]:
         # A node of the last release may say no from an old state.
         sure = self.node.tools.knows("--consistency")
@@ -43,8 +47,8 @@ class Caller:
     def run(self, entry: Entry, outcomes: dict[int, Outcome], tool: str, *arguments: str,
             tools: Tools | None = None, text: str = "") -> Result:
         """Runs a tool, whose exit status gives the entry its outcome."""
-        result = self.cluster.processes.run(
-            tools or self.cluster.tools, tool, *arguments, "--timeout", f"{self.timeout}s", limit=4 * self.timeout, text=text)
+        result = self.cluster.processes.run(tools or self.cluster.tools, tool, *arguments, "--timeout", f"{self.timeout}s",
+                                            limit=4 * self.timeout, text=text, user=self.name)
         entry.outcome = "unknown"
         if result.status is not None:
             crashed = result.status == 2 or not 0 <= result.status <= 7

@@ -171,7 +171,7 @@ def change_schema(episode: Episode) -> Iterator[None]:
     indexes = schema.setdefault("indexes", [])
     # Each index slows every write, so a long run goes on with the last.
     if len(indexes) < 8:
-        indexes.append({"name": f"entry-by-{len(indexes)}", "collection": "@soak/entry", "key": ["description"]})
+        indexes.append({"name": f"item-by-{len(indexes)}", "collection": "@soak/item", "key": ["description"]})
     Path("schema.json").write_text(json.dumps(schema))
     cluster.attempt(node, "schema", "set", "schema.json", "--timeout", "2s")
     yield

@@ -39,7 +39,8 @@ class Order:
 
     def _earliest(self) -> list[float]:
         """For each place, a time before which the record cannot have reached it."""
-        deletions = sorted((entry for entry in self.writes.values() if entry.kind == "delete"), key=lambda entry: entry.start)
+        deletions = [entry for entry in self.writes.values() if entry.kind == "delete" and entry.outcome != "refused"]
+        deletions.sort(key=lambda entry: entry.start)
         times, used, first = [-math.inf], 0, 0
         for value in self.values[1:]:
             if value:

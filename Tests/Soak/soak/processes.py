@@ -52,22 +52,24 @@ class Processes:
         # Even a soak that is killed leaves no server behind. The tie is to the thread that starts the process.
         self._tie = ["setpriv", "--pdeathsig", "KILL"] if shutil.which("setpriv") else []
         # The user's settings could name a DHT or another store. A small cache lets the memory level off soon.
-        self._environment = {"PATH": os.environ["PATH"], "HOME": os.getcwd(), "HYPERTOOLS_CACHE": "8M"}
+        self._environment = {"PATH": os.environ["PATH"], "HYPERTOOLS_CACHE": "8M"}
 
-    def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT) -> Process:
+    def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT, user: str = "operator") -> Process:
+        """Each user has a home, since the tools remember there what they have seen."""
+        environment = {**self._environment, "HOME": os.path.abspath(f"homes/{user}")}
         with self._lock:
             if self._ended:
                 raise Ended
             # SIGXFSZ stays ignored, as Python has it, so that a write beyond the limit of a file's size only fails.
             process = subprocess.Popen(
-                [*self._tie, str(tools.folder / tool), *arguments], env=self._environment, text=True, errors="replace",
+                [*self._tie, str(tools.folder / tool), *arguments], env=environment, text=True, errors="replace",
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, start_new_session=True,
                 restore_signals=False)
             self._started = [other for other in self._started if other.returncode is None] + [process]
         return process
 
-    def run(self, tools: Tools, tool: str, *arguments: str, limit: float, text: str = "") -> Result:
-        process = self.start(tools, tool, *arguments, errors=subprocess.PIPE)
+    def run(self, tools: Tools, tool: str, *arguments: str, limit: float, text: str = "", user: str = "operator") -> Result:
+        process = self.start(tools, tool, *arguments, errors=subprocess.PIPE, user=user)
         try:
             output, errors = process.communicate(text, limit)
         except subprocess.TimeoutExpired:

@@ -35,13 +35,15 @@ def call(caller: Caller, entry: Entry, *options: str) -> str:
     if "expect" in entry.data:
         expected = entry.data["expect"]
         options += ("--if-unchanged", json.dumps(record(caller, entry.key, expected))) if expected else ("--if-absent",)
-    method = "increment" if entry.kind == "increment" else f"{entry.kind}-entry"
+    method = "increment" if entry.kind == "increment" else f"{entry.kind}-{caller.collection}"
     signed = "--wait-signed" in options
     result = caller.run(entry, {0: "done" if signed else "stored"}, "rpc-call", *options, method,
                         json.dumps(request(caller, entry)))
     if result.status == 5 and "CONDITION_FAILED" in result.errors:
         entry.outcome = "refused"
         entry.data["sure"] &= signed
+    elif entry.outcome == "unknown" and entry.node and "stored at" in result.errors:
+        entry.outcome = "stored"
     if entry.outcome == "done" and entry.kind == "put":
         caller.known.values[entry.key] = f"{entry.id}:0"
     return result.output
@@ -84,7 +86,7 @@ def write_once(caller: Caller) -> Entry:
 
 
 def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
-    path, method = f"/entry/{entry.key}", "DELETE" if entry.kind == "delete" else "PUT"
+    path, method = f"/{caller.collection}/{entry.key}", "DELETE" if entry.kind == "delete" else "PUT"
     body: object = None if entry.kind == "delete" else request(caller, entry)
     if entry.kind == "increment":
         path, method = "/calls/increment", "POST"
@@ -92,9 +94,12 @@ def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
         expected = entry.data["expect"]
         condition: dict[str, object]
         condition = {"ifUnchanged": record(caller, entry.key, expected)} if expected else {"ifAbsent": True}
-        path, method, body = "/write", "POST", {"changes": [{"put": "entry", "record": body, **condition}]}
+        path, method, body = "/write", "POST", {"changes": [{"put": caller.collection, "record": body, **condition}]}
     outcomes: dict[int, Outcome] = {status: "done" if signed else "stored" for status in (200, 201, 204)}
-    caller.http(entry, {**outcomes, 202: "stored", 412: "refused"}, method, path + "?wait=signed" * signed, body, **headers)
+    outcomes.update({202: "stored", 404: "refused", 412: "refused"})
+    response = caller.http(entry, outcomes, method, path + "?wait=signed" * signed, body, **headers)
+    if entry.node and b"NOT_SIGNED" in response.body:
+        entry.outcome = "stored"
     entry.data["sure"] &= signed
 
 
@@ -129,10 +134,10 @@ def batch(caller: Caller) -> Entry:
         signed = caller.random.random() < 0.5
         result = caller.run(
             entries[0], {}, "rpc-call", *caller.access(), "--retries", "0", *["--wait-signed"] * signed, "--batch",
-            "put-entry", text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
+            f"put-{caller.collection}", text="".join(json.dumps(request(caller, entry)) + "\n" for entry in entries))
         for entry, line in zip(entries, result.lines() if result.status is not None else []):
-            if line["ok"]:
-                entry.outcome = "done" if signed else "stored"
+            if line["ok"] or line["code"] == "NOT_SIGNED":
+                entry.outcome = "done" if line["ok"] and signed else "stored"
     return entries[0]
 
 
@@ -142,9 +147,10 @@ def read(caller: Caller, consistency: str) -> Entry:
         named = consistency != "local"
         if caller.random.random() < 0.5:
             text = caller.run(entry, {0: "done", 1: "missing"}, "rpc-call", *caller.access(),
-                              *["--consistency", consistency] * named, "get-entry", json.dumps({"name": entry.key})).output
+                              *["--consistency", consistency] * named, f"get-{caller.collection}",
+                              json.dumps({"name": entry.key})).output
         else:
-            path = f"/entry/{entry.key}" + f"?consistency={consistency}" * named
+            path = f"/{caller.collection}/{entry.key}" + f"?consistency={consistency}" * named
             text = caller.http(entry, {200: "done", 404: "missing"}, "GET", path).body.decode()
         note_value(caller, entry, text)
     return entry

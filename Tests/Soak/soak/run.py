@@ -20,7 +20,7 @@ from .processes import Tools
 
 OPERATIONS = records.OPERATIONS + models.OPERATIONS + strangers.OPERATIONS
 # The problems by which a node says that nothing is signed; see HEALTH in registry-admin(1).
-ALARMS = {"quorum", "stalled", "no-agreement"}
+ALARMS = {"quorum", "stalled", "no-agreement", "store", "disk-full"}
 
 
 class Run:
@@ -153,7 +153,8 @@ class Run:
     def _expect_alarm(self, nodes: list[Node]) -> None:
         """Harmed nodes may still sign. The probe also gives the others something to wait for."""
         def signs_or_says_so() -> bool:
-            problems = [problem for node in nodes for problem in self.cluster.status(node).get("problems", [])]
+            statuses = [self.cluster.status(node, 30 if node in nodes else 1) for node in self.cluster.nodes]
+            problems = [problem for status in statuses for problem in status.get("problems", [])]
             return any(problem["reason"] in ALARMS for problem in problems) or records.probe(self._caller(nodes[0], 2))
 
         self.cluster.wait("alarm", None, "a write is signed, or a node says why not", signs_or_says_so)

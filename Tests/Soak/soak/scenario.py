@@ -15,6 +15,10 @@ class Scenario:
     delay: int  # milliseconds on each link, one way
     rest: int  # the mean milliseconds between two operations of a caller; each node has two
 
+    @property
+    def collection(self) -> str:
+        return "entry" if self.database == "registry" else "item"
+
     @staticmethod
     def choose(seed: int, has_old: bool) -> "Scenario":
         random = Random(seed)

@@ -13,7 +13,7 @@ def by_tool(caller: Caller, way: str) -> Entry:
     server, base = caller.node.server, caller.node.keys["baseKey"]
     with caller.record("stranger", way) as entry, TemporaryDirectory(dir=".") as store:
         command = {
-            "call": ["rpc-call", "--server", server, "get-entry", json.dumps({"name": "probe"})],
+            "call": ["rpc-call", "--server", server, f"get-{caller.collection}", json.dumps({"name": "probe"})],
             "view": ["hdb-view", "get", "probe", "--base", base, "--peer", server],
             "drive": ["hc-drive", "cat", f"model:{MODELS[0]}", "config.json", "--store", store, "--server", server],
         }[way]
@@ -22,7 +22,8 @@ def by_tool(caller: Caller, way: str) -> Entry:
 
 
 def by_http(caller: Caller) -> Entry:
-    paths = ["/entry/probe", "/entry", "/entry/probe/history", "/status", "/metrics", "/schema", "/graph"]
+    records = f"/{caller.collection}"
+    paths = [records, f"{records}/probe", f"{records}/probe/history", "/status", "/metrics", "/schema", "/graph"]
     if caller.cluster.scenario.database == "registry":
         paths += ["/api/models", f"/{MODELS[0]}/resolve/main/config.json"]
     with caller.record("stranger", caller.random.choice(paths)) as entry:
