@@ -6,9 +6,8 @@ import shutil
 import signal
 import sys
 import tempfile
-import threading
 from collections import Counter
-from dataclasses import asdict, replace
+from dataclasses import replace
 from pathlib import Path
 
 from . import checks, history
@@ -44,7 +43,8 @@ def names(text: str, separator: str, known: list[str]) -> list[str]:
 def parse() -> argparse.Namespace:
     events, operations = [event.name for event in EVENTS], [operation.name for operation in OPERATIONS]
     parser = argparse.ArgumentParser(
-        "scripts/soak", description="Runs clusters under load and faults, and checks what they answered; see docs/soak.md.",
+        "scripts/soak", allow_abbrev=False,
+        description="Runs clusters under load and faults, and checks what they answered; see docs/soak.md.",
         epilog="Exit status: 0 all checks passed, 1 one failed, 2 wrong usage, 7 a file is missing or cannot be written.")
     add = parser.add_argument
     add("--seed", type=seeds, default=str(int.from_bytes(os.urandom(3), "big")), metavar="N[..LAST]",
@@ -53,6 +53,7 @@ def parse() -> argparse.Namespace:
     add("--old", type=lambda text: Path(text).absolute(), metavar="FOLDER",
         help="the tools of the last release, which some seeds give to one node")
     add("--patience", type=seconds, default="3m", metavar="TIME", help="how long to wait for what must happen; 3m by default")
+    add("--tmpfs", action="store_true", help="give each node a disk in memory, which can truly be full; needs user namespaces")
     add("--keep", action="store_true", help="keep the folder of a run that passes, too")
     add("--check", type=Path, metavar="HISTORY", help="only check the history.jsonl of an earlier run")
     add = parser.add_argument_group("in place of what the seed chooses").add_argument
@@ -82,7 +83,7 @@ def judge(path: Path) -> bool:
 
 
 def soak(seed: int, options: argparse.Namespace, source: Path) -> bool:
-    given = {name: getattr(options, name) for name in ("nodes", "staged", "database", "private", "delay")}
+    given = {name: getattr(options, name) for name in ("nodes", "staged", "database", "private", "delay", "tmpfs")}
     scenario = replace(Scenario.choose(seed, has_old=bool(options.old)),
                        **{name: value for name, value in given.items() if value is not None})
     folder = Path(tempfile.mkdtemp(prefix=f"hypertools-soak-{seed}.")).absolute()
@@ -93,11 +94,7 @@ def soak(seed: int, options: argparse.Namespace, source: Path) -> bool:
     try:
         tools, old = Tools(source, Path("tools")), Tools(options.old, Path("old-tools")) if scenario.old else None
         record = history.History(folder / "history.jsonl")
-        record.note("scenario", **asdict(scenario))
         Run(Cluster(scenario, tools, record, options.patience), options.operations).play(old, options.duration, options.events)
-        for thread in threading.enumerate():
-            if thread is not threading.current_thread():
-                thread.join()
         passed = judge(folder / "history.jsonl")
         print(f"seed {seed} {'passed' if passed else 'FAILED'} after {record.now():.0f} s", flush=True)
     finally:

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
+from itertools import groupby
 
 from .history import Entry
 from .order import WRITES, Order
@@ -28,9 +29,12 @@ def by_key(entries: Entries) -> dict[str, Entries]:
 def orders(entries: Entries) -> Iterator[Order]:
     """None if the run got stuck, which another check then reports."""
     records = by_key(of(entries, "read", *WRITES))
+    has_new_index = any(entry.key.startswith("schema set") for entry in of(entries, "command"))
     for final in of(entries, "order"):
         for key in sorted(records.keys() | final.data["values"].keys()):
-            yield Order(final.data["values"].get(key, []), records.get(key, []))
+            values = final.data["values"].get(key, [])
+            # To fill a new index, the nodes put each record again as it is.
+            yield Order([value for value, _ in groupby(values)] if has_new_index else values, records.get(key, []))
 
 
 def linearizable(entries: Entries) -> Iterator[str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
+from .disks import Disks, MemoryDisks
 from .history import History
 from .links import Link, Links
 from .node import Node, Response
@@ -28,6 +29,7 @@ class Cluster:
         self.history = history
         self.patience = patience
         self.processes = Processes()
+        self.disks = MemoryDisks() if scenario.tmpfs else Disks()
         self.nodes: list[Node] = []  # the members
         self.made: list[Node] = []  # also former and future ones
         self.links = Links(scenario.delay / 1000, lambda: {
@@ -36,8 +38,8 @@ class Cluster:
 
     def form(self, old: Tools | None) -> None:
         """The first node founds the database, and each other one joins with a token."""
+        self.history.note("scenario", **vars(self.scenario))
         random = Random(f"nodes {self.scenario.seed}")
-        Path("stores").mkdir()
         key = self.must(self.tools, "rpc-call", "--make-identity", "caller.key").output.strip()
         Path("rights").touch(0o600)
         Path("rights").write_text(f"admin {key} soak\n")
@@ -70,6 +72,7 @@ class Cluster:
         node = Node(f"n{len(self.made) + 1}", tools, staged, self.processes, self.history)
         node.options += ["--advertise", self.links.add(node.name, node.socket)]
         node.options += ["--drives"] * (self.scenario.database == "registry")
+        self.disks.add(node)
         self.made = [*self.made, node]
         return node
 
@@ -82,6 +85,10 @@ class Cluster:
         for node in self.made:
             node.stop()
         self.processes.end()
+        for node in self.made:
+            for follower in node.followers:
+                follower.join()
+            self.disks.remove(node)
         self.links.close()
 
     def must(self, tools: Tools, *command: str, node: Node | None = None) -> Result:

@@ -1,7 +1,6 @@
 """What happens to a cluster. An event is a generator: it does its harm, yields, and then mends it."""
 
 import json
-import resource
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import suppress
@@ -115,18 +114,10 @@ def partition(episode: Episode) -> Iterator[None]:
 
 
 def full_disk(episode: Episode) -> Iterator[None]:
-    """A limit on the size of files needs no privilege. With the larger one, the writes at the start of a file still work."""
     node = episode.harm("disk full")
-    usual = resource.getrlimit(resource.RLIMIT_FSIZE)
-
-    def limit(size: int) -> None:
-        for process in node.running.values():
-            with suppress(ProcessLookupError):
-                resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (size, usual[1]))
-
-    limit(episode.random.choice([4096, 1 << 20]))
+    episode.cluster.disks.fill(node, episode.random)
     yield
-    limit(usual[0])
+    episode.cluster.disks.free(node)
 
 
 def upgrade(episode: Episode) -> Iterator[None]:

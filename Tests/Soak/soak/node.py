@@ -6,7 +6,6 @@ import signal
 import socket
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException
-from pathlib import Path
 from threading import Thread
 from typing import Any
 
@@ -37,13 +36,15 @@ class Node:
         self.name = name
         self.tools = tools
         self.parts = ["order", "calls", "peers"] if staged else ["whole"]
-        self.store = f"stores/{name}"
+        self.disk = f"stores/{name}"
+        self.store = f"{self.disk}/store"
         # A port could be taken by another program while the node is down.
         self.socket = f"{name}.sock"
         self.options = ["--store", self.store, "--name", name, "--listen", f"unix:{self.socket}",
                         "--http", f"unix:{name}.http", "--rights", "rights"]
         self.keys: dict[str, Any] = {}
         self.running: dict[str, Process] = {}
+        self.followers: list[Thread] = []
         self._processes = processes
         self._history = history
 
@@ -58,7 +59,8 @@ class Node:
                 asking = ["registry-admin", "stage-options", part, "--", *options]
                 options = shlex.split(self._processes.run(self.tools, *asking, limit=600).output)
             self.running[part] = self._processes.start(self.tools, *COMMANDS[part], *options)
-            Thread(target=self._follow, args=(part, self.running[part], Path(f"{self.name}.log").absolute())).start()
+            self.followers.append(Thread(target=self._follow, args=(part, self.running[part])))
+            self.followers[-1].start()
 
     def stop(self, *parts: str, how: signal.Signals = signal.SIGKILL) -> list[Process]:
         stopped = [self.running.pop(part) for part in parts or list(self.running)]
@@ -69,10 +71,10 @@ class Node:
                 process.wait()
         return stopped
 
-    def _follow(self, part: str, process: Process, log: Path) -> None:
+    def _follow(self, part: str, process: Process) -> None:
         """Logs with the times of the history, and from here, since the node's disk may be full."""
         assert process.stdin and process.stdout
-        with process.stdin, process.stdout, log.open("a", buffering=1) as file:
+        with process.stdin, process.stdout, open(f"{self.name}.log", "a", buffering=1) as file:
             for line in process.stdout:
                 file.write(f"{self._history.now():.3f} {part}: {line}")
         if process.wait() != 0 or part != "init":

@@ -153,9 +153,10 @@ class Run:
     def _expect_alarm(self, nodes: list[Node]) -> None:
         """Harmed nodes may still sign. The probe also gives the others something to wait for."""
         def signs_or_says_so() -> bool:
+            if records.probe(self._caller(nodes[0], 2)):
+                return True
             statuses = [self.cluster.status(node, 30 if node in nodes else 1) for node in self.cluster.nodes]
-            problems = [problem for status in statuses for problem in status.get("problems", [])]
-            return any(problem["reason"] in ALARMS for problem in problems) or records.probe(self._caller(nodes[0], 2))
+            return any(problem["reason"] in ALARMS for status in statuses for problem in status.get("problems", []))
 
         self.cluster.wait("alarm", None, "a write is signed, or a node says why not", signs_or_says_so)
 

@@ -1,0 +1,183 @@
+"""Each check on small histories: one that keeps its promise, and those that break it."""
+
+import unittest
+from random import Random
+from typing import Any
+
+from soak.checks import failures
+from soak.history import Entry, Outcome
+
+
+def entry(kind: str, id: int, start: float, end: float, outcome: Outcome = "done", node: str = "", **data: Any) -> Entry:
+    return Entry(id, kind, node or f"n{id}", "key", start, end, outcome, {"sure": True, **data})
+
+
+def read(start: float, end: float, value: str | None, consistency: str = "fresh") -> Entry:
+    return entry("read", 99, start, end, value=value, consistency=consistency)
+
+
+def order(*values: str | None) -> Entry:
+    return entry("order", 100, 100, 100, values={"key": list(values)})
+
+
+FIRST, SECOND = entry("put", 1, 0, 1), entry("put", 2, 2, 3)
+
+
+class Case(unittest.TestCase):
+    def passes(self, *entries: Entry) -> None:
+        self.assertEqual(failures(list(entries)), {})
+
+    def fails(self, check: str, *entries: Entry) -> None:
+        self.assertEqual(list(failures(list(entries))), [check])
+
+
+class Records(Case):
+    def test_a_signed_write_comes_before_later_ones(self) -> None:
+        self.passes(FIRST, SECOND, order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, SECOND, order("2:0", "1:0"))
+        self.fails("linearizable", FIRST, entry("put", 2, 2, 3, "unknown"), order("2:0", "1:0"))
+
+    def test_a_write_without_a_signature_may_come_late(self) -> None:
+        self.passes(entry("put", 1, 0, 1, "stored"), SECOND, read(4, 5, "2:0"), order("2:0", "1:0"))
+        self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0", "1:0"))
+        self.passes(entry("put", 1, 0, 1, "unknown"), SECOND, order("2:0"))
+
+    def test_only_a_fresh_read_must_be_current(self) -> None:
+        self.fails("linearizable", FIRST, SECOND, read(4, 5, "1:0"), order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, read(4, 5, None), order("1:0"))
+        self.passes(FIRST, SECOND, read(2.5, 5, "1:0"), read(4, 5, "1:0", "signed"), read(4, 5, None, "local"),
+                    order("1:0", "2:0"))
+
+    def test_a_fresh_read_shows_what_an_earlier_one_did(self) -> None:
+        self.fails("linearizable", FIRST, entry("put", 2, 2, 9), read(3, 4, "2:0"), read(5, 6, "1:0"), order("1:0", "2:0"))
+
+    def test_a_value_that_never_held_is_only_for_local_reads(self) -> None:
+        loser = entry("put", 2, 0, 3, "refused", expect=None)
+        self.passes(FIRST, loser, read(1, 2, "2:0", "local"), order("1:0"))
+        self.fails("reads", FIRST, loser, read(1, 2, "2:0", "signed"), order("1:0"))
+        self.fails("reads", FIRST, read(1, 2, "7:0", "local"), order("1:0"))
+
+    def test_a_signed_read_does_not_show_what_was_ordered_later(self) -> None:
+        self.fails("reads", entry("put", 1, 0, 1, "stored"), read(1, 1.5, "1:0", "signed"), SECOND, order("2:0", "1:0"))
+
+    def test_one_of_two_conditions_holds(self) -> None:
+        winner = entry("put", 2, 2, 3, expect="1:0")
+        self.passes(FIRST, winner, entry("put", 3, 2, 3, "refused", expect="1:0"), order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, winner, entry("put", 3, 2, 3, expect="1:0"), order("1:0", "2:0", "3:0"))
+        self.fails("linearizable", FIRST, entry("put", 2, 2, 3, "refused", expect="1:0", sure=False), order("1:0", "2:0"))
+
+    def test_a_final_no_does_not_come_from_an_old_state(self) -> None:
+        self.fails("linearizable", FIRST, entry("put", 2, 2, 3, "refused", expect="1:0"), order("1:0"))
+        self.fails("linearizable", FIRST, entry("put", 2, 2, 3, "refused", expect="1:0"), entry("put", 3, 4, 5),
+                   order("1:0", "3:0"))
+        self.fails("linearizable", FIRST, entry("delete", 2, 2, 3, "refused"), order("1:0"))
+        self.passes(FIRST, entry("put", 2, 2, 3, "refused", expect="1:0", sure=False), order("1:0"))
+
+    def test_each_increment_counts_once(self) -> None:
+        both = entry("increment", 1, 0, 1), entry("increment", 2, 0, 1)
+        self.passes(*both, order("2:1", "1:2"))
+        self.fails("linearizable", *both, order("2:1", "1:1"))
+        self.fails("linearizable", *both, order("2:1", "1:2", "2:3"))
+
+    def test_only_a_new_index_repeats_a_value(self) -> None:
+        change = Entry(3, "command", "a", "schema set schema.json", 0, 1)
+        self.fails("linearizable", FIRST, order("1:0", "1:0"))
+        self.passes(FIRST, change, order("1:0", "1:0"))
+        self.fails("linearizable", entry("put", 1, 0, 9), SECOND, change, order("1:0", "2:0", "1:0"))
+
+    def test_a_record_goes_only_by_a_deletion_of_its_time(self) -> None:
+        self.passes(FIRST, entry("delete", 2, 2, 3), entry("delete", 3, 4, 5), read(6, 7, None), order("1:0", None))
+        self.fails("linearizable", FIRST, order("1:0", None))
+        self.fails("linearizable", entry("delete", 1, 0, 1), SECOND, order("2:0", None))
+        self.passes(entry("delete", 1, 0, 1, "unknown"), SECOND, order("2:0", None))
+        self.fails("linearizable", FIRST, entry("delete", 2, 2, 3), order("1:0"))
+        self.fails("linearizable", FIRST, read(2, 3, None), entry("delete", 2, 4, 5), order("1:0", None))
+
+    def test_an_acknowledged_write_is_not_lost(self) -> None:
+        self.fails("nothing-lost", FIRST, SECOND, order("2:0"))
+        self.fails("nothing-lost", entry("put", 1, 0, 1, "stored"), order())
+        self.fails("nothing-lost", entry("put", 1, 0, 1, "stored", expect=None), order())
+        self.passes(entry("put", 1, 0, 1, "stored", expect=None), SECOND, order("2:0"))
+
+    def test_the_writes_of_one_node_keep_their_order(self) -> None:
+        both = entry("put", 1, 0, 1, "stored", "a"), entry("put", 2, 2, 3, "stored", "a")
+        self.passes(*both, order("1:0", "2:0"))
+        self.fails("nothing-lost", *both, order("2:0", "1:0"))
+        self.fails("nothing-lost", both[0], entry("delete", 2, 2, 3, "stored", "a"), order("1:0"))
+
+    def test_a_lost_disk_takes_only_what_was_not_signed(self) -> None:
+        stored, loss = entry("put", 1, 0, 1, "stored", "a"), entry("loss", 3, 4, 4, node="a")
+        self.passes(stored, loss, order())
+        self.fails("nothing-lost", stored, entry("put", 2, 2, 3, node="a"), loss, order("2:0"))
+
+    def test_a_correct_database_raises_no_alarm(self) -> None:
+        """Operations take effect one after the other, and their callers see intervals around that moment."""
+        for seed in range(500):
+            random, entries = Random(seed), []
+            values: list[str | None] = [None]
+            for id in range(1, 40):
+                kind, now = random.choice(["put", "put", "delete", "increment", "read"]), values[-1]
+                made = entry(kind, id, id - random.expovariate(0.3), id + random.expovariate(0.3))
+                if kind == "put" and random.random() < 0.5:
+                    made.data["expect"] = random.choice(values[-2:])
+                if kind == "read":
+                    made.data.update(value=now, consistency="fresh")
+                elif made.data.get("expect", now) != now:
+                    made.outcome = "refused"
+                elif kind == "delete":
+                    values += [None] * bool(now)
+                else:
+                    values.append(f"{id}:{int((now or '0:0').split(':')[1]) + 1 if kind == 'increment' else 0}")
+                if kind != "read" and random.random() < 0.4:
+                    made.outcome, made.end = random.choice(["stored", "unknown"]), made.start + 0.1
+                entries.append(made)
+            with self.subTest(seed=seed):
+                self.passes(*entries, order(*values[1:]))
+
+
+class Others(Case):
+    def test_a_minority_gives_no_final_answer(self) -> None:
+        cut = entry("episode", 5, 1.5, 9, minority=["n1", "n2", "n99"])
+        self.passes(cut, FIRST, read(2, 3, "1:0", "signed"), read(2, 10, "1:0"))
+        self.fails("minority", cut, SECOND)
+        self.fails("minority", cut, read(2, 3, None))
+
+    def test_a_download_has_the_bytes_of_its_id(self) -> None:
+        published = entry("publish", 1, 0, 1, version="v", files={"weights": "aa"})
+        self.passes(published, entry("download", 2, 2, 3, version="v", files={"weights": "aa"}))
+        self.fails("downloads", published, entry("download", 2, 2, 3, version="v", files={"weights": "ab"}))
+
+    def test_a_version_is_there_until_it_is_deleted(self) -> None:
+        published, missing = entry("publish", 1, 0, 1, version="v", files={}), entry("download", 2, 4, 5, "missing", version="v")
+        self.fails("versions", published, missing)
+        self.fails("versions", published, missing, entry("erase", 3, 6, 7, version="v"))
+        self.fails("versions", published, missing, entry("erase", 3, 2, 3, "refused", version="v"))
+        self.passes(published, missing, entry("erase", 3, 2, 3, "unknown", version="v"))
+        self.passes(published, entry("download", 2, 4, 5, "missing", version="v", sure=False))
+        self.fails("versions", published, entry("download", 2, 4, 5, "missing", version="v", sure=False, settled=True))
+        self.fails("versions", published, entry("erase", 3, 2, 3, version="v"),
+                   entry("download", 2, 4, 5, version="v", files={}, settled=True))
+
+    def test_a_stranger_gets_nothing_that_is_private(self) -> None:
+        private = entry("scenario", 1, 0, 0, private=True)
+        self.passes(entry("scenario", 1, 0, 0, private=False), entry("stranger", 2, 1, 2, got="a record"))
+        self.passes(private, entry("stranger", 2, 1, 2, "refused", got=""))
+        self.fails("privacy", private, entry("stranger", 2, 1, 2, "unknown", got="half a record"))
+
+    def test_waits_end(self) -> None:
+        for kind in ("signing", "alarm", "recovery"):
+            self.passes(entry(kind, 1, 0, 100))
+            self.fails(kind, entry(kind, 1, 0, 180, "unknown"))
+
+    def test_no_node_ends_by_itself(self) -> None:
+        self.fails("nothing-broken", entry("exit", 1, 0, 0, "broken", status=-11))
+
+    def test_use_levels_off(self) -> None:
+        def samples(descriptors: list[int], megabytes: list[int]) -> list[Entry]:
+            return [entry("sample", time, time, time, descriptors=d, megabytes=m)
+                    for time, (d, m) in enumerate(zip(descriptors, megabytes))]
+
+        level, growing = [30] * 300, list(range(300))
+        self.passes(*samples([30 + time * (time % 2) for time in growing], [min(time, 100) for time in growing]))
+        self.fails("levels-off", *samples(growing, level))
+        self.fails("levels-off", *samples(level, growing))

@@ -1,0 +1,69 @@
+"""Faults that are put into real runs, to show that what the callers record is enough for the checks."""
+
+import os
+import shlex
+import unittest
+from collections.abc import Iterator
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from unittest.mock import patch
+
+from soak import checks, history, run
+from soak.cluster import Cluster
+from soak.events import EVENTS, Episode, Event
+from soak.processes import Tools
+from soak.scenario import Scenario
+
+# Scripts that stand in for tools. Each does its wrong, or goes on to the real one.
+FAULTY = {
+    "registry-admin": 'for word; do shift; [ "$word" = --private ] || set -- "$@" "$word"; done',
+    "rpc-call": """case $* in
+        *--batch*) sed 's/.*/{"ok":true}/'; exit ;;
+        *put-entry*probe*) "$real" "$@" && "$real" "$@"; exit 0 ;;
+    esac""",
+    "hdb-view": """case $* in
+        get*--identity*) echo '{"description":"0:0"}'; exit ;;
+        get*) kill -KILL $$ ;;
+    esac""",
+    "hc-drive": """case $1 in
+        get) "$real" "$@" && echo >>"$4/weights"; exit ;;
+        delete) exit 0 ;;
+    esac""",
+}
+
+
+def silent_standstill(episode: Episode) -> Iterator[None]:
+    """Does not say that the nodes are harmed."""
+    for node in episode.cluster.nodes:
+        node.stop()
+    episode.cluster.patience = 1
+    yield
+
+
+def failed_checks(database: str, faulty: dict[str, str], episode: list[str]) -> set[str]:
+    real = Path(os.environ["HYPERTOOLS_BIN"]).absolute()
+    scenario = Scenario(seed=1, nodes=3, staged=0, database=database, private=bool(faulty), old=False, delay=0, rest=1000)
+    with TemporaryDirectory() as folder, ExitStack() as stack:
+        stack.callback(os.chdir, os.getcwd())
+        os.chdir(folder)
+        tools = Tools(real, Path("tools"))
+        for name, fault in faulty.items():
+            script = tools.folder / name
+            script.unlink()
+            script.write_text(f'#!/bin/sh\nreal={shlex.quote(str(real / name))}\n{fault}\nexec "$real" "$@"\n')
+            script.chmod(0o700)
+        run.Run(Cluster(scenario, tools, history.History(Path("history.jsonl")), 300), None).play(None, 0, [episode])
+        entries = history.load(Path("history.jsonl"))
+    return set(checks.failures(entries))
+
+
+class Faults(unittest.TestCase):
+    def test_tools_that_lie(self) -> None:
+        self.assertEqual(
+            failed_checks("registry", FAULTY, ["kill", "kill"]),
+            {"privacy", "nothing-lost", "linearizable", "minority", "reads", "nothing-broken", "downloads", "versions"})
+
+    def test_a_standstill_that_nobody_reports(self) -> None:
+        with patch.object(run, "EVENTS", [*EVENTS, Event("standstill", 1, silent_standstill)]):
+            self.assertEqual(failed_checks("own", {}, ["standstill"]), {"signing", "alarm"})
