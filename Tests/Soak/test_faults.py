@@ -20,7 +20,7 @@ FAULTY = {
     "registry-admin": 'for word; do shift; [ "$word" = --private ] || set -- "$@" "$word"; done',
     "rpc-call": """case $* in
         *--batch*) sed 's/.*/{"ok":true}/'; exit ;;
-        *put-entry*probe*) "$real" "$@" && "$real" "$@"; exit 0 ;;
+        *put-entry*probe*) "$real" "$@" && "$real" "$1" "$2" "$3" "$4" delete-entry '{"name":"probe"}'; exit 0 ;;
     esac""",
     "hdb-view": """case $* in
         get*--identity*) echo '{"description":"0:0"}'; exit ;;
