@@ -2,11 +2,11 @@
 
 import os
 import shlex
+import shutil
 import unittest
 from collections.abc import Iterator
-from contextlib import ExitStack
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import mkdtemp
 from unittest.mock import patch
 
 from soak import checks, history, run
@@ -41,11 +41,10 @@ def silent_standstill(episode: Episode) -> Iterator[None]:
     yield
 
 
-def failed_checks(database: str, faulty: dict[str, str], episode: list[str]) -> set[str]:
-    real = Path(os.environ["HYPERTOOLS_BIN"]).absolute()
-    scenario = Scenario(seed=1, nodes=3, staged=0, database=database, private=bool(faulty), old=False, delay=0, rest=1000)
-    with TemporaryDirectory() as folder, ExitStack() as stack:
-        stack.callback(os.chdir, os.getcwd())
+class Faults(unittest.TestCase):
+    def expect(self, failed: set[str], database: str, faulty: dict[str, str], episode: list[str]) -> None:
+        real, folder = Path(os.environ["HYPERTOOLS_BIN"]).absolute(), Path(mkdtemp(prefix="hypertools-soak-faults.")).absolute()
+        self.addCleanup(os.chdir, os.getcwd())
         os.chdir(folder)
         tools = Tools(real, Path("tools"))
         for name, fault in faulty.items():
@@ -53,17 +52,16 @@ def failed_checks(database: str, faulty: dict[str, str], episode: list[str]) -> 
             script.unlink()
             script.write_text(f'#!/bin/sh\nreal={shlex.quote(str(real / name))}\n{fault}\nexec "$real" "$@"\n')
             script.chmod(0o700)
+        scenario = Scenario(seed=1, nodes=3, staged=0, database=database, private=bool(faulty), old=False, delay=0, rest=1000)
         run.Run(Cluster(scenario, tools, history.History(Path("history.jsonl")), 300), None).play(None, 0, [episode])
-        entries = history.load(Path("history.jsonl"))
-    return set(checks.failures(entries))
+        found = checks.failures(history.load(Path("history.jsonl")))
+        self.assertEqual(set(found), failed, f"the history and the logs are in {folder}")
+        shutil.rmtree(folder)
 
-
-class Faults(unittest.TestCase):
     def test_tools_that_lie(self) -> None:
-        self.assertEqual(
-            failed_checks("registry", FAULTY, ["kill", "kill"]),
-            {"privacy", "nothing-lost", "linearizable", "minority", "reads", "nothing-broken", "downloads", "versions"})
+        self.expect({"privacy", "nothing-lost", "linearizable", "minority", "reads", "nothing-broken", "downloads", "versions"},
+                    "registry", FAULTY, ["kill", "kill"])
 
     def test_a_standstill_that_nobody_reports(self) -> None:
         with patch.object(run, "EVENTS", [*EVENTS, Event("standstill", 1, silent_standstill)]):
-            self.assertEqual(failed_checks("own", {}, ["standstill"]), {"signing", "alarm"})
+            self.expect({"signing", "alarm"}, "own", {}, ["standstill"])

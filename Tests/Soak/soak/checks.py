@@ -95,10 +95,10 @@ def versions(entries: Entries) -> Iterator[str]:
 
 
 def privacy(entries: Entries) -> Iterator[str]:
-    """A stranger gets nothing of a private database."""
+    """A stranger gets nothing of a private database, not even that something is missing."""
     if any(entry.data["private"] for entry in of(entries, "scenario")):
         for entry in of(entries, "stranger"):
-            if entry.outcome == "done" or entry.data.get("got"):
+            if entry.outcome in ("done", "missing") or entry.data.get("got"):
                 yield f"a stranger was answered: {entry}"
 
 

@@ -14,7 +14,7 @@ Outcome = Literal[
     "done",  # a read or a wait has its answer, a write is signed
     "stored",  # a write is acknowledged, and gets its place at any later time
     "refused",  # a write has no effect, since its condition did not hold
-    "missing",  # there is no such model or version
+    "missing",  # there is no such record, model or version
     "unknown",  # no answer, or a failure: a write may take effect at any later time, or never
     "broken",  # an answer that no fault excuses
 ]

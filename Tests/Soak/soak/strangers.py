@@ -5,7 +5,7 @@ from functools import partial
 from tempfile import TemporaryDirectory
 
 from .caller import Caller, Operation
-from .history import Entry
+from .history import Entry, Outcome
 from .models import MODELS
 
 
@@ -17,7 +17,7 @@ def by_tool(caller: Caller, way: str) -> Entry:
             "view": ["hdb-view", "get", "probe", "--base", base, "--peer", server],
             "drive": ["hc-drive", "cat", f"model:{MODELS[0]}", "config.json", "--store", store, "--server", server],
         }[way]
-        entry.data["got"] = caller.run(entry, {0: "done", 5: "refused"}, *command).output[:200]
+        entry.data["got"] = caller.run(entry, {0: "done", 1: "missing", 5: "refused"}, *command).output[:200]
     return entry
 
 
@@ -28,7 +28,8 @@ def by_http(caller: Caller) -> Entry:
         paths += ["/api/models", f"/{MODELS[0]}/resolve/main/config.json"]
     with caller.record("stranger", caller.random.choice(paths)) as entry:
         response = caller.node.http("GET", entry.key, None, {}, caller.timeout)
-        entry.outcome = "done" if response.status == 200 else "refused" if response.status in (401, 403) else "unknown"
+        outcomes: dict[int, Outcome] = {200: "done", 401: "refused", 403: "refused", 404: "missing"}
+        entry.outcome = outcomes.get(response.status, "unknown")
         entry.data["got"] = response.body[:200].decode(errors="replace") if entry.outcome == "done" else ""
     return entry
 
