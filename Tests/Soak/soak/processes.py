@@ -57,6 +57,7 @@ class Processes:
     def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT, user: str = "operator") -> Process:
         """Each user has a home, since the tools remember there what they have seen."""
         environment = {**self._environment, "HOME": os.path.abspath(f"homes/{user}")}
+        os.makedirs(environment["HOME"], exist_ok=True)
         with self._lock:
             if self._ended:
                 raise Ended
