@@ -39,7 +39,7 @@ def publish(caller: Caller) -> Entry:
             Path(folder, path).write_bytes(content)
         at_node = caller.random.random() < 0.3
         store = [caller.node.store] if at_node else [f"stores/{caller.name}", *caller.access()]
-        result = caller.run(entry, {0: "done", 4: "broken"}, "hc-drive", "publish", "--json", folder, entry.key,
+        result = caller.run(entry, {0: "done", 1: "broken", 4: "broken"}, "hc-drive", "publish", "--json", folder, entry.key,
                             "--store", *store, tools=caller.node.tools if at_node else None)
         if entry.outcome == "done":
             note_version(caller, entry, result.lines()[0]["id"])
