@@ -166,8 +166,9 @@ class Others(Case):
 
     def test_waits_end(self) -> None:
         for kind in ("signing", "alarm", "recovery"):
-            self.passes(entry(kind, 1, 0, 100))
-            self.fails(kind, entry(kind, 1, 0, 180, "unknown"))
+            self.passes(entry(kind, 1, 0, 40, patience=180))
+            self.fails(kind, entry(kind, 1, 0, 180, "unknown", patience=180))
+        self.fails("signing", entry("signing", 1, 0, 60, patience=180))
 
     def test_no_node_ends_by_itself(self) -> None:
         self.fails("nothing-broken", entry("exit", 1, 0, 0, "broken", status=-11))

@@ -107,6 +107,14 @@ def in_time(*kinds: str) -> Callable[[Entries], Iterator[str]]:
     return lambda entries: (f"waited in vain: {entry}" for entry in of(entries, *kinds) if entry.outcome != "done")
 
 
+def signing(entries: Entries) -> Iterator[str]:
+    """A majority signs. It may wait to dial again, but not until dead connections time out, which takes a minute."""
+    yield from in_time("signing")(entries)
+    for entry in of(entries, "signing"):
+        if entry.outcome == "done" and entry.end - entry.start > entry.data["patience"] / 4:
+            yield f"took more than a quarter of the patience: {entry}"
+
+
 def nothing_broken(entries: Entries) -> Iterator[str]:
     """No node ends by itself, no tool crashes or finds damage, and a repeat gets the outcome of its write."""
     return (str(entry) for entry in entries if entry.outcome == "broken")
@@ -131,7 +139,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "downloads": downloads,
     "versions": versions,
     "privacy": privacy,
-    "signing": in_time("signing"),
+    "signing": signing,
     "alarm": in_time("alarm"),
     "recovery": in_time("setup", "recovery"),
     "nothing-broken": nothing_broken,

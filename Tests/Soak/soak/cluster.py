@@ -127,7 +127,7 @@ class Cluster:
         return dict(response.json()) if response.status == 200 else {}
 
     def wait(self, kind: str, node: Node | None, what: str, condition: Callable[[], bool]) -> None:
-        with self.history.record(kind, node.name if node else "", what) as entry:
+        with self.history.record(kind, node.name if node else "", what, patience=self.patience) as entry:
             while not condition():
                 if self.history.now() > entry.start + self.patience:
                     for other in self.nodes:
