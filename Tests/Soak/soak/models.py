@@ -2,6 +2,7 @@
 
 import json
 from base64 import b64encode
+from contextlib import AbstractContextManager
 from hashlib import sha256
 from pathlib import Path
 from random import Random
@@ -108,10 +109,16 @@ def erase(caller: Caller) -> Entry | None:
     return entry
 
 
+def begin_download(caller: Caller, revision: Revision, settled: bool = False) -> AbstractContextManager[Entry]:
+    # Only an id is promised to be found at once. A tag is read from the signed view, which may be old.
+    by_tag = {"sure": False} if revision.name != revision.version else {}
+    return caller.record("download", revision.model, version=revision.version, settled=settled, **by_tag)
+
+
 def get(caller: Caller) -> Entry | None:
     if not (revision := recent(caller)):
         return None
-    with caller.record("download", revision.model, version=revision.version) as entry, TemporaryDirectory(dir=".") as folder:
+    with begin_download(caller, revision) as entry, TemporaryDirectory(dir=".") as folder:
         caller.run(entry, {0: "done", 1: "missing", 4: "broken"}, "hc-drive", "get", f"model:{revision.model}@{revision.name}",
                    "--output", f"{folder}/files", "--store", f"{folder}/store", *caller.access())
         if entry.outcome == "done":
@@ -123,7 +130,7 @@ def download(caller: Caller, revision: Revision | None = None, settled: bool = F
     """`settled` says that the node has all that was ever signed."""
     if not (revision := revision or recent(caller)):
         return None
-    with caller.record("download", revision.model, version=revision.version, settled=settled) as entry:
+    with begin_download(caller, revision, settled) as entry:
         files = {}
         for path in FILES:
             files[path] = caller.http(entry, {200: "done", 404: "missing"}, "GET",

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
+from itertools import cycle
 from pathlib import Path
 from random import Random
 from threading import Event as Flag
@@ -101,9 +102,8 @@ class Run:
         def answered(operation: Operation, node: Node) -> Callable[[], bool]:
             return lambda: (entry := operation.run(self._caller(node))) is None or entry.outcome != "unknown"
 
-        for operation in self.operations:
-            if all(node.tools.knows(operation.needs) for node in self.cluster.nodes):
-                node = self.random.choice(self.cluster.nodes)
+        for operation, node in zip(self.operations, cycle(self.cluster.nodes)):
+            if all(other.tools.knows(operation.needs) for other in self.cluster.nodes):
                 self.cluster.wait("recovery", node, f"{operation.name} is answered", answered(operation, node))
 
     def _choose_episodes(self, end: float) -> Iterator[list[str]]:
@@ -131,7 +131,7 @@ class Run:
         ) as entry:
             print(f"{entry.start:7.1f} s  {entry.key} {entry.data}", flush=True)
             # The long one outlasts the ten seconds after which a node counts as silent.
-            end = entry.start + self.random.choice([0.5, 2, 5, 13])
+            end = entry.start + (cluster.scenario.hold or self.random.choice([0.5, 2, 5, 13]))
             if able:
                 self._expect_signing(able)
             else:

@@ -14,6 +14,7 @@ class Scenario:
     old: bool  # whether one node begins with the last release
     delay: int  # milliseconds on each link, one way
     rest: int  # the mean milliseconds between two operations of a caller; each node has two
+    hold: float | None = None  # the least seconds of each episode, if they are not to vary
     tmpfs: bool = False  # whether the disks are in memory
 
     @property
