@@ -259,7 +259,7 @@ let liveSeeds: Range<UInt64> = 0..<(getenv("HYPERTOOLS_LONG") == nil ? 6 : 300)
   /// A partition that drops packets leaves connections open, with requests for a head and for blocks on them.
   @Test(arguments: [1, 2, 3], [1, 40]) func silentPeersLeaveNoHole(silentCount: Int, blockCount: Int) throws {
     let network = TestNetwork(seed: 3)
-    let (writer, reader) = try pair(network, .everything, blocks: 5)
+    let (writer, reader) = try pair(network, blocks: 5, policy: .everything)
     var silent: Set<ObjectIdentifier> = []
     for _ in 0..<silentCount {
       let other = network.add(try TestNode(nil, key: writer.log.key))
