@@ -67,6 +67,8 @@ final class Run: Sendable {
       if let file, case let directory = Self.directory(origin, places) {
         try file.writeAll(
           directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
+        // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
+        try Self.check(places, in: file)
       }
     } catch {
       try? file?.close()
@@ -85,10 +87,7 @@ final class Run: Sendable {
       let directory = try Self.read(file, at: end - min(size, end + 1), count: size)
       guard Blake2b.hash(directory).bytes == Array(tail[..<32]) else { throw Damage() }
       let (origin, places) = try Self.decode(directory)
-      for place in places
-      where try Blake2b.hash(Self.read(file, at: place.offset, count: place.byteCount)) != place.hash {
-        throw Damage()
-      }
+      try Self.check(places, in: file)
       (self.origin, self.places, source) = (origin, places, .file(file))
     } catch {
       try? file.close()
@@ -97,6 +96,12 @@ final class Run: Sendable {
   }
 
   deinit { if case .file(let file) = source { try? file.close() } }
+
+  private static func check(_ places: [Place], in file: FileDescriptor) throws {
+    for place in places where try Blake2b.hash(read(file, at: place.offset, count: place.byteCount)) != place.hash {
+      throw Damage()
+    }
+  }
 
   private static func directory(_ origin: Origin, _ places: [Place]) -> [UInt8] {
     Writer.bytes { writer in
