@@ -49,8 +49,8 @@ func product(_ name: String, _ targets: [String]) -> Product {
 
 /// The files of the page's script; `Page.swift` joins them.
 let pageScripts = [
-  "card", "changes", "commands", "elements", "files", "filters", "history", "list", "main", "model", "nodes", "place",
-  "record", "requests", "schema", "status", "versions", "words",
+  "card", "changes", "commands", "commit", "elements", "files", "filters", "history", "hub", "list", "main", "model",
+  "nodes", "pictures", "place", "promotions", "record", "requests", "schema", "status", "trash", "versions", "words",
 ]
 
 /// `HYPERTOOLS_TESTS=Hypercore,Corestore swift test` builds and runs the tests of these modules alone.
@@ -95,11 +95,13 @@ let package = Package(
     .systemLibrary(
       name: "CCmark", path: "Sources/C/CCmark", pkgConfig: "libcmark-gfm",
       providers: [.apt(["libcmark-gfm-dev", "libcmark-gfm-extensions-dev"])]),
+    .systemLibrary(name: "CDigest", path: "Sources/C/CDigest", pkgConfig: "libmd", providers: [.apt(["libmd-dev"])]),
     .systemLibrary(name: "CLeafHash", path: "Sources/C/CLeafHash"),
     .systemLibrary(name: "CLZ4", path: "Sources/C/CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     .systemLibrary(name: "CMalloc", path: "Sources/C/CMalloc"),
     .systemLibrary(name: "CMemmem", path: "Sources/C/CMemmem"),
     .systemLibrary(name: "CStatx", path: "Sources/C/CStatx"),
+    .systemLibrary(name: "CYaml", path: "Sources/C/CYaml", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
     .systemLibrary(name: "CZstd", path: "Sources/C/CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
 
     // Bytes: pure encodings.
@@ -111,7 +113,7 @@ let package = Package(
     library("Bytes/Pipelines"),
 
     // Formats: what the files of models hold.
-    library("Formats/ModelCard", ["CCmark"]),
+    library("Formats/ModelCard", ["CCmark", "CYaml", "JSON"]),
 
     // Logs: signed, in a store, in one file.
     library("Logs/HypercoreCrypto", ["ByteCoding", "CSodium", "CLeafHash"]),
@@ -161,7 +163,8 @@ let package = Package(
     library(
       "Network/HTTP",
       [
-        "ByteCoding", "Pipelines", "Transport", nioCore, nioPosix, .product(name: "NIOHTTP1", package: "swift-nio"),
+        "ByteCoding", "Pipelines", "Transport", deque, nioCore, nioPosix,
+        .product(name: "NIOHTTP1", package: "swift-nio"),
         logging,
       ]),
 
@@ -190,10 +193,12 @@ let package = Package(
         "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
       ]),
     library(
-      "Service/NodeServer", ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging]),
+      "Service/NodeServer",
+      ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging, systemPackage]),
     library("Service/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
-    library("Service/Models", ["Hyperdrive", "VerifiedReader", systemPackage]),
-    library("Service/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP"]),
+    library("Service/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
+    library("Service/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
+    library("Service/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
     library("Service/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
     library("Service/TypedRecords", ["RegistryClient"]),
     library("Service/DatabaseNode", ["NodeServer", "TypedRecords"]),
@@ -238,7 +243,7 @@ let package = Package(
         "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
-    library("Tools/Shared/ModelToolKit", ["Models", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
+    library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
     library("Tools/Shared/NodeToolKit", ["NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
     tool(
       "hc-log",
@@ -400,7 +405,7 @@ let package = Package(
       ]),
     tests("Service/DatabaseNode"),
     tests("Service/VerifiedReader", ["DatabaseNode", "Models"]),
-    tests("Service/HubProtocol"),
+    tests("Service/HubProtocol", ["ModelCard", "Upstream"]),
     tests("Tools/Shared/ToolKit", ["JSON", "CompactEncoding", "HypercoreCrypto", "RecordStream"]),
     tests(
       "Tools/Shared/ApplyProgram",

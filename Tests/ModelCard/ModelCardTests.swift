@@ -30,11 +30,53 @@ import Testing
   func frontMatterIsLeftOut(text: String, expected: String) { #expect(html(text) == expected) }
 
   @Test(arguments: [
-    ("<SCRIPT>alert(1)</SCRIPT>", ""), ("<!-- a > b -->", ""), ("<div><img src=x onerror=alert(1)", ""),
-    ("<h1 onclick=x>A &amp; B</h1>", "<p> A &amp; B \n</p>"), ("a <b onclick=x>c</b>", "<p>a c</p>"),
-    ("![a *cat*](https://a.example/cat.png)", "<p>a <em>cat</em></p>"),
-    ("[a](javascript:alert(1)) [b](data:text/html,x) [c](//a.example) [d](/status)", "<p>a b c d</p>"),
+    ("10<sup>25</sup> H<SUB>2</SUB>O <kbd>q</kbd>", "<p>10<sup>25</sup> H<sub>2</sub>O <kbd>q</kbd></p>"),
+    (
+      "<table><tr><th colspan=2 style='a>b'>a<tr><td rowspan = \"2\">b<td colspan=1000>c</table>",
+      #"<table><tr><th colspan="2">a</th></tr><tr><td rowspan="2">b</td><td>c</td></tr></table>"# + "\n"
+    ),
+    (
+      "<details open><summary>a</summary>\n\n*b*\n</details>",
+      "<details open=\"\"><summary>a</summary>\n<p><em>b</em></p></details>\n"
+    ),
+    ("<center><font color=red>1 < 2 &lt; 3</font></center>", "<div align=\"center\">1 &lt; 2 &lt; 3</div>\n"),
+    ("<ul><li>a<ul><li>b<li>c</ul><li>d</ul>", "<ul><li>a<ul><li>b</li><li>c</li></ul></li><li>d</li></ul>\n"),
+  ])
+  func safeTagsAreKept(text: String, expected: String) { #expect(html(text) == expected) }
+
+  @Test(arguments: [
+    ("*a <b>b* c</b></div>", "<p><em>a <b>b</b></em> c</p>"), ("a <b><i>b</b></i>", "<p>a <b><i>b</i></b></p>"),
+    ("<div>\n\n* a</div></li></ul>\n* b", "<div>\n<ul><li>a</li><li>b</li></ul></div>"),
+    ("<div>\n\na</div>\n\nb", "<div>\n<p>a</p></div><p>b</p>"), ("<div><img src='x>", "<div></div>"),
+  ])
+  func elementsAreClosedInOrder(text: String, expected: String) { #expect(html(text) == expected) }
+
+  @Test func deepTagsAreLeftOut() {
+    let (start, end) = (String(repeating: "<div>", count: 48), String(repeating: "</div>", count: 48))
+    #expect(html(String(repeating: "<div>", count: 5_000) + "a") == start + "a\n" + end)
+  }
+
+  @Test(arguments: [
+    ("![a *cat*](img/cat.png)", #"<img data-src="img/cat.png" alt="a cat">"#),
+    ("![](https://a.example/b)", #"<img data-src="https://a.example/b" alt="">"#),
+    (
+      "<b><img src=a.png alt='&lt;\"' width=50% height=a>",
+      #"<b><img data-src="a.png" alt="&lt;&quot;" width="50%"></b>"#
+    ),
+    ("[a](./LICENSE) [b](#use)", ##"<a data-href="./LICENSE">a</a> <a href="#use">b</a>"##),
+    ("<a name=use href='http://a?b&amp;c&d'>e</a>", #"<a data-anchor="use" href="http://a?b&amp;c&amp;d">e</a>"#),
+  ])
+  func addressesAreLeftToThePage(text: String, expected: String) { #expect(html(text) == "<p>\(expected)</p>") }
+
+  @Test(arguments: [
+    ("<SCRIPT>alert(1)</SCRIPT>", "\n"), ("<!-- a > b -->", "\n"), ("<div><img src=x onerror=alert(1)", "<div></div>"),
+    ("<h1 onclick=x>A &amp; B</h1>", "<h1>A &amp; B</h1>\n"), ("a <b onclick=x>c</b>", "<p>a <b>c</b></p>"),
+    ("<iframe src=a></iframe><svg onload=b><style>c</style></svg><form action=d>e", "e\n"),
+    ("![a](data:image/svg+xml,b) <img src=//c srcset=d>", "<p><img alt=\"a\"> <img></p>"),
+    ("[a](javascript:alert(1)) [b](data:text/html,x) [c](//a.example) [d](/\\a.example)", "<p>a b c d</p>"),
     ("[a](&#106;avascript:x) <javascript:x>", "<p>a javascript:x</p>"),
+    ("<a href=' javascript:x'>a</a> <a href='java\tscript:x'>b</a>", "<p>a b</p>"),
+    ("<a href='javascript&colon;x'>a</a>", "<p><a data-href=\"javascript&amp;colon;x\">a</a></p>"),
     ("[a](<http://b\" onclick=\"c>)", "<p><a href=\"http://b&quot; onclick=&quot;c\">a</a></p>"),
   ])
   func nothingRunsOrLoads(text: String, expected: String) { #expect(html(text) == expected) }

@@ -150,6 +150,7 @@ class Others(Case):
     def test_a_version_is_there_until_it_is_deleted(self) -> None:
         published, missing = entry("publish", 1, 0, 1, version="v", files={}), entry("download", 2, 4, 5, "missing", version="v")
         self.fails("versions", published, missing)
+        self.fails("versions", published, entry("undelete", 2, 4, 5, "missing", version="v"))
         self.fails("versions", published, missing, entry("erase", 3, 6, 7, version="v"))
         self.fails("versions", published, missing, entry("erase", 3, 2, 3, "refused", version="v"))
         self.passes(published, missing, entry("erase", 3, 2, 3, "unknown", version="v"))
@@ -163,6 +164,14 @@ class Others(Case):
         self.passes(entry("scenario", 1, 0, 0, private=False), entry("stranger", 2, 1, 2, got="a record"))
         self.passes(private, entry("stranger", 2, 1, 2, "refused", got=""))
         self.fails("privacy", private, entry("stranger", 2, 1, 2, "unknown", got="half a record"))
+
+    def test_ready_means_that_the_node_can_answer(self) -> None:
+        def ready(status: str, harm: str = "") -> Entry:
+            return Entry(1, "ready", "n1", status, 0, 0, "done", {"harm": harm})
+
+        self.passes(ready("ok"), ready("behind"), ready("stage", "killed order"))
+        self.fails("readiness", ready("quorum"))
+        self.fails("readiness", ready("ok", "killed order"))
 
     def test_waits_end(self) -> None:
         for kind in ("signing", "alarm", "recovery"):

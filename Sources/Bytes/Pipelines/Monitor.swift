@@ -11,7 +11,10 @@ package final class Monitor<State>: @unchecked Sendable {
   package init(_ state: State) {
     self.state = state
     pthread_mutex_init(lock, nil)
-    pthread_cond_init(changed, nil)
+    var attributes = pthread_condattr_t()
+    pthread_condattr_init(&attributes)
+    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC)
+    pthread_cond_init(changed, &attributes)
   }
 
   deinit {
@@ -34,5 +37,19 @@ package final class Monitor<State>: @unchecked Sendable {
     }
     while !isReady(state) { pthread_cond_wait(changed, lock) }
     return try body(&state)
+  }
+
+  /// Waits until `isReady` accepts the state, or the time has passed, and returns the state.
+  package func wait(milliseconds: UInt64 = 0, until isReady: (State) -> Bool = { _ in true }) -> State {
+    var end = timespec()
+    clock_gettime(CLOCK_MONOTONIC, &end)
+    let nanoseconds = end.tv_nsec + Int(milliseconds % 1_000) * 1_000_000
+    end = timespec(
+      tv_sec: end.tv_sec + Int(milliseconds / 1_000) + nanoseconds / 1_000_000_000, tv_nsec: nanoseconds % 1_000_000_000
+    )
+    pthread_mutex_lock(lock)
+    defer { pthread_mutex_unlock(lock) }
+    while !isReady(state), pthread_cond_timedwait(changed, lock, &end) == 0 {}
+    return state
   }
 }

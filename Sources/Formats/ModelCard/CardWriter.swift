@@ -1,118 +1,101 @@
 import CCmark
 
-/// Writes a parsed card as HTML. Every tag comes from this file, and every text of the card is escaped.
+/// Writes a parsed card as HTML. Markdown's elements pass the same rules as the card's own tags.
 struct CardWriter {
   typealias Node = OpaquePointer
+  typealias Bytes = ArraySlice<UInt8>
 
-  private(set) var bytes: [UInt8] = []
-  /// References repeat their address, so a short text could make a long page. From this size on, links are only text.
+  /// References repeat their address, so a short text could make a long page. From this size on, addresses are left out.
   private static let linkedByteCount = 2 << 20
+
+  private(set) var html = BalancedHTML()
+  private var column = 0
 
   /// Does not recurse, since a text can nest as deeply as it is long.
   mutating func write(document: Node) {
     let walk = cmark_iter_new(document)
     defer { cmark_iter_free(walk) }
-    var closings: [(node: Node, tag: String)] = []
-    var column = 0
     while case let event = cmark_iter_next(walk), event != CMARK_EVENT_DONE, let node = cmark_iter_get_node(walk) {
       if event == CMARK_EVENT_EXIT {
-        if closings.last?.node == node { bytes += "</\(closings.removeLast().tag)>".utf8 }
-      } else if let tag = open(node, column: &column) {
-        closings.append((node, tag))
+        html.end(node)
+      } else if Self.kind(node) == "image" {
+        begin("img", node, ["src": address(of: node), "alt": Self.description(of: node, walk)])
+      } else {
+        write(node)
       }
     }
+    html.endAll()
   }
 
-  mutating func write(code: some Sequence<UInt8>) { write(code, between: "<pre><code>", "</code></pre>") }
-  mutating func write(note: String) { write(note.utf8, between: "<p><em>", "</em></p>") }
+  mutating func write(code: Bytes) { html.write(code, in: ["pre", "code"]) }
+  mutating func write(note: String) { html.write(Bytes(note.utf8), in: ["p", "em"]) }
 
   /// Writes a node without children, or the beginning of another one.
-  ///
-  /// - Returns: the element that is open now.
-  private mutating func open(_ node: Node, column: inout Int) -> String? {
+  private mutating func write(_ node: Node) {
     let literal = Self.text(cmark_node_get_literal(node))
     switch Self.kind(node) {
-    case "text": write(literal)
-    case "code": write(literal, between: "<code>", "</code>")
+    case "text": html.write(literal)
+    case "code": html.write(literal, in: ["code"])
     case "code_block": write(code: literal)
-    case "softbreak": bytes.append(0x0a)
-    case "linebreak": bytes += "<br>".utf8
-    case "thematic_break": bytes += "<hr>".utf8
-    case "html_inline": if literal.starts(with: "<br".utf8) { bytes += "<br>".utf8 }
-    case "html_block":
-      // Without a `<`, character references can stay: they only ever stand for text.
-      let text = RawHTML.text(literal)
-      if text.contains(where: { $0 > 0x20 }) { bytes += Array("<p>".utf8) + text + Array("</p>".utf8) }
+    case "softbreak": html.write([0x0a])
+    case "linebreak": begin("br", node)
+    case "thematic_break": begin("hr", node)
+    case "html_inline", "html_block": html.write(raw: literal)
     case "paragraph":
       let list = cmark_node_parent(node).flatMap { cmark_node_parent($0) }
-      return cmark_node_get_list_tight(list) == 0 ? open("p") : nil
-    case "heading": return open("h\(cmark_node_get_heading_level(node))")
-    case "block_quote": return open("blockquote")
-    case "list" where cmark_node_get_list_type(node) == CMARK_BULLET_LIST: return open("ul")
-    case "list": return open("ol", " start=\"\(cmark_node_get_list_start(node))\"")
-    case "item": return open("li")
-    case "emph": return open("em")
-    case "strong": return open("strong")
-    case "strikethrough": return open("del")
-    case "link": return openLink(Self.text(cmark_node_get_url(node)))
-    case "table": return open("table")
+      if cmark_node_get_list_tight(list) == 0 { begin("p", node) }
+    case "heading": begin("h\(cmark_node_get_heading_level(node))", node)
+    case "block_quote": begin("blockquote", node)
+    case "list" where cmark_node_get_list_type(node) == CMARK_BULLET_LIST: begin("ul", node)
+    case "list": begin("ol", node, ["start": Bytes("\(cmark_node_get_list_start(node))".utf8)])
+    case "item": begin("li", node)
+    case "emph": begin("em", node)
+    case "strong": begin("strong", node)
+    case "strikethrough": begin("del", node)
+    case "link": begin("a", node, ["href": address(of: node)])
+    case "table": begin("table", node)
     case "table_header", "table_row":
       column = 0
-      return open("tr")
-    case "table_cell":
-      defer { column += 1 }
-      return openCell(in: cmark_node_parent(node), column: column)
+      begin("tr", node)
+    case "table_cell": beginCell(node)
     default: break
     }
-    return nil
   }
 
-  private mutating func open(_ tag: String, _ attributes: String = "") -> String {
-    bytes += "<\(tag)\(attributes)>".utf8
-    return tag
+  private mutating func begin(_ tag: String, _ node: Node, _ attributes: [String: Bytes] = [:]) {
+    if let element = CardElement(tag, attributes) { html.begin(element, for: node) }
   }
 
-  private mutating func openLink(_ address: UnsafeBufferPointer<UInt8>) -> String? {
-    let start = String(decoding: address.prefix(8), as: UTF8.self).lowercased().utf8
-    guard bytes.count < Self.linkedByteCount,
-      ["http://", "https://", "mailto:"].contains(where: { start.starts(with: $0.utf8) })
-    else { return nil }
-    write(address, between: "<a href=\"", "\">")
-    return "a"
-  }
-
-  private mutating func openCell(in row: Node, column: Int) -> String {
+  private mutating func beginCell(_ cell: Node) {
+    let row: Node = cmark_node_parent(cell)
     let table = cmark_node_parent(row)
     let isKnown = column < cmark_gfm_extensions_get_table_columns(table)
     let side = isKnown ? cmark_gfm_extensions_get_table_alignments(table)[column] : 0
-    let alignment =
-      side == UInt8(ascii: "c") ? " align=\"center\"" : side == UInt8(ascii: "r") ? " align=\"right\"" : ""
-    return open(Self.kind(row) == "table_header" ? "th" : "td", alignment)
+    let alignment = side == UInt8(ascii: "c") ? "center" : side == UInt8(ascii: "r") ? "right" : ""
+    begin(Self.kind(row) == "table_header" ? "th" : "td", cell, ["align": Bytes(alignment.utf8)])
+    column += 1
   }
 
-  private mutating func write(_ text: some Sequence<UInt8>, between before: String = "", _ after: String = "") {
-    bytes += before.utf8
-    for byte in text {
-      switch byte {
-      case UInt8(ascii: "&"): bytes += "&amp;".utf8
-      case UInt8(ascii: "<"): bytes += "&lt;".utf8
-      case UInt8(ascii: ">"): bytes += "&gt;".utf8
-      case UInt8(ascii: "\""): bytes += "&quot;".utf8
-      default: bytes.append(byte)
-      }
+  private func address(of node: Node) -> Bytes {
+    html.bytes.count < Self.linkedByteCount ? Self.text(cmark_node_get_url(node)) : []
+  }
+
+  /// The texts inside a picture, to whose end it walks.
+  private static func description(of picture: Node, _ walk: OpaquePointer?) -> Bytes {
+    var words = Bytes()
+    while cmark_iter_next(walk) != CMARK_EVENT_DONE, let node = cmark_iter_get_node(walk), node != picture {
+      words += kind(node) == "softbreak" ? [0x20] : text(cmark_node_get_literal(node))
     }
-    bytes += after.utf8
+    return words
   }
 
   /// The numbers of the kinds that extensions add are not in the library's headers.
   private static func kind(_ node: Node) -> String { String(cString: cmark_node_get_type_string(node)) }
 
-  private static func text(_ start: UnsafePointer<CChar>?) -> UnsafeBufferPointer<UInt8> {
-    guard let start = UnsafeRawPointer(start)?.assumingMemoryBound(to: UInt8.self) else {
-      return UnsafeBufferPointer(start: nil, count: 0)
-    }
+  private static func text(_ start: UnsafePointer<CChar>?) -> Bytes {
+    guard let start = UnsafeRawPointer(start)?.assumingMemoryBound(to: UInt8.self) else { return [] }
     var count = 0
     while start[count] != 0 { count += 1 }
-    return UnsafeBufferPointer(start: start, count: count)
+    return Bytes(UnsafeBufferPointer(start: start, count: count))
   }
 }

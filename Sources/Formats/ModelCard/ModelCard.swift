@@ -4,12 +4,13 @@ import Synchronization
 /// Turns the `README.md` of a model, which comes from a stranger, into HTML that can run and load nothing.
 ///
 /// The text is GitHub's Markdown with tables, struck text and bare links, as libcmark-gfm parses it. The result has only
-/// the elements `p h1`…`h6 blockquote ul ol li pre code hr br em strong del a table tr th td`, and the attributes
-/// `href`, `start` and `align`.
+/// the elements and attributes of ``CardElement``, and closes each element.
 ///
 /// * YAML between two lines `---` at the start is left out.
-/// * Of raw HTML, only the text between the tags remains. Of an image, only its description remains.
-/// * A link stays one if it begins with `http://`, `https://` or `mailto:`. Of others, the text remains.
+/// * Of other tags, only the text between them remains; of comments, and of blocks `script` and `style`, nothing.
+/// * A link has `href` if it begins with `http://`, `https://`, `mailto:` or `#`, and `data-href` if it is a path. Of
+///   others, the text remains. What `id` or `name` has marked as a target has `data-anchor`.
+/// * A picture has its address in `data-src`, never in `src`: whoever shows the card decides what to load.
 /// * What follows the first ``maximumByteCount`` bytes is left out, and a last paragraph says so.
 /// * A text that would keep the parser busy is shown as it is, in one `pre`: see ``ParsingCost``.
 package enum ModelCard {
@@ -17,7 +18,7 @@ package enum ModelCard {
   package static let maximumByteCount = 128 << 10
 
   package static func html(_ markdown: [UInt8]) -> String {
-    let whole = withoutFrontMatter(withLineFeeds(markdown)[...])
+    let whole = CardParts(markdown).text
     var text = whole.prefix(maximumByteCount)
     if text.count < whole.count, let end = text.lastIndex(of: 0x0a) { text = text[...end] }
     var writer = CardWriter()
@@ -28,26 +29,7 @@ package enum ModelCard {
       writer.write(code: text)
     }
     if text.count < whole.count { writer.write(note: "The rest is not shown: README.md has all of it.") }
-    return String(decoding: writer.bytes, as: UTF8.self)
-  }
-
-  /// Markdown also ends a line at a carriage return alone.
-  private static func withLineFeeds(_ text: [UInt8]) -> [UInt8] {
-    text.indices.compactMap { text[$0] != 0x0d ? text[$0] : text[($0 + 1)...].first == 0x0a ? nil : 0x0a }
-  }
-
-  private static func withoutFrontMatter(_ markdown: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-    let text = markdown.starts(with: [0xef, 0xbb, 0xbf]) ? markdown.dropFirst(3) : markdown
-    var rest = text
-    /// Takes a line, and tells whether it is `---`.
-    func takeFence() -> Bool {
-      let line = rest.prefix { $0 != 0x0a }
-      rest = rest.dropFirst(line.count + 1)
-      return line.starts(with: "---".utf8) && line.dropFirst(3).allSatisfy { $0 <= 0x20 }
-    }
-    guard takeFence() else { return text }
-    while !rest.isEmpty { if takeFence() { return rest } }
-    return text
+    return String(decoding: writer.html.bytes, as: UTF8.self)
   }
 
   /// All threads share the library's list of extensions, and its table of the characters that these look for.

@@ -1,3 +1,4 @@
+package import ByteCoding
 import Glibc
 public import Hypercore
 import HypercoreCrypto
@@ -26,11 +27,15 @@ extension Corestore {
   ///
   /// - Throws: ``StoreError/otherPrimaryKey(path:)`` when the secrets exist.
   public static func renewPrimaryKey(directory: String) throws {
+    var generator = SystemRandomNumberGenerator()
+    try renewPrimaryKey(directory: directory, to: .random(using: &generator))
+  }
+
+  package static func renewPrimaryKey(directory: String, to new: Fixed32) throws {
     let secrets = SecretDirectory(storeDirectory: directory)
     guard try secrets.primaryKey() == nil else { throw StoreError.otherPrimaryKey(path: secrets.path) }
     let context = StoreContext(try SQLiteStorage(directory: directory, options: StoreOptions(create: false)))
-    var generator = SystemRandomNumberGenerator()
-    let key = try secrets.establishPrimaryKey(.random(using: &generator))
+    let key = try secrets.establishPrimaryKey(new)
     try context.write { try PrimaryKeyBox.record(key, in: context) }
   }
 
@@ -39,6 +44,6 @@ extension Corestore {
   public func renew(name: String) throws -> Hypercore {
     let alias = Alias(namespace: namespace, name: Array(name.utf8))
     let pair = try keyPair(of: alias)
-    return try context.write { try open(store(manifest: manifest(of: pair), keyPair: pair, alias: alias)) }
+    return try context.write { try open(storeOwn(pair, as: alias)) }
   }
 }

@@ -43,6 +43,7 @@ public import HypercoreCrypto
 /// | `store.db-journal` | the old pages during a ``Corestore/writeInBulk(_:)``, for a rollback |
 /// | `files/` | large contents of drives, named by their SHA-256 |
 /// | `reserve` | space that a full disk gives up, so that contents can be deleted |
+/// | `damaged-KEY-INDEX` | empty: a reader has found this block damaged |
 /// | `notify` | eight bytes, rewritten after each commit; waiting processes watch this file |
 ///
 /// ## Schema of `store.db`
@@ -122,6 +123,7 @@ public final class Corestore {
       storage: storage, secrets: SecretDirectory(storeDirectory: directory), primaryKey: primaryKey,
       isReadOnly: options.isReadOnly)
     context.clock = SystemClock.milliseconds
+    context.soundBlock = storage.soundBlock
   }
 
   /// Creates a store in memory, which is gone when the object is released.

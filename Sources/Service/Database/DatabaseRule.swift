@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 package import Definitions
 import HyperDB
+import Hyperbee
 import IndexEncoder
 
 /// The rule that turns ordered operations into the view of any database (docs/formats/databases.md).
@@ -87,6 +88,17 @@ package struct DatabaseRule {
     case .write(let changes): try write(changes, to: view)
     case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
     case .reindex: try reindex(view)
+    case .rewrite(let keys):
+      for key in keys { if let entry = try view.bee.get(key) { try view.bee.put(key, entry.value ?? []) } }
+      // A transaction ends with a record or a note, never with a key of an index.
+      try view.setNote("rewritten", [])
+    case .model(.asSeen(let seen)):
+      switch try? definition.carried(by: seen) {
+      case .change(let change): try write([change], to: view, as: seen)
+      case .write(let changes): try write(changes, to: view, as: seen)
+      case .model(let operation): try ModelRule(view).apply(operation, as: seen)
+      default: return .undecodable
+      }
     case .model(let operation): try ModelRule(view).apply(operation, from: origin?.ticket.writer)
     case .setSchema(let parent, let text):
       if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
@@ -155,6 +167,27 @@ package struct DatabaseRule {
 
   private func write(_ changes: [Change], to view: DatabaseView) throws {
     try check(changes, in: view)
+    try store(changes, in: view)
+    for change in changes where change.kind == .delete {
+      if try view.definition().isRegistry { try ModelRule(view).forget(change.value["name"].string ?? "") }
+    }
+  }
+
+  /// The result is as if the deletions had come before the work that they did not see.
+  private func write(_ changes: [Change], to view: DatabaseView, as seen: AsSeen) throws {
+    try check(changes, in: view)
+    var removals: [(Removal, entry: Value?)] = []
+    let holding = try changes.filter { change in
+      guard change.kind == .delete else { return true }
+      let removal = try Removal(of: change.value["name"].string ?? "", seen, in: ModelNotes(view.bee))
+      removals.append((removal, removal.meetsLaterWork ? nil : try view.get(change.collection, change.value)))
+      return !removal.meetsLaterWork
+    }
+    try store(holding, in: view)
+    for (removal, entry) in removals { try ModelRule(view).carryOut(removal, seen, entry: entry) }
+  }
+
+  private func store(_ changes: [Change], in view: DatabaseView) throws {
     // A transaction leaves nothing pending when a later change fails.
     let database = try changes.count > 1 ? view.database().transaction() : view.database()
     for change in changes {
@@ -164,9 +197,6 @@ package struct DatabaseRule {
       }
     }
     try database.flush()
-    for change in changes where change.kind == .delete {
-      if try view.definition().isRegistry { try ModelRule(view).forget(change.value["name"].string ?? "") }
-    }
   }
 
   private func replace(_ old: Definition, by new: Definition, in view: DatabaseView) throws {

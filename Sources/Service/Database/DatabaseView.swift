@@ -15,7 +15,8 @@ package import Hypercore
 /// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``SeenWrites`` |
-/// | `model/…` | in the registry: see ``ModelNotes`` |
+/// | `rewritten` | empty: the end of a `rewrite` |
+/// | `model/…`, `moved/…`, `stand-in/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
   package let bee: Hyperbee
   /// Told why the operation of a program is refused, where that says more than the note.

@@ -40,7 +40,7 @@ package struct Change: Sendable {
     return try changes.count < 2 ? nil : changes.firstIndex { try !targets.insert($0.target()).inserted }
   }
 
-  func json() throws -> JSON {
+  package func json() throws -> JSON {
     var object = JSONObject([(kind.rawValue, .string(collection.name))])
     if kind == .put {
       object["record"] = try collection.json(value)

@@ -14,6 +14,7 @@ package enum DatabaseOperation: Sendable {
     case replaceIndexers = 4
     case write, addPlainWriter, setSchema, reindex
     case once = 14
+    case rewrite
 
     package var name: String {
       switch self {
@@ -25,6 +26,7 @@ package enum DatabaseOperation: Sendable {
       case .setSchema: "set-schema"
       case .reindex: "reindex"
       case .once: "once"
+      case .rewrite: "rewrite"
       }
     }
   }
@@ -46,12 +48,27 @@ package enum DatabaseOperation: Sendable {
   /// Only the registry has these.
   case model(ModelOperation)
   case once(OnceOperation)
+  /// Keys of the bee to write again with the values that they have, so that the tree leaves their old blocks.
+  case rewrite([[UInt8]])
 
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
     switch self {
     case .change, .write, .program, .model: true
     default: false
+    }
+  }
+
+  /// The names from which it takes versions in a registry; nil for an operation of another kind.
+  package var modelsAtStake: [String]? {
+    func names(_ changes: [Change]) -> [String] {
+      changes.filter { $0.kind == .delete }.compactMap { $0.value["name"].string }
+    }
+    return switch self {
+    case .change(let change) where change.kind == .delete: names([change])
+    case .write(let changes): names(changes)
+    case .model(.deleteVersion(let name, _)), .model(.renameModel(let name, _)): [name]
+    default: nil
     }
   }
 
@@ -82,6 +99,7 @@ package enum DatabaseOperation: Sendable {
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
     case .once(let operation): return message(.once, operation.encoded())
+    case .rewrite(let keys): return message(.rewrite, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     }
   }
 }
@@ -102,6 +120,10 @@ extension Definition {
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .reindex: return .reindex
     case .once: return .once(try reader.value())
+    case .rewrite:
+      var keys: [[UInt8]] = []
+      for _ in 0..<(try reader.count()) { keys.append(try reader.buffer()) }
+      return .rewrite(keys)
     case nil where isRegistry && ModelOperation.Kind(rawValue: id) != nil:
       return .model(try ModelOperation(decoding: message))
     case nil:
@@ -155,6 +177,11 @@ extension Definition {
     try types.json(types.encoding(program.requestType).decode(request), program.requestType)
   }
 
+  /// Nil for an operation that `as-seen` cannot have in it.
+  package func carried(by seen: AsSeen) throws -> DatabaseOperation? {
+    try operation(seen.message).flatMap { $0.modelsAtStake == nil ? nil : $0 }
+  }
+
   /// The operations that a `once` has in it, or else the message itself.
   package func parts(of message: [UInt8]) -> [[UInt8]] {
     if case .once(let once)? = try? operation(message) { once.writes.flatMap(\.messages) } else { [message] }
@@ -187,8 +214,14 @@ extension Definition {
       let json = try JSON(parsing: text)
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
+    case .rewrite(let keys): return common(.rewrite, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .program(let program, let request): return (program.operation, try json(request, of: program))
-    case .model(let operation): return (operation.kind.name, operation.json)
+    case .model(let operation):
+      guard case .asSeen(let seen) = operation, var request = operation.json.object, let inner = try carried(by: seen)
+      else { return (operation.kind.name, operation.json) }
+      let part = try shown(inner)
+      (request["operation"], request["request"]) = (.string(part.name), part.request)
+      return (operation.kind.name, .object(request))
     case .once(let once):
       let writes = try once.writes.map { write -> JSON in
         let parts = try write.messages.compactMap { try? self.operation($0) }.filter(\.changesOnlyRecords).map(shown)

@@ -88,6 +88,7 @@ package final class RecordCollection: Sendable {
 
   /// Records are the same when these bytes are.
   package func bytes(_ record: Value) throws(EncodingError) -> [UInt8] { try recordEncoding.encode(record) }
+  package func record(decoding bytes: [UInt8]) throws(DecodingError) -> Value { try recordEncoding.decode(bytes) }
 
   /// Keys are the same when these bytes are.
   package func keyBytes(_ record: Value) throws(EncodingError) -> [UInt8] { try keyEncoding.encode(record) }

@@ -2,7 +2,7 @@ package import ByteCoding
 import CompactEncoding
 package import Definitions
 import Hyperdrive
-import JSON
+package import JSON
 
 /// The changes that a client sends as lines of JSON, and the files that follow from them.
 package struct Commit {
@@ -25,6 +25,12 @@ package struct Commit {
   private var (line, hasHeader, pathsByteCount) = ([UInt8](), false, 0)
 
   package init() {}
+
+  /// The first one of a model, with files that have the form of a line `file`.
+  package init(creating files: [JSON], keep: ([UInt8]) throws -> Fixed32) throws {
+    (hasHeader, message) = (true, "Create the model")
+    for file in files { try read((["key": "file", "value": file] as JSON).utf8() + [10], keep: keep) }
+  }
 
   /// The contents that it names.
   package var hashes: Set<Fixed32> {
@@ -77,7 +83,9 @@ package struct Commit {
     }
   }
 
-  private static let tooMany = "a version may take 1 MiB with the paths and hashes of its files, about 12,000"
+  private static let tooMany =
+    "a version may take 1 MiB with the paths and hashes of its files, about 12,000; put many small files into Parquet "
+    + "or archives. Earlier commits of this upload stay on the branch"
 
   private mutating func read(header: JSON) throws(HubError) {
     hasHeader = true
@@ -138,7 +146,7 @@ package struct Commit {
     return files.sorted { $0.key < $1.key }.map(\.value)
   }
 
-  static func folders(of paths: some Sequence<ExactText>) -> Set<ExactText> {
+  package static func folders(of paths: some Sequence<ExactText>) -> Set<ExactText> {
     var folders: Set<ExactText> = []
     for path in paths {
       let bytes = Array(path.text.utf8)

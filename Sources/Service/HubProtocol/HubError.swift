@@ -15,8 +15,18 @@ package struct HubError: Error, Equatable {
   package static func bad(_ text: String) -> Self { Self(400, text) }
   package static func tooLarge(_ text: String) -> Self { Self(413, text) }
   package static func noModel(_ name: String) -> Self {
-    Self(404, "the registry has no model \(name)", code: "RepoNotFound")
+    let (id, noun) = (HubName.id(of: name), HubName.noun(for: name))
+    let hint =
+      id.contains("/")
+      ? "" : "; a \(noun) that was uploaded so is OWNER/\(id), after the first word of its token's name"
+    return Self(404, "the registry has no \(noun) \(id)\(hint)", code: "RepoNotFound")
   }
+
+  /// For a parameter that would change what the client gets.
+  package static func unsupported(_ parameter: String) -> Self {
+    bad("this server does not support \(parameter.prefix(80))")
+  }
+
   package var isAboutAbsentModel: Bool { code == "RepoNotFound" || code == "RevisionNotFound" }
 
   package static func noRevision(_ text: String) -> Self { Self(404, text, code: "RevisionNotFound") }

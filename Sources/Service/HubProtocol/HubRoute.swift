@@ -7,6 +7,7 @@ package enum HubRoute: Equatable, Sendable {
     case refs
     case commits(revision: String)
     case versions
+    case changes(revision: String)
     case card(revision: String)
     case file(revision: String, path: String)
     case link(revision: String, path: String)
@@ -14,19 +15,24 @@ package enum HubRoute: Equatable, Sendable {
     case blob(digest: String)
     case discussions
     /// One of the addresses that clients print for people.
-    case page
+    case page(commit: String?)
     case checkRight(writes: Bool)
     case preupload(branch: String)
     case offerFiles
-    case xetToken
+    case xetToken, xetDownload
     case commit(branch: String)
     case makeTag(revision: String)
     case makeBranch(String)
     case deleteRef(String, isTag: Bool)
+    case squash(branch: String)
+    /// The body names the model that they change.
+    case duplicate, offerCopies
   }
 
+  /// Also a data set, by the name of its entry.
   case model(String, Action)
-  case models, whoAmI, checkCard, create, delete, move
+  case list(hasDataSets: Bool)
+  case summaries, tags, trash, whoAmI, checkCard, create, delete, move
   case largeFile(hash: String)
   case xorb(session: String, name: String)
   case shard(session: String)
@@ -36,7 +42,8 @@ package enum HubRoute: Equatable, Sendable {
   /// The first segments of the node's own paths. No model can have them as its owner.
   package static let reserved: Set = ["api", "v2", "entries", "entry", "drives", "calls", "outcome"]
 
-  /// Names have one or two segments, so a path can have two meanings. The one with the longer name comes first.
+  /// Names have one or two segments, and `datasets` may be an owner, so a path can have several meanings. The one
+  /// with the longer name comes first.
   ///
   /// - Parameters:
   ///   - path: decoded segments.
@@ -44,14 +51,19 @@ package enum HubRoute: Equatable, Sendable {
   /// - Returns: none for a path that is not the hub's.
   package static func meanings(_ method: String, _ path: [String], isVisit: Bool = false) -> [HubRoute] {
     let method = method == "HEAD" ? "GET" : method
-    func models(_ path: ArraySlice<String>, _ action: ([String]) -> Action?) -> [HubRoute] {
+    func models(_ path: ArraySlice<String>, areDataSets: Bool = false, _ action: ([String]) -> Action?) -> [HubRoute] {
       [2, 1].filter { $0 <= path.count }.compactMap { count in
-        action(Array(path.dropFirst(count))).map { .model(path.prefix(count).joined(separator: "/"), $0) }
+        var (id, rest) = (path.prefix(count).joined(separator: "/"), Array(path.dropFirst(count)))
+        if rest == ["info", "lfs", "objects", "batch"] {
+          if id.hasSuffix(".git") { id.removeLast(4) } else { rest = ["info"] }
+        }
+        return action(rest).map { .model(HubName.name(of: id, isDataSet: areDataSets), $0) }
       }
     }
     var found: [HubRoute]
     switch path.first {
-    case "api" where path.count > 2 && path[1] == "models": found = models(path[2...]) { action(method, $0) }
+    case "api" where path.count > 2 && ["models", "datasets"].contains(path[1]):
+      found = models(path[2...], areDataSets: path[1] == "datasets") { action(method, $0) }
     case "api": found = service(method, Array(path.dropFirst())).map { [$0] } ?? []
     case "v2":
       found = models(path[1...]) { rest in
@@ -59,25 +71,39 @@ package enum HubRoute: Equatable, Sendable {
         return rest[0] == "manifests" ? .manifest(choice: rest[1]) : rest[0] == "blobs" ? .blob(digest: rest[1]) : nil
       }
     case let first? where !reserved.contains(first) && !first.hasPrefix("@"):
-      if method == "POST", path.suffix(4) == ["info", "lfs", "objects", "batch"] {
-        let name = path.dropLast(4).joined(separator: "/")
-        return name.hasSuffix(".git") ? [.model(String(name.dropLast(4)), .offerFiles)] : []
-      }
-      return models(path[...]) { rest in
-        if method == "GET", rest.count > 1, ["commit", "tree", "blob"].contains(rest[0]) { return .page }
-        if method == "GET", isVisit, rest.isEmpty, path.count == 2 { return .page }
-        guard method == "GET", rest.count > 2, rest[0] == "resolve" else { return nil }
+      func action(_ rest: [String], isWhole: Bool) -> Action? {
+        guard method == "GET" else {
+          return method == "POST" && rest == ["info", "lfs", "objects", "batch"] ? .offerFiles : nil
+        }
+        if rest.count > 1, ["commit", "tree", "blob"].contains(rest[0]) {
+          return .page(commit: rest[0] == "commit" ? rest[1] : nil)
+        }
+        if isVisit, rest.isEmpty, isWhole { return .page(commit: nil) }
+        guard rest.count > 2, ["resolve", "raw"].contains(rest[0]) else { return nil }
         return .file(revision: rest[1], path: rest[2...].joined(separator: "/"))
       }
+      return models(path[...]) { action($0, isWhole: path.count == 2) }
+        + (first == "datasets" ? models(path[1...], areDataSets: true) { action($0, isWhole: path.count == 3) } : [])
     default: return []
     }
     if found.isEmpty { found = [.unknown] }
     return found
   }
 
+  /// Which of several meanings counts when the registry has none of their names.
+  package static func likeliest(of routes: [HubRoute]) -> HubRoute {
+    routes.first {
+      guard case .model(let name, _) = $0 else { return true }
+      return name.split(separator: "/").first != "datasets" && !name.hasSuffix("/refs") || HubName.isDataSet(name)
+    } ?? routes[0]
+  }
+
   private static func service(_ method: String, _ path: [String]) -> HubRoute? {
     switch (method, path) {
-    case ("GET", ["models"]): .models
+    case ("GET", ["models"]), ("GET", ["datasets"]): .list(hasDataSets: path[0] == "datasets")
+    case ("GET", ["summaries"]): .summaries
+    case ("GET", ["tags"]): .tags
+    case ("GET", ["trash"]): .trash
     case ("GET", ["whoami-v2"]): .whoAmI
     case ("POST", ["validate-yaml"]): .checkCard
     case ("POST", ["repos", "create"]): .create
@@ -102,19 +128,26 @@ package enum HubRoute: Equatable, Sendable {
     case ("GET", "refs", 1): .refs
     case ("GET", "commits", 2): .commits(revision: word)
     case ("GET", "versions", 1): .versions
+    case ("GET", "changes", 2): .changes(revision: word)
     case ("GET", "card", 2): .card(revision: word)
     case ("GET", "link", 3...): .link(revision: word, path: rest)
     case (_, "discussions", 1...): .discussions
     case ("GET", "auth-check", 1...2): .checkRight(writes: word == "write")
     case ("POST", "preupload", 2): .preupload(branch: word)
     case ("GET", "xet-write-token", 2): .xetToken
+    case ("GET", "xet-read-token", 2): .xetDownload
     case ("POST", "commit", 2): .commit(branch: word)
     case ("POST", "tag", 2): .makeTag(revision: word)
     case ("POST", "branch", 2): .makeBranch(word)
+    case ("POST", "duplicate", 1): .duplicate
+    case ("POST", "lfs-files", 2) where word == "duplicate": .offerCopies
+    case ("POST", "super-squash", 2): .squash(branch: word)
     case ("DELETE", "tag", 2), ("DELETE", "branch", 2): .deleteRef(word, isTag: path[0] == "tag")
     default: nil
     }
   }
+
+  package var isPage: Bool { if case .model(_, .page) = self { true } else { false } }
 
   /// Whether it needs the right to write.
   package var writes: Bool {
@@ -122,33 +155,34 @@ package enum HubRoute: Equatable, Sendable {
     case .create, .delete, .move, .largeFile, .xorb, .shard: true
     case .model(_, .checkRight(let writes)): writes
     case .model(_, .preupload), .model(_, .offerFiles), .model(_, .xetToken), .model(_, .commit),
-      .model(_, .makeTag), .model(_, .makeBranch), .model(_, .deleteRef):
+      .model(_, .makeTag), .model(_, .makeBranch), .model(_, .deleteRef), .model(_, .squash), .model(_, .duplicate),
+      .model(_, .offerCopies):
       true
     default: false
     }
   }
-}
 
-/// The names that the clients take.
-package enum HubName {
-  /// Whether a text can be an owner, or the name after it.
-  package static func isPart(_ text: String) -> Bool {
-    let bytes = Array(text.utf8)
-    return (1...96).contains(bytes.count) && bytes.allSatisfy { $0 < 128 }
-      && text.allSatisfy { $0.isLetter || $0.isNumber || "_-.".contains($0) }
-      && ![bytes[0], bytes[bytes.count - 1]].contains { "-.".utf8.contains($0) }
-      && !zip(bytes, bytes.dropFirst()).contains { $0 == $1 && "-.".utf8.contains($0) } && !text.hasSuffix(".git")
-  }
-
-  package static func isValid(_ name: String) -> Bool {
-    let parts = name.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-    return parts.count <= 2 && parts.allSatisfy(isPart) && !HubRoute.reserved.contains(parts[0])
-  }
-
-  package static func check(new name: String) throws(HubError) {
-    guard !isValid(name) || !name.contains("/") else { return }
-    throw .bad(
-      "a model is called OWNER/NAME, each with 1 to 96 letters, digits and single - _ . between them; the owner is none of "
-        + HubRoute.reserved.sorted().joined(separator: ", "))
+  /// The parameters of the query that the server honours; nil where none can change the answer.
+  package var parameters: Set<String>? {
+    switch self {
+    case .list:
+      [
+        "author", "search", "limit", "cursor", "expand", "expand[]", "full", "cardData", "filter", "pipeline_tag",
+        "library",
+        "sort", "direction",
+      ]
+    case .summaries: ["name"]
+    case .model(_, .information): ["blobs", "expand", "expand[]"]
+    case .model(_, .tree): ["recursive", "expand"]
+    case .model(_, .refs): ["include_prs"]
+    case .model(_, .commits): ["limit", "cursor"]
+    case .model(_, .versions): ["cursor"]
+    case .model(_, .paths): ["expand"]
+    case .model(_, .preupload), .model(_, .commit), .model(_, .xetToken): ["create_pr"]
+    case .model(_, .file), .model(_, .blob), .model(_, .page), .model(_, .discussions), .largeFile, .xorb, .shard,
+      .unknown:
+      nil
+    default: []
+    }
   }
 }

@@ -3,7 +3,7 @@ import Hypercore
 import Pipelines
 import SystemPackage
 
-/// Reads blocks from a file of the store, and checks them against their hashes, for one download.
+/// Reads blocks from a file of the store, and checks them against their hashes, for one turn of a download.
 ///
 /// That costs more than sending them. So a second thread does it ahead, and downloads of the same file share the newest
 /// results: whoever is behind has less to do, and catches up.
@@ -15,6 +15,23 @@ final class CheckedBlocks {
     let nodes: [TreeNode]
 
     var byteCount: Int { nodes.reduce(0) { $0 + Int($1.size) } }
+
+    /// The blocks from the one that has a byte, and how many of its bytes come before that.
+    func rest(from position: UInt64) -> (run: Run, skipped: Int)? {
+      guard position < byteCount, case let index = position / nodes[0].size else { return nil }
+      let start = index * nodes[0].size
+      return (Run(path: path, offset: offset + start, nodes: Array(nodes[Int(index)...])), Int(position - start))
+    }
+
+    /// Small blocks for bytes that were checked, at a position. A slow client then costs no large block for each bit that it takes.
+    func pieces(_ bytes: ArraySlice<UInt8>, at position: UInt64) -> Run {
+      let pieces = stride(from: bytes.startIndex, to: bytes.endIndex, by: pieceByteCount).map {
+        bytes[$0...].prefix(pieceByteCount)
+      }
+      return Run(
+        path: path, offset: offset + position,
+        nodes: Leaf.all(pieces).map { TreeNode(index: 0, size: $0.size, hash: $0.hash) })
+    }
   }
 
   private struct Shared {
@@ -23,9 +40,10 @@ final class CheckedBlocks {
     var recent: [(run: Run, bytes: ArraySlice<UInt8>?)] = []
   }
 
-  // These keep the blocks in memory within about 150 MiB. The first readers take four at a time, which are hashed faster
-  // together, and those beyond the limit wait.
-  private static let (fastReaderCount, readerCount, recentCount) = (8, 96, 14)
+  // These keep the blocks in memory within about 100 MiB. The first readers take four at a time, which are hashed faster
+  // together, and those beyond the limit wait for the end of a turn.
+  private static let (fastReaderCount, readerCount, recentCount) = (8, 32, 14)
+  private static let pieceByteCount = 16 << 10
   private static let shared = Monitor(Shared())
 
   private let isFast: Bool
@@ -66,6 +84,7 @@ final class CheckedBlocks {
   }
 
   private static func bytes(of run: Run) -> ArraySlice<UInt8> {
+    guard run.nodes[0].size > pieceByteCount else { return load(run) }
     let known = shared.change(when: { !$0.recent.contains { $0.bytes == nil && $0.run == run } }) { shared in
       if let found = shared.recent.first(where: { $0.run == run }) { return found.bytes }
       shared.recent = shared.recent.suffix(recentCount - 1) + [(run, nil)]

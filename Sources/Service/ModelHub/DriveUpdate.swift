@@ -28,6 +28,7 @@ final class DriveUpdate {
     case upload(Uploads.Item)
     case stored(BlockFile, [Leaf])
     case link(String)
+    case bytes([UInt8])
   }
 
   private let store: Corestore
@@ -35,6 +36,8 @@ final class DriveUpdate {
   private let shelf: Shelf
   private let uploads: Uploads
   private var readers: [ModelVersion.Pin: VersionFiles] = [:]
+  /// How many bytes of small files may still wait in memory, and so need no upload.
+  private var room: UInt64 = 32 << 20
 
   private var drive: Drive { published.drive }
 
@@ -44,14 +47,14 @@ final class DriveUpdate {
   }
 
   func write(
-    _ files: [ModelVersion.File], from sources: [Fixed32: Source], parent: ModelVersion?
+    _ files: [ModelVersion.File], from sources: [Fixed32: Source], or rest: ModelVersion?
   ) throws -> ModelVersion {
     func path(_ file: ModelVersion.File) -> DrivePath { DrivePath(unchecked: Array("/\(file.path)".utf8)) }
     var old = Dictionary(try drive.files().collect().map { ($0.path, $0) }) { first, _ in first }
     // Peers may have to send some of it, and others should not wait for the store meanwhile.
     var fetched: Set<Fixed32> = []
     let changed = try files.filter { try !has($0, old.removeValue(forKey: path($0))) }.map { file in
-      let source = file.kind == .link ? parent.map { Source.version(file, $0) } : sources[file.hash]
+      let source = (file.kind == .link ? nil : sources[file.hash]) ?? rest.map { Source.version(file, $0) }
       guard let source else { throw file.mismatch }
       switch source {
       case .upload(let item): return (file, Ready.upload(item))
@@ -95,6 +98,10 @@ final class DriveUpdate {
   private func ready(_ file: ModelVersion.File, of version: ModelVersion) throws -> Ready {
     let reader = readers[version.list] ?? VersionFiles(version, shelf)
     readers[version.list] = reader
+    if file.kind != .link, file.byteCount < min(room, FileSize.ownFile) {
+      room -= file.byteCount
+      return .bytes(try reader.bytes(of: file))
+    }
     let found: Ready? = try reader.with(file) { found, log, store in
       if let text = found.entry.link { return .link(text) }
       guard let content = try found.content, let own = try content.ownFile(in: store),
@@ -118,6 +125,10 @@ final class DriveUpdate {
     let blob: Blob
     switch ready {
     case .link(let text): return try batch.put(path, DriveEntry(link: text))
+    case .bytes(let bytes):
+      guard SHA256.hash(bytes) == file.hash else { throw file.mismatch }
+      try contents.unlisted.willAppend()
+      return try batch.put(path, bytes, isExecutable: isExecutable)
     case .stored(let place, let leaves):
       blob = try store.write {
         // The node may have deleted it with the other drive.
@@ -129,9 +140,7 @@ final class DriveUpdate {
       defer { try? input.close() }
       guard contents.takesFile(file.byteCount) else {
         let bytes = try StoreError.telling("read", item.file.path) { try input.bytes(Int(file.byteCount)) }
-        guard SHA256.hash(bytes) == file.hash else { throw file.mismatch }
-        try contents.unlisted.willAppend()
-        return try batch.put(path, bytes, isExecutable: isExecutable)
+        return try put(.bytes(bytes), as: file, at: path, batch, contents)
       }
       let source = FileIntake.Source(
         input, path: item.file.path, byteCount: file.byteCount, blockByteCount: FileSize.blockByteCount(file.byteCount))

@@ -3,6 +3,7 @@ package import HubProtocol
 import Hypercore
 import JSON
 import Models
+import Registry
 import RegistryCalls
 import RegistryClient
 package import RegistryHTTP
@@ -12,13 +13,14 @@ import RegistryNode
 ///
 /// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
 ///
-/// Each request has a thread. It reads the signed view and the files from the store, and changes the registry by calling the
+/// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by calling the
 /// node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
 package final class Hub: Sendable {
   package struct Settings: Sendable {
     package let directory: String
     /// The most that unfinished uploads may take.
     package let uploadByteCount: UInt64
+    package var upstream: UpstreamSettings?
     /// Gives the answer for an error of the store or of a node.
     package var explain: @Sendable (any Error) -> HubError = { HubError(500, "\($0)") }
     /// Gets what the operator should know, since clients hide most messages.
@@ -33,18 +35,26 @@ package final class Hub: Sendable {
   private let shelf: Shelf
   private let uploads: Uploads
   private let passes: Passes
+  private let mirrors: Mirrors
+  private let summaries: Summaries
 
   package init(_ settings: Settings, access: Access) {
     (self.access, passes) = (access, Passes(access))
     (shelf, uploads) = (Shelf(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount))
+    mirrors = Mirrors(shelf, uploads, access)
+    summaries = Summaries(shelf, mirrors.kept)
   }
+
+  /// Publishes what was fetched from the upstream. Call it while the node still answers.
+  package func finish(within milliseconds: UInt64) { mirrors.finish(within: milliseconds) }
 
   /// What a request may mean; nil when it is not the hub's.
   private func routes(of head: HTTPRequest) -> (RequestTarget, [HubRoute])? {
     guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
       let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
       case let routes = HubRoute.meanings(
-        head.method, segments, isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
+        head.method == "OPTIONS" ? head.fields["Access-Control-Request-Method"] ?? "" : head.method, segments,
+        isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
     else { return nil }
     return (target, routes)
   }
@@ -53,7 +63,20 @@ package final class Hub: Sendable {
   package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
     guard let (target, routes) = routes(of: head) else { return nil }
     return { [self] transfer in
-      do { try answer(routes, HubRequest(transfer, target, base: access.base(of: head))) } catch {
+      if let origin = access.guest(of: head), !routes.allSatisfy(\.writes) {
+        transfer.fields = [
+          "Access-Control-Allow-Origin": origin, "Access-Control-Expose-Headers": "*", "Access-Control-Max-Age": "3600",
+          "Access-Control-Allow-Headers": "Authorization, Content-Type, Range, If-Range, If-None-Match",
+        ]
+      }
+      if !access.guests.isEmpty { transfer.fields["Vary"] = "Origin" }
+      do {
+        try answer(routes, HubRequest(transfer, target, base: access.base(of: head), isPrivate: access.isPrivate()))
+      } catch {
+        // The node notes its own refusals.
+        if routes.contains(where: \.writes), error is Access.Denial || (error as? HubError)?.status == 403 {
+          access.auditLine(refusing: head)?.leave(in: shelf.settings.directory)
+        }
         transfer.answer(response(to: error))
       }
     }
@@ -63,7 +86,7 @@ package final class Hub: Sendable {
   package func stillAdmits(_ head: HTTPRequest) -> Bool {
     var need = RegistryRights.Need.read
     if let (target, routes) = routes(of: head) {
-      if passes.admits(target, to: routes[0], hasBegun: true) { return true }
+      if routes.contains(where: { passes.admits(target, to: $0, hasBegun: true) }) { return true }
       if routes.allSatisfy(\.writes) { need = .write }
     }
     do { _ = try access.caller(of: head, needing: need) } catch { return false }
@@ -72,25 +95,58 @@ package final class Hub: Sendable {
 
   private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
     var (route, request) = (routes[0], request)
+    // A browser asks whether a page may send its request.
+    if request.head.method == "OPTIONS" {
+      guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
+        throw HubError(403, "pages may only read, and only those that `rpc-serve --http-origin` names")
+      }
+      return request.transfer.answer(HTTPResponse(.noContent))
+    }
     // The page asks for a token by itself.
-    if case .model(let name, .page) = route { return try answer(.page, name, request) }
-    if !passes.admits(request.target, to: route, hasBegun: false) {
+    if case .model(let name, let action) = route, routes.allSatisfy(\.isPage) {
+      return try answer(action, name, request)
+    }
+    if let admitted = routes.first(where: { passes.admits(request.target, to: $0, hasBegun: false) }) {
+      route = admitted
+    } else {
       request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
-      if routes.count > 1, case .model(let name, _) = route, try !shelf.read({ try $0.has(name) }),
-        case .model(let other, _) = routes[1], try shelf.read({ try $0.has(other) })
-      {
-        route = routes[1]
+      func exists(_ route: HubRoute) throws -> Bool {
+        guard case .model(let name, _) = route else { return false }
+        return try shelf.read(name) { try $0.model(meantBy: name, owner: request.owner, followsMoves: true) != nil }
       }
+      if routes.count > 1 { route = try routes.first(where: exists) ?? HubRoute.likeliest(of: routes) }
       if route.writes { request.caller = try access.caller(of: request.head, needing: .write) }
-      // The node would refuse it too, but only after the files have travelled.
-      if route.writes, case .model(let name, _) = route, let text = request.caller?.grant.refusal(toWrite: name) {
-        throw HubError(403, text)
-      }
+    }
+    if let known = route.parameters,
+      let other = request.target.parameters.first(where: {
+        !known.contains($0.name) && !["", "false", "0"].contains($0.value.lowercased())
+      })
+    {
+      throw HubError.unsupported("the parameter \(other.name)")
     }
     let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
+    let catalogue = Catalogue(request, shelf, summaries)
     switch route {
-    case .model(let name, let action): try answer(action, name, request)
-    case .models: try Facts(request, shelf).models()
+    case .model(let name, let action) where ["GET", "HEAD"].contains(request.head.method) && !route.writes:
+      do { try answer(action, name, request) } catch let error as HubError
+        where error == .noModel(name) && !TrashItem.isPlace(name)
+      {
+        request.redirect(
+          from: name, to: try shelf.model(insteadOf: name, for: request), path: access.ownPath(request.target.path))
+      }
+    // Clients cannot send a body twice.
+    case .model(let name, let action):
+      let found = Result { try shelf.model(meantBy: name, for: request) }
+      if route.writes, action != .duplicate, action != .offerCopies {
+        try request.checkRight(toWrite: (try? found.get()) ?? name)
+      }
+      // The upstream may have it.
+      if case .paths = action { return try answer(action, (try? found.get()) ?? name, request) }
+      try answer(action, found.get(), request)
+    case .list(let hasDataSets): try catalogue.list(hasDataSets: hasDataSets)
+    case .summaries: try catalogue.summariesByName()
+    case .tags: try catalogue.tags()
+    case .trash: try catalogue.trash()
     case .whoAmI: try request.answerWhoAmI()
     case .checkCard:
       _ = try request.body()
@@ -104,21 +160,24 @@ package final class Hub: Sendable {
     case .unknown:
       // Xet asks for newer paths first, and goes on over the same connection.
       _ = try? request.body()
-      throw HubError(404, "this server has no \(request.head.method) \(request.target.path); it serves models alone")
+      throw HubError(
+        404, "this server has no \(request.head.method) \(request.target.path); it serves models and data sets")
     }
   }
 
   private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {
-    let (facts, download) = (Facts(request, shelf), Download(request, shelf))
+    guard !TrashItem.isPlace(name) else { throw HubError.noModel(name) }
+    let (facts, download) = (Facts(request, shelf, mirrors), Download(request, shelf, mirrors))
     let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
     switch action {
-    case .information(let revision): try facts.information(name, revision)
-    case .tree(let revision, let folder):
-      request.answer(try shelf.listing(name, revision).tree(of: folder, isRecursive: request.isSet("recursive")))
+    case .information(let revision):
+      try Catalogue(request, shelf, summaries).information(name, mirrors.revision(name, revision, for: request))
+    case .tree(let revision, let folder): try facts.tree(name, revision, folder)
     case .paths(let revision): try facts.paths(name, revision)
     case .refs: try facts.refs(name)
     case .commits(let revision): try facts.commits(name, revision)
     case .versions: try facts.versions(name)
+    case .changes(let revision): try facts.changes(name, revision)
     case .card(let revision): try download.card(name, revision)
     case .file(let revision, let path): try download.file(name, revision, path)
     case .link(let revision, let path): try download.link(name, revision, path, passes)
@@ -126,20 +185,31 @@ package final class Hub: Sendable {
     case .blob(let digest): try download.blob(name, digest)
     // With any other answer, transformers may post the model's name and a token to a public service.
     case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
-    case .page:
+    case .page(let commit):
+      let tab = commit.map { "&model.version=\(RequestTarget.encode($0))&model.tab=commit" } ?? ""
       request.transfer.answer(
-        HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))"]))
-    case .checkRight:
-      try shelf.read { try $0.require(name) }
+        HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))\(tab)"]))
+    case .checkRight(let writes):
+      do { try shelf.read(name) { try $0.require(name) } } catch let error as HubError
+        where !writes && error.isAboutAbsentModel
+      {
+        _ = try mirrors.revision(name, ModelOperation.main, for: request)
+      }
       request.answer([:])
     case .preupload(let branch): try intake.preupload(name, branch)
     case .offerFiles: try intake.offer(name)
     case .xetToken: try intake.beginXet(name)
+    case .xetDownload:
+      throw HubError(
+        404,
+        "no download uses Xet here, though the client has that from another hub in its cache: set HF_HUB_DISABLE_XET=1")
     case .commit(let branch): try changes.commit(name, branch)
-    case .makeTag(let revision): try changes.makeRef(request.json()["tag"]?.string ?? "", isTag: true, name, revision)
-    case .makeBranch(let branch):
-      try changes.makeRef(branch, isTag: false, name, request.json()["startingPoint"]?.string ?? ModelOperation.main)
+    case .makeTag(let revision): try changes.makeTag(name, revision)
+    case .makeBranch(let branch): try changes.makeBranch(branch, name)
+    case .duplicate: try changes.duplicate(name)
+    case .offerCopies: try intake.offerCopies(from: name)
     case .deleteRef(let ref, let isTag): try changes.deleteRef(ref, isTag: isTag, name)
+    case .squash(let branch): try changes.squash(name, branch)
     }
   }
 
@@ -164,10 +234,7 @@ package final class Hub: Sendable {
     case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
       return HubError(503, refusal.reason).response()
     case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
-    default:
-      let problem = shelf.settings.explain(error)
-      if problem.status == 500, !(error is HTTPTransfer.Gone) { shelf.settings.warn(problem.text) }
-      return problem.response()
+    default: return shelf.problem(error).response()
     }
   }
 }

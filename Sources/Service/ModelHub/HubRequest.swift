@@ -14,11 +14,13 @@ struct HubRequest {
   let target: RequestTarget
   /// The address under which the client knows the server.
   let base: String
+  /// Whether the registry is.
+  let isPrivate: Bool
   /// Nil without a token that the server knows.
   var caller: Access.Caller?
 
-  init(_ transfer: HTTPTransfer, _ target: RequestTarget, base: String) {
-    (self.transfer, self.target, self.base) = (transfer, target, base)
+  init(_ transfer: HTTPTransfer, _ target: RequestTarget, base: String, isPrivate: Bool) {
+    (self.transfer, self.target, self.base, self.isPrivate) = (transfer, target, base, isPrivate)
   }
 
   var head: HTTPRequest { transfer.request }
@@ -26,6 +28,16 @@ struct HubRequest {
   subscript(parameter: String) -> String? { target[parameter] }
 
   func isSet(_ parameter: String) -> Bool { ["true", "1"].contains(self[parameter]?.lowercased()) }
+
+  func limit(_ most: Int) throws -> Int {
+    guard let text = self["limit"] else { return most }
+    guard let limit = Int(text), limit > 0 else { throw HubError.bad("limit is a number from 1 on") }
+    return min(limit, most)
+  }
+
+  func all(_ names: String...) -> [String] {
+    target.parameters.filter { names.contains($0.name) && !$0.value.isEmpty }.map(\.value)
+  }
 
   func body() throws -> [UInt8] {
     var body: [UInt8] = []
@@ -38,11 +50,40 @@ struct HubRequest {
     return body
   }
 
-  func json() throws -> JSON {
+  /// - Parameter known: the members that may have a value; nil for all.
+  func json(taking known: Set<String>? = nil) throws -> JSON {
     let body = try body()
-    do { return body.isEmpty ? [:] : try JSON(parsing: body) } catch {
+    let json: JSON
+    do { json = body.isEmpty ? [:] : try JSON(parsing: body) } catch {
       throw HubError.bad("the body is no JSON: \(error)")
     }
+    guard let known, case .object(let object) = json else { return json }
+    for (name, value) in object where !known.contains(name) && ![.null, false, ""].contains(value) {
+      throw HubError.unsupported("the parameter \(name)")
+    }
+    return json
+  }
+
+  /// Newer clients in Python print it. What comes before the semicolon keeps them from repeating it.
+  func warn(_ text: String) { transfer.fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".plain }
+
+  /// The node would refuse it too, but only after the files have travelled.
+  func checkRight(toWrite name: String) throws {
+    try caller?.grant.refusal(toWrite: name).map { throw HubError(403, $0) }
+  }
+
+  /// Older clients follow only an address without a host.
+  ///
+  /// - Parameter path: the server's own for this request.
+  func redirect(from name: String, to newName: String, path: String) {
+    var segments = path.split(separator: "/").map(String.init)
+    let start = ["api": 2, "v2": 1][segments[0]] ?? (HubName.isDataSet(name) ? 1 : 0)
+    let (name, newName) = (HubName.id(of: name), HubName.id(of: newName))
+    segments.replaceSubrange(
+      start...start + name.count { $0 == "/" }, with: [RequestTarget.encode(newName, keeping: "/")])
+    let root = base.split(separator: "/").dropFirst(2).map(String.init)
+    let address = "/" + (root + segments).joined(separator: "/") + head.target.drop { $0 != "?" }
+    transfer.answer(Router.complete(HTTPResponse(.found, ["Location": address])))
   }
 
   /// The address of some segments, of which each may have slashes.
@@ -75,10 +116,22 @@ struct HubRequest {
   }
 
   /// The owner of a new model whose name has none.
+  var owner: String { ownerOfToken ?? "models" }
+  var ownerOfToken: String? { caller?.grant.owner }
+}
+
+extension Grant {
   var owner: String {
-    let team = caller?.grant.prefixes?.first.flatMap { $0.hasSuffix("/") ? String($0.dropLast()) : nil }
-    let word = team ?? caller?.grant.name.split(separator: " ").first.map(String.init)
+    let team = prefixes?.first.flatMap { $0.hasSuffix("/") ? String($0.dropLast()) : nil }
+    let word = team ?? name.split(separator: " ").first.map(String.init)
     return word.flatMap { HubName.isValid($0) && HubName.isPart($0) ? $0 : nil } ?? "models"
+  }
+}
+
+extension String {
+  /// What a header can hold of it.
+  fileprivate var plain: String {
+    String(decoding: utf8.prefix(1_000).map { 32..<127 ~= $0 ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
   }
 }
 
@@ -90,8 +143,7 @@ extension HubError {
     var response = HTTPResponse(
       HTTPStatus(rawValue: status) ?? .serverError, type: "application/json", JSON.object(body).utf8())
     // The answer to `HEAD` has no body.
-    let plain = text.utf8.prefix(1_000).map { 32..<127 ~= $0 ? $0 : UInt8(ascii: "?") }
-    response.fields["X-Error-Message"] = String(decoding: plain, as: UTF8.self)
+    response.fields["X-Error-Message"] = text.plain
     response.fields["X-Error-Code"] = code
     response.fields["X-Repo-Commit"] = version?.description
     if status == 503 { response.fields["Retry-After"] = "1" }

@@ -1,15 +1,18 @@
 import Basics
 import ByteCoding
 import Corestore
+import HTTP
 import HubProtocol
 import Hypercore
 import HypercoreCrypto
 import Models
 import Pipelines
 import Registry
+import RegistryClient
 import RegistryNode
 import Synchronization
 import Transport
+import Upstream
 
 /// Lets the threads of requests read the store, a few at a time.
 final class Shelf: @unchecked Sendable {
@@ -39,42 +42,49 @@ final class Shelf: @unchecked Sendable {
     return try body(reader)
   }
 
-  /// Reads the signed view, once that has what the node had when the request came. Clients hide a refusal behind what they
-  /// have cached, so this rather waits for blocks that are on their way.
+  /// Reads the signed view, once that has what the node had of a model when the request came. Clients hide a refusal behind what
+  /// they have cached, so this rather waits for blocks that are on their way.
   ///
-  /// - Parameter revision: the one that the client names. Where there is no such model or revision, the node catches up first.
-  func read<R>(naming revision: String = "", _ body: (SignedRegistry) throws -> R) throws -> R {
-    do { return try readAsItIs(body) } catch let error as HubError where error.isAboutAbsentModel {
-      guard try SignedRegistry.catchUp(for: revision, at: { try borrow { try clients.way(to: $0)() } }) else {
-        throw error
-      }
-      return try readAsItIs(body)
+  /// - Parameters:
+  ///   - name: nil for all models.
+  ///   - revision: the one that the client names. Where there is no such model or revision, the node catches up first.
+  func read<R>(_ name: String?, _ revision: String = "", _ body: (SignedRegistry) throws -> R) throws -> R {
+    do { return try readAsItIs(name, revision, body) } catch let error as HubError where error.isAboutAbsentModel {
+      guard try SignedRegistry.catchUp(for: revision, at: client) else { throw error }
+      return try readAsItIs(name, revision, body)
     }
   }
 
-  private func readAsItIs<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
-    let end = TransportLoop.now + TimeScale.scaled(UInt64(5_000))
-    var watcher: StoreWatcher?
-    while true {
-      do {
-        return try borrow { member in
-          var registry = try SignedRegistry(member, waitingWith: nil)
-          if registry.isBehind, registry.length != stuckLength.withLock({ $0 }) {
-            registry = try SignedRegistry(member, waitingWith: clients.way(to: member))
-            if registry.isBehind { stuckLength.withLock { [length = registry.length] in $0 = length } }
-          }
-          return try body(registry)
-        }
-      } catch LogError.blockNotAvailable where TransportLoop.now < end {
-        // The first time, the commit may have come before the watcher.
-        _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
-        watcher = watcher ?? StoreWatcher(directory: settings.directory)
+  /// Reads the signed view without waiting for signatures or a majority.
+  func now<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
+    try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in
+      try borrow { try body(SignedRegistry($0, waitingWith: nil)) }
+    }
+  }
+
+  private func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
+
+  private func readAsItIs<R>(_ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R) throws -> R {
+    try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in
+      let result: R? = try borrow { member in
+        let registry = try SignedRegistry(member, waitingWith: nil)
+        guard registry.isBehind, registry.length != stuckLength.withLock({ $0 }),
+          try name.map({ try registry.awaitsChange(of: $0, revision, at: member) }) ?? true, member.isRunning
+        else { return try body(registry) }
+        return nil
+      }
+      if let result { return result }
+      let isStuck = try SignedRegistry.awaitSignatures(at: client) { try borrow(SignedRegistry.lengths).lengths }
+      return try borrow { member in
+        let registry = try SignedRegistry(member, waitingWith: nil)
+        if isStuck { stuckLength.withLock { $0 = registry.length } }
+        return try body(registry)
       }
     }
   }
 
   func listing(_ name: String, _ revision: String) throws -> Listing {
-    try read(naming: revision) { try listing(name, $0.resolve(name, revision), $0) }
+    try read(name, revision) { try listing(name, $0.resolve(name, revision), $0) }
   }
 
   func listing(_ name: String, _ id: VersionID, _ registry: SignedRegistry) throws -> Listing {
@@ -85,14 +95,34 @@ final class Shelf: @unchecked Sendable {
   }
 
   /// A reader of its own and the way to the node, for a request that changes something.
-  func access(for caller: Permits.Bearer?) throws -> RegistryAccess {
+  func access(for caller: Permits.Bearer?) throws -> RegistryAccess { try access(as: caller?.keyPair ?? stranger) }
+
+  /// The same, with the rights of the node itself.
+  func ownAccess() throws -> RegistryAccess { try access(as: nil) }
+
+  private func access(as keyPair: KeyPair?) throws -> RegistryAccess {
     let member = try StoreMember(directory: settings.directory)
-    return RegistryAccess(.store(member, client: clients.way(to: member, as: caller?.keyPair ?? stranger)))
+    return RegistryAccess(.store(member, client: clients.way(to: member, as: keyPair)))
   }
 
   /// A node gives one loan to each connection, so each download needs its own.
   func lender(of drive: Fixed32) -> Lender {
     Lender(drive, nodes: [{ [self] in try borrow { try $0.client(timeoutMilliseconds: Self.timeoutMilliseconds) } }])
+  }
+
+  /// The answer for an error of the store or of a node. The operator hears of those that are not the client's doing.
+  func problem(_ error: any Error) -> HubError {
+    if let failure = error as? UpstreamFailure, let hub = settings.upstream?.hub.address {
+      return switch failure {
+      case .noModel: HubError(404, failure.text(of: hub), code: "RepoNotFound")
+      case .noRevision: .noRevision(failure.text(of: hub))
+      case .gated: HubError(403, failure.text(of: hub), code: "GatedRepo")
+      case .unavailable, .wrong: HubError(503, failure.text(of: hub))
+      }
+    }
+    let problem = error as? HubError ?? settings.explain(error)
+    if problem.status == 500, !(error is HTTPTransfer.Gone) { settings.warn(problem.text) }
+    return problem
   }
 
   func openToWrite() throws -> Corestore {
@@ -101,6 +131,17 @@ final class Shelf: @unchecked Sendable {
 }
 
 extension SignedRegistry {
+  /// Whether the node has an unsigned change of what a revision names; without one, of any branch or tag of the model.
+  fileprivate func awaitsChange(of name: String, _ revision: String, at member: StoreMember) throws -> Bool {
+    func refs(_ notes: ModelNotes) throws -> [ModelNotes.Ref?] {
+      try revision.isEmpty || revision == Self.head ? notes.refs(of: name) : [notes.ref(name, revision)]
+    }
+    return try refs(notes) != member.current { try refs(ModelNotes($0.records.bee)) }
+  }
+
+  /// What git calls the default branch.
+  static let head = "HEAD"
+
   func require(_ name: String) throws {
     guard try !has(name) else { return }
     guard length > 0 || !isBehind else { throw HubError(503, "the node is still fetching the registry") }
@@ -109,8 +150,9 @@ extension SignedRegistry {
 
   /// The version that a branch, a tag or an id names. One that no branch or tag has ever named may not have its copies.
   func resolve(_ name: String, _ revision: String) throws -> VersionID {
-    if let ref = try notes.ref(name, revision) { return ref.id }
+    if let id = try ref(name, revision) { return id }
     try require(name)
+    if revision == Self.head { return try resolve(name, ModelOperation.main) }
     if let id = try? id(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
     guard try notes.refs(of: name).isEmpty else {
       throw HubError.noRevision("\(name) has no branch, tag or version \(revision)")

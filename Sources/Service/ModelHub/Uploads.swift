@@ -17,7 +17,7 @@ import Transport
 final class Uploads: Sendable {
   enum Name: Hashable {
     case content(Fixed32)
-    /// Each token of Xet has a session, since its client counts on the server to keep all xorbs of one.
+    /// The client of Xet counts on the server to keep all xorbs of a session, which is a part of its address.
     case xorb(session: Fixed32, Fixed32)
   }
 
@@ -46,10 +46,9 @@ final class Uploads: Sendable {
     /// Of a content: its size, and the hashes of its blocks if it gets a file of its own.
     var byteCount: UInt64 = 0
     var leaves: [Leaf] = []
-    var session: Fixed32?
     var chunks: [Xorb.Chunk] = []
     var endTime: UInt64 = 0
-    /// Whether a commit has taken it.
+    /// Whether a commit has taken it, or a shard the xorb.
     var isUsed = false
   }
 
@@ -64,6 +63,10 @@ final class Uploads: Sendable {
   private let store: String
   private let limit: UInt64
   private let items = Mutex([Name: Item]())
+  /// For each token and model, the session that still has all its xorbs. A client that gets it again sends none of them again.
+  private let sessions = Mutex([[String]: Fixed32]())
+  /// The models from which clients have said that they will copy contents.
+  private let sources = Mutex([Fixed32: String]())
   private let usedByteCount = Atomic(UInt64(0))
   /// What the disk must still take for files that are arriving.
   private let promisedByteCount = Mutex(UInt64(0))
@@ -90,6 +93,7 @@ final class Uploads: Sendable {
   func add(_ item: Item, as name: Name) {
     var item = item
     item.endTime = TransportLoop.now + Self.lifetime.unused
+    if case .xorb(let session, _) = name { prolong(session, isNeeded: false) }
     let isFirst = items.withLock { $0.updateValue(item, forKey: name) == nil && $0.count == 1 }
     guard isFirst else { return }
     Task.detached { [self] in
@@ -101,19 +105,50 @@ final class Uploads: Sendable {
     }
   }
 
-  /// A commit has taken these contents, so they and their xorbs can go soon.
-  func release(_ hashes: Set<Fixed32>) {
+  /// A commit has taken these contents, so they can go soon.
+  func release(_ hashes: Set<Fixed32>) { release(hashes.map { .content($0) }) }
+
+  func release(_ names: [Name]) {
     items.withLock { items in
-      let sessions = Set(hashes.compactMap { items[.content($0)]?.session })
-      for name in items.keys {
-        switch name {
-        case .content(let hash) where !hashes.contains(hash): continue
-        case .xorb(let session, _) where !sessions.contains(session): continue
-        default:
-          items[name]?.endTime = TransportLoop.now + Self.lifetime.used
-          items[name]?.isUsed = true
-        }
+      for name in names {
+        items[name]?.endTime = TransportLoop.now + Self.lifetime.used
+        items[name]?.isUsed = true
       }
+    }
+  }
+
+  /// A later file of the upload may name the same chunks.
+  private func prolong(_ session: Fixed32, isNeeded: Bool) {
+    items.withLock { items in
+      for case .xorb(session, let hash) in Array(items.keys) where items[.xorb(session: session, hash)]?.isUsed == true
+      {
+        items[.xorb(session: session, hash)]?.endTime =
+          TransportLoop.now + (isNeeded ? Self.lifetime.unused : Self.lifetime.used)
+      }
+    }
+  }
+
+  func session(of token: String, _ model: String) -> Fixed32 {
+    let session = sessions.withLock { sessions in
+      if sessions.count >= Self.itemCount { sessions = [:] }
+      sessions[[token, model]] = sessions[[token, model]] ?? .random()
+      return sessions[[token, model]] ?? .random()
+    }
+    prolong(session, isNeeded: true)
+    return session
+  }
+
+  func model(of session: Fixed32) -> String? { sessions.withLock { $0.first { $0.value == session }?.key[1] } }
+
+  /// The next upload gets another session, so that the xorbs of this one can make room for it.
+  func endSessions(of model: String) { sessions.withLock { $0 = $0.filter { $0.key[1] != model } } }
+
+  func source(of hash: Fixed32) -> String? { sources.withLock { $0[hash] } }
+
+  func note(_ hashes: some Sequence<Fixed32>, in model: String) {
+    sources.withLock { sources in
+      if sources.count >= Self.itemCount { sources = [:] }
+      for hash in hashes { sources[hash] = model }
     }
   }
 
@@ -121,8 +156,14 @@ final class Uploads: Sendable {
   @discardableResult
   private func remove(where isOver: (Item) -> Bool) -> Bool {
     // Deleting a large file takes a while, and happens when the last reference goes.
-    let (before, isEmpty) = items.withLock { (exchange(&$0, with: $0.filter { !isOver($0.value) }), $0.isEmpty) }
-    return withExtendedLifetime(before) { !isEmpty }
+    let (gone, isEmpty) = items.withLock { items in
+      let gone = items.filter { isOver($0.value) }
+      for name in gone.keys { items[name] = nil }
+      return (gone, items.isEmpty)
+    }
+    let ended = Set(gone.keys.compactMap { if case .xorb(let session, _) = $0 { session } else { nil } })
+    sessions.withLock { $0 = $0.filter { !ended.contains($0.value) } }
+    return !isEmpty
   }
 
   // MARK: Files
@@ -131,7 +172,8 @@ final class Uploads: Sendable {
   ///
   /// - Parameter fill: gets the function that adds bytes to it.
   func write(
-    _ byteCount: UInt64, _ fill: (@escaping (UnsafeRawBufferPointer) throws -> Void) throws -> Void
+    _ byteCount: UInt64, onOpen: (File) -> Void = { _ in },
+    _ fill: (@escaping (UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> File {
     try requireRoom(for: byteCount)
     let file = try promisedByteCount.withLock { promised in
@@ -146,6 +188,7 @@ final class Uploads: Sendable {
     try StoreError.telling("write", file.path) {
       let out = try FileDescriptor.open(
         file.path, .writeOnly, options: [.create, .closeOnExec], permissions: .ownerReadWrite)
+      onOpen(file)
       try out.closeAfter {
         try fill { [self] bytes in
           guard written + UInt64(bytes.count) <= byteCount else {
@@ -179,26 +222,28 @@ final class Uploads: Sendable {
 
   /// Takes a content, and hashes it on the way.
   ///
-  /// - Parameter expected: the SHA-256 that it must have.
+  /// - Parameters:
+  ///   - expected: the SHA-256 that it must have.
+  ///   - onOpen: gets the file, which others can read while it grows.
   @discardableResult
   func receive(
-    _ byteCount: UInt64, expected: Fixed32?, session: Fixed32? = nil,
+    _ byteCount: UInt64, expected: Fixed32?, onOpen: (File) -> Void = { _ in }, mismatch: (any Error)? = nil,
     _ fill: ((UnsafeRawBufferPointer) throws -> Void) throws -> Void
   ) throws -> Fixed32 {
     let (digest, blockSize, isLarge) = (SHA256(), FileSize.blockByteCount(byteCount), byteCount >= FileSize.ownFile)
     var (leaves, count) = ([Leaf](), UInt64(0))
-    let file = try write(byteCount) { write in
+    let file = try write(byteCount, onOpen: onOpen) { write in
       let hasher = isLarge ? Pipeline<[UInt8]>(limit: 1) { digest.update($0[...]) } : nil
       var batch: [UInt8] = []
       func flush() throws {
         let bytes = exchange(&batch, with: [])
         count += UInt64(bytes.count)
-        try bytes.withUnsafeBytes(write)
         guard let hasher else { return digest.update(bytes[...]) }
         try hasher.submit(bytes)
         leaves += Leaf.all(stride(from: 0, to: bytes.count, by: blockSize).map { bytes[$0...].prefix(blockSize) })
       }
       try fill { bytes in
+        try write(bytes)
         var rest = bytes[...]
         while !rest.isEmpty {
           // Four blocks are hashed faster together.
@@ -215,9 +260,9 @@ final class Uploads: Sendable {
     let hash = digest.finalize()
     guard count == byteCount else { throw HubError.bad("the file has \(count) bytes, and not \(byteCount)") }
     guard hash == expected ?? hash else {
-      throw HubError.bad("the file has the SHA-256 \(hash), and not the one that was named")
+      throw mismatch ?? HubError.bad("the file has the SHA-256 \(hash), and not the one that was named")
     }
-    add(Item(file: file, byteCount: byteCount, leaves: leaves, session: session), as: .content(hash))
+    add(Item(file: file, byteCount: byteCount, leaves: leaves), as: .content(hash))
     return hash
   }
 }

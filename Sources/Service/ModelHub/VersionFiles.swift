@@ -1,5 +1,7 @@
+import ByteCoding
 import Corestore
 import Glibc
+import HTTP
 import HubProtocol
 import Hypercore
 import Hyperdrive
@@ -17,9 +19,17 @@ final class VersionFiles {
 
   private let version: ModelVersion
   private let shelf: Shelf
+  private let mayFetch: Bool
   private var lender: Lender?
+  /// For the next turn of a download: blocks that begin at a byte of a content, those to prefer first.
+  private var known: [(hash: Fixed32, start: UInt64, run: CheckedBlocks.Run)] = []
 
-  init(_ version: ModelVersion, _ shelf: Shelf) { (self.version, self.shelf) = (version, shelf) }
+  init(_ version: ModelVersion, _ shelf: Shelf, mayFetch: Bool = true) {
+    var pins = version
+    // Thousands of downloads may wait.
+    (pins.files, pins.message) = ([], "")
+    (self.version, self.shelf, self.mayFetch) = (pins, shelf, mayFetch)
+  }
 
   deinit { lender?.giveBack() }
 
@@ -31,8 +41,6 @@ final class VersionFiles {
 
   func read(_ range: Range<UInt64>, of file: ModelVersion.File, _ send: (ArraySlice<UInt8>) throws -> Void) throws {
     var rest = range
-    // Small files need not wait for a turn.
-    lazy var blocks = CheckedBlocks()
     while !rest.isEmpty {
       let (start, window) = (rest.lowerBound, rest.prefix(Int(Self.windowByteCount)))
       func give(_ bytes: ArraySlice<UInt8>) throws {
@@ -40,14 +48,31 @@ final class VersionFiles {
         if !wanted.isEmpty { try send(wanted) }
         rest = rest.dropFirst(wanted.count)
       }
-      let far = rest.prefix(4 * Int(Self.windowByteCount))
-      if case (let run, var skipped)? = try with(file, needing: window, { try Self.run(far, of: $0.content, $1, $2) }) {
-        try blocks.read(run) { try give($0.dropFirst(exchange(&skipped, with: 0))) }
+      known.removeAll { $0.hash != file.hash || !($0.start..<$0.start + UInt64($0.run.byteCount)).contains(start) }
+      if known.isEmpty, file.byteCount >= FileSize.ownFile,
+        let (run, skipped) = try with(file, needing: window, { try Self.run(rest, of: $0.content, $1, $2) })
+      {
+        known = [(file.hash, start - UInt64(skipped), run)]
       }
+      if let (_, first, whole) = known.first, case (let run, var skipped)? = whole.rest(from: start - first) {
+        try CheckedBlocks().read(run) { block in
+          let bytes = block.dropFirst(exchange(&skipped, with: 0))
+          do { try give(bytes) } catch let pause as HTTPTransfer.Pause
+            where known.count == 1 && pause.sentCount < bytes.count
+          {
+            let next = rest.lowerBound + UInt64(pause.sentCount)
+            known.insert(
+              (file.hash, next, whole.pieces(bytes.dropFirst(pause.sentCount).prefix(1 << 20), at: next - first)), at: 0
+            )
+            throw pause
+          }
+        }
+      }
+      known = Array(known.suffix(rest.lowerBound == start ? 0 : 2))
       // The store has blocks of other kinds, and finds out why one is not sound.
       guard rest.lowerBound == start else { continue }
       let bytes = try with(file, needing: window) { found, _, _ in
-        var (reader, bytes) = (try found.content?.reader(window.prefix(1 << 20)), [UInt8]())
+        var (reader, bytes) = (try found.content?.reader(window.prefix(256 << 10)), [UInt8]())
         reader?.checksBlocks = true
         while let more = try reader?.next() { bytes += more }
         return bytes
@@ -67,7 +92,8 @@ final class VersionFiles {
     else { return nil }
     var (nodes, byteCount) = ([TreeNode](), UInt64(0))
     for index in first..<min(place.blocks.upperBound, content.blob.blocks.upperBound) {
-      guard byteCount < skipped + UInt64(range.count), byteCount == UInt64(nodes.count) * place.file.blockByteCount,
+      guard nodes.count < 256, byteCount < skipped + min(UInt64(range.count), 4 * windowByteCount),
+        byteCount == UInt64(nodes.count) * place.file.blockByteCount,
         let node = try log.treeNode(at: 2 * index), node.size <= Hypercore.maximumBlockSize
       else { break }
       nodes.append(node)
@@ -104,7 +130,7 @@ final class VersionFiles {
         return nil
       }
       if let result { return result }
-      guard TransportLoop.now < patience[missing] ?? .max else {
+      guard mayFetch, TransportLoop.now < patience[missing] ?? .max else {
         throw HubError(503, "this node has no sound copy of \(file.path), and none of its peers gives one")
       }
       // No event tells that the bytes of a part have reached the disk.

@@ -8,6 +8,8 @@ package enum FileSize {
   package static let ownFile = Content.ownFileByteCount
   /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
   package static let large: UInt64 = 64 << 20
+  /// The most that Hugging Face's Python client downloads without Xet.
+  package static let hubDownload: UInt64 = 50_000_000_000
 
   package static func blockByteCount(_ byteCount: UInt64) -> Int {
     byteCount >= large ? 1 << 20 : ContentWriter.blockByteCount

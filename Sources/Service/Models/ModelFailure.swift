@@ -9,6 +9,8 @@ package enum ModelFailure: Error {
   case otherView(Fixed32, place: String)
   case noModel(String)
   case noVersions(String)
+  /// A model, or with its revision a version.
+  case inTrash(String)
   case noRevision(String, of: String)
   case ambiguousRevision(String, of: String)
   case badName(flaw: String)

@@ -1,4 +1,5 @@
 import Corestore
+import HubProtocol
 import JSON
 package import Registry
 import RegistryClient
@@ -13,6 +14,7 @@ package struct Publisher {
   package var onRefusal: (_ place: String, _ obstacle: String) -> Void = { _, _ in }
   private let start: Publication
   private let access: RegistryAccess
+  private let isNewEntry: Bool
   private var name: String { start.name }
 
   /// Refuses what can be refused before any file is read.
@@ -26,6 +28,8 @@ package struct Publisher {
       throw ModelFailure.nameOfVersion(name)
     }
     _ = try start.head(in: registry.notes)
+    isNewEntry = try registry.entries.get(name) == nil
+    if options.upstreamNames != nil, try !registry.mayMirror(name) { throw Publication.Failure.noMirror(name) }
     // Calls that change nothing show whether the node keeps files, and whether this caller may write.
     _ = try hold([0])
     _ = try access.submit(.moveRefs(name: name, []))
@@ -50,7 +54,26 @@ package struct Publisher {
     {
       _ = try? access.client().call(NodeMethod.outcome.rawValue, last)
     }
+    if start.options.upstreamNames != nil { try? dropReplaced() }
+    if isNewEntry, HubName.isDataSet(name) { try? markDataSet() }
     return outcome
+  }
+
+  /// A fuller version of a mirror has all that the one before had.
+  private func dropReplaced() throws {
+    let notes = try access.read().notes
+    let named = Set(try notes.refs(of: name).map(\.id))
+    _ = try access.prune(
+      name, notes.standings(of: name).filter { $0.standing.isFinished && !named.contains($0.id) }.map(\.id))
+  }
+
+  /// The operation that makes an entry knows only models.
+  private func markDataSet() throws {
+    guard let entry = try access.read().entries.get(name), entry.type == "model" else { return }
+    var marked = entry
+    marked.type = "dataset"
+    let change = Change(.put, .entries, marked.value, if: .unchanged(entry.value))
+    _ = try access.client().call(DatabaseMethod.write.name, (["changes": [change.json()]] as JSON).utf8())
   }
 
   /// - Returns: nil while the node has not seen the version signed.
@@ -101,5 +124,14 @@ package struct Publisher {
       }
       NodeClient.pause(since: asked)
     }
+  }
+}
+
+extension Publication {
+  /// Refuses too many files before any of them is read.
+  ///
+  /// - Parameter byteCounts: those of their paths, without a slash in front.
+  package static func checkSize(ofPaths byteCounts: [Int]) throws {
+    try checkSize(byteCounts.reduce(0) { $0 + $1 + 35 }, fileCount: byteCounts.count)
   }
 }

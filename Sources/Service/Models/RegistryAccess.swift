@@ -41,6 +41,12 @@ package struct RegistryAccess {
     return try first.catchUp(toKnow: text, at: client) ? read() : first
   }
 
+  /// The same, after the node has caught up with a majority, if it reaches one.
+  package func readFresh() throws -> SignedRegistry {
+    _ = try SignedRegistry.catchUp(for: "", at: client)
+    return try read()
+  }
+
   package func client() throws -> NodeClient {
     switch place {
     case .remote(let client, _, _): return client
@@ -103,6 +109,36 @@ package struct RegistryAccess {
   /// - Returns: false when another change came first.
   package func carryOut(_ operation: ModelOperation, _ text: String) throws -> Bool {
     try signing(text) { _ = try $0.call(NodeMethod.outcome.rawValue, submit(operation)) }
+  }
+
+  /// The same for several, which share the wait for signatures.
+  ///
+  /// - Returns: for each, whether it has held.
+  package func carryOut(each operations: [ModelOperation], _ text: String) throws -> [Bool] {
+    let tickets = try operations.map { operation in
+      var ticket: [UInt8]?
+      _ = try signing(text) { _ in ticket = try submit(operation) }
+      return ticket
+    }
+    return try tickets.map { ticket in
+      try ticket.map { ticket in try signing(text) { _ = try $0.call(NodeMethod.outcome.rawValue, ticket) } } ?? false
+    }
+  }
+
+  /// Deletes finished versions past the trash, except those that a branch or tag names when their turn comes.
+  ///
+  /// - Returns: those that are gone.
+  package func prune(_ name: String, _ ids: [VersionID]) throws -> [VersionID] {
+    let operations = ids.map { id in
+      var sight = AsSeen.Sight(name)
+      sight.finished = [id]
+      return ModelOperation.asSeen(AsSeen(ModelOperation.deleteVersion(name: name, id).encoded(), [sight]))
+    }
+    return try zip(ids, carryOut(each: operations, "the deletion")).filter(\.1).map(\.0)
+  }
+
+  package func empty(_ items: [TrashItem]) throws {
+    _ = try carryOut(each: items.map { .emptyTrash(name: $0.name, time: $0.time) }, "emptying the trash")
   }
 
   /// Deletes an entry with its versions, and waits until that is signed.

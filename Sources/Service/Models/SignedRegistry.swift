@@ -2,6 +2,7 @@ import Autobase
 import Basics
 package import ByteCoding
 import Corestore
+import HubProtocol
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
@@ -38,11 +39,9 @@ package struct SignedRegistry {
   package init(_ member: StoreMember, view key: Fixed32? = nil, waitingWith client: (() throws -> NodeClient)?) throws {
     var signed = Checkout(key: Fixed32(), length: 0)
     let isBehind = try Self.awaitSignatures(at: client != nil && member.isRunning ? client : nil) {
-      try member.current { node in
-        let view = try node.base.view(RegistryView.name)
-        signed = Checkout(key: view.key, length: view.signedLength)
-        return (view.length, view.signedLength)
-      }
+      let found = try Self.lengths(at: member)
+      signed = Checkout(key: found.key, length: found.lengths.signed)
+      return found.lengths
     }
     // The store knows the keys that the view had before.
     if let key, key != signed.key, try !FormerViews.keys(of: member.node, limit: .max).contains(key) {
@@ -95,8 +94,15 @@ package struct SignedRegistry {
     try self.init(proof.log, at: proof.log.length, isBehind: false) { _ in nil }
   }
 
+  package static func lengths(at member: StoreMember) throws -> (key: Fixed32, lengths: (all: UInt64, signed: UInt64)) {
+    try member.current { node in
+      let view = try node.base.view(RegistryView.name)
+      return (view.key, (view.length, view.signedLength))
+    }
+  }
+
   /// - Returns: whether they have not come.
-  private static func awaitSignatures(
+  package static func awaitSignatures(
     at client: (() throws -> NodeClient)?, _ lengths: () throws -> (all: UInt64, signed: UInt64)
   ) throws -> Bool {
     var now = try lengths()
@@ -112,6 +118,17 @@ package struct SignedRegistry {
 
   package func has(_ name: String) throws -> Bool { try notes.has(name) || entries.get(name) != nil }
 
+  /// Whether a name is free, or that of a mirror. One that was renamed has an own name, of which no upstream may hear.
+  package func mayMirror(_ name: String) throws -> Bool {
+    if let wasFetched = try wasFetched(as: name, keptAt: name) { return wasFetched }
+    return try entries.get(name) == nil && [nil, name].contains(notes.name(like: name))
+  }
+
+  /// Whether the upstream knows a mirror by this name; nil for what is no mirror.
+  package func wasFetched(as name: String, keptAt place: String) throws -> Bool? {
+    try notes.source(of: place)?.hasSuffix("/" + HubName.path(of: name))
+  }
+
   /// Whether it has the model, or the finished version, that `NAME[@REVISION]` names.
   private func knows(_ text: String) throws -> Bool {
     let (name, revision) = try split(text)
@@ -125,7 +142,8 @@ package struct SignedRegistry {
   ///   deny it. For names, such a node answers by its own state, as it does in other reads.
   /// - Returns: whether the node may know more now.
   package static func catchUp(for revision: some StringProtocol, at client: () throws -> NodeClient) throws -> Bool {
-    do { _ = try client().freshStatus() } catch let refusal as NodeClient.Refusal where refusal.code != .noMajority {
+    do { _ = try client().freshStatus() } catch let refusal as NodeClient.Refusal where refusal.code?.kind != .temporary
+    {
       return false
     } catch {
       if revision.utf8.count >= 5, revision.allSatisfy(\.isHexDigit) { throw error }
@@ -143,19 +161,13 @@ package struct SignedRegistry {
   static func whole(
     at member: StoreMember, view key: Fixed32?, waitingWith client: @escaping () throws -> NodeClient
   ) throws -> SignedRegistry {
-    let end = TransportLoop.now + 5 * patienceMilliseconds
-    var watcher: StoreWatcher?
-    while true {
-      let isLast = TransportLoop.now >= end || !member.isRunning
-      do {
-        let registry = try SignedRegistry(member, view: key, waitingWith: client)
-        if isLast || (registry.notes.bee.log as? Hypercore)?.contiguousLength ?? .max >= registry.length {
-          return registry
-        }
-      } catch LogError.blockNotAvailable where !isLast {}
-      // The first time, the commit may have come before the watcher.
-      _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
-      watcher = watcher ?? StoreWatcher(directory: member.directory)
+    try StoreMember.awaitingBlocks(in: member.directory, for: member.isRunning ? 5 * patienceMilliseconds : 0) {
+      mayWait in
+      let registry = try SignedRegistry(member, view: key, waitingWith: client)
+      if mayWait, let stored = (registry.notes.bee.log as? Hypercore)?.wholeLength, stored < registry.length {
+        throw LogError.blockNotAvailable(index: stored, length: registry.length)
+      }
+      return registry
     }
   }
 
@@ -167,20 +179,80 @@ package struct SignedRegistry {
     return (String(text[..<sign]), String(text[text.utf8.index(after: sign)...]))
   }
 
+  /// The version of a branch, a tag or an upstream's commit. One that is a long number never hides the version whose id begins so.
+  package func ref(_ name: String, _ revision: String) throws -> VersionID? {
+    guard let found = try notes.ref(name, revision) else {
+      guard let commit = VersionID(text: revision), try notes.standing(name, commit) == nil else { return nil }
+      return try notes.ref(name, Mirror.branch(of: commit))?.id
+    }
+    // An earlier release has made proofs without the blocks that this reads.
+    let id = found.isTag ? (try? notes.fullest(name, found.id)) ?? found.id : found.id
+    return try revision.utf8.count >= 12 && revision.allSatisfy(\.isNumber)
+      && !ids(of: name, beginning: revision).isEmpty ? nil : id
+  }
+
   /// The version that a branch, a tag or the beginning of an id names.
   package func id(of name: String, _ revision: String) throws -> VersionID {
-    if let ref = try notes.ref(name, revision) { return ref.id }
-    let ids = try notes.standings(of: name).map(\.id)
-    let found = revision.count < 5 ? [] : ids.filter { $0.description.hasPrefix(revision.lowercased()) }
+    if let id = try ref(name, revision) { return id }
+    let found = try ids(of: name, beginning: revision)
     if found.count == 1 { return found[0] }
-    guard !ids.isEmpty else { throw try noVersions(name) }
+    if found.isEmpty, (try? trash(of: name, revision))?.isEmpty == false {
+      throw ModelFailure.inTrash("\(name)@\(revision)")
+    }
+    guard try notes.has(name) else { throw try noVersions(name) }
     throw found.isEmpty ? ModelFailure.noRevision(revision, of: name) : .ambiguousRevision(revision, of: name)
   }
 
   package func version(_ name: String, _ id: VersionID) throws -> ModelVersion { try notes.requireVersion(name, id) }
 
   package func noVersions(_ name: String) throws -> ModelFailure {
-    try entries.get(name) != nil || unsignedEntry(name) != nil ? .noVersions(name) : .noModel(name)
+    if try entries.get(name) != nil || unsignedEntry(name) != nil { return .noVersions(name) }
+    return (try? trash(of: name, nil))?.isEmpty == false ? .inTrash(name) : .noModel(name)
+  }
+
+  /// The deletions of a name, the newest first, or those that have a version with this branch, tag or beginning of an id.
+  package func trash(of name: String, _ revision: String?) throws -> [TrashItem] {
+    try notes.trash(of: name).filter { item in
+      guard let revision, try notes.ref(item.place, revision) == nil else { return true }
+      return try !ids(of: item.place, beginning: revision).isEmpty
+    }
+  }
+
+  /// The same for `NAME[@REVISION]`.
+  package func trash(naming text: String) throws -> [TrashItem] {
+    let items = try trash(of: text, nil)
+    guard items.isEmpty, let sign = text.lastIndex(of: "@") else { return items }
+    return try trash(of: String(text[..<sign]), String(text[sign...].dropFirst()))
+  }
+
+  private func ids(of name: String, beginning text: String) throws -> [VersionID] {
+    guard text.count >= 5, text.allSatisfy(\.isHexDigit) else { return [] }
+    if let id = VersionID(text: text) { return try notes.standing(name, id) == nil ? [] : [id] }
+    func fits(_ id: VersionID) -> Bool { id.description.hasPrefix(text.lowercased()) }
+    let own = try notes.standings(of: name).map(\.id).filter(fits)
+    return try own.isEmpty ? notes.commits(of: name).filter { fits($0.commit) }.map(\.id) : own
+  }
+
+  /// The finished versions of a model, the newest first. One that cannot be read counts as the oldest.
+  package func history(of name: String) throws -> [(id: VersionID, time: UInt64, parent: VersionID?)] {
+    try notes.standings(of: name).filter(\.standing.isFinished).map { id, _ in
+      do { return try notes.version(name, id).map { (id, $0.time, $0.parent) } ?? (id, 0, nil) } catch is DecodingError
+      {
+        return (id, 0, nil)
+      }
+    }.sorted { ($0.time, $0.id) > ($1.time, $1.id) }
+  }
+
+  /// The size of the files that these versions have, and no other one of the name.
+  package func byteCount(onlyOf ids: Set<VersionID>, _ name: String) throws -> UInt64 {
+    var (going, staying) = ([Fixed32: UInt64](), Set<Fixed32>())
+    for (id, _) in try notes.standings(of: name) {
+      // One that cannot be read can still be deleted.
+      for file in (try? version(name, id))?.files ?? [] {
+        if ids.contains(id) { going[file.hash] = file.byteCount } else { staying.insert(file.hash) }
+      }
+    }
+    return going.reduce(0) { staying.contains($1.key) ? $0 : min($0 + $1.value, 1 << 62) }
   }
 
   package static func pinning(_ name: String) -> String {

@@ -33,6 +33,23 @@ package struct StoreMember {
     }
   }
 
+  /// Repeats a read after each commit while it lacks blocks, which the running node fetches after a fast-forward.
+  ///
+  /// - Parameter read: is told whether there is time for another attempt.
+  package static func awaitingBlocks<R>(
+    in directory: String, for milliseconds: UInt64, _ read: (_ mayWait: Bool) throws -> R
+  ) throws -> R {
+    let end = TransportLoop.now + milliseconds
+    var watcher: StoreWatcher?
+    while true {
+      let mayWait = TransportLoop.now < end
+      do { return try read(mayWait) } catch LogError.blockNotAvailable where mayWait {}
+      // The first time, the commit may have come before the watcher.
+      _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
+      watcher = watcher ?? StoreWatcher(directory: directory)
+    }
+  }
+
   package var isRunning: Bool { NodeLock.holder(directory: directory) != nil }
 
   package func live() -> LiveStatus? { LiveStatus.ask(directory: directory, timeoutMilliseconds: 2_000).status }

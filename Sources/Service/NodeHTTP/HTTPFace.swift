@@ -34,7 +34,13 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
     feeds.ask = host.ask
   }
 
-  func respond(to exchange: HTTPExchange) { take(router.step(for: exchange.request), exchange) }
+  func respond(to exchange: HTTPExchange) {
+    let step = router.step(for: exchange.request)
+    if case .answer(let response) = step, [.unauthorized, .forbidden].contains(response.status) {
+      access.auditLine(refusing: exchange.request)?.leave(in: host.directory)
+    }
+    take(step, exchange)
+  }
 
   func bodyByteCount(for head: HTTPRequest) -> Int? { router.bodyByteCount(for: head) }
 

@@ -42,7 +42,8 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
   ///
   /// - Parameter widen: lets others use the Unix socket at a path, or says why it cannot.
   package func listen(
-    at address: TransportAddress, access: Access, hub: Hub, _ reporter: Reporter, on loop: TransportLoop,
+    at address: TransportAddress, access: Access, hub: Hub, connectionCount: Int, _ reporter: Reporter,
+    on loop: TransportLoop,
     widen: (String) -> String? = { _ in nil }
   ) throws(TransportError) -> NodeServer.SideServer {
     let index = IndexKeeper(host, reporter)
@@ -58,9 +59,12 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
       index.follow()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
+      var settings = HTTPServerSettings()
+      settings.connectionCount = connectionCount
       do throws(TransportError) {
         return .success(
-          try await HTTPServer.start(on: loop, address: address, service: face, logger: reporter.logger))
+          try await HTTPServer.start(
+            on: loop, address: address, service: face, settings: settings, logger: reporter.logger))
       } catch {
         return .failure(error)
       }
@@ -71,6 +75,8 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
     }
     return NodeServer.SideServer(address: Self.text(server.address)) {
       server.end { !hub.stillAdmits($0) }
+    } finish: {
+      hub.finish(within: TimeScale.scaled(10_000))
     } drain: {
       await server.drain(timeoutMilliseconds: $0)
     }
@@ -85,8 +91,8 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
     figures.connectionCount = host.connectionCount
     figures.waitingCallCount = (extra?.unfinishedCount ?? 0) + host.calls.waitingCount
     figures.callCounts = callCounts()
-    figures.storeByteCount = host.storeByteCount
-    figures.signing = host.signing
+    (figures.storeByteCount, figures.freeByteCount) = (host.storeByteCount, host.freeByteCount)
+    figures.signing = host.driver.signing
     figures.software = Version.current
     return figures
   }

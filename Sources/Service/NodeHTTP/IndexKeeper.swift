@@ -18,9 +18,10 @@ final class IndexKeeper: @unchecked Sendable {
     let key: Fixed32
     let length: UInt64
     let definition: Definition
+    let cut: Cut
 
     static func == (a: Goal, b: Goal) -> Bool {
-      a.key == b.key && a.length == b.length && a.definition === b.definition
+      a.key == b.key && a.length == b.length && a.definition === b.definition && a.cut == b.cut
     }
   }
 
@@ -44,7 +45,8 @@ final class IndexKeeper: @unchecked Sendable {
   func follow() {
     guard let view = try? host.node.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
       let definition = try? host.node.records.definition(),
-      case let new = Goal(key: view.key, length: min(view.signedLength, view.length), definition: definition),
+      case let new = Goal(
+        key: view.key, length: min(view.signedLength, view.length), definition: definition, cut: view.cut),
       new != lastGoal
     else { return }
     // Without a thread, the bee answers.
@@ -86,12 +88,13 @@ final class IndexKeeper: @unchecked Sendable {
         let log = try open.get(key: goal.key, isReadOnly: true)
         defer { log.close() }
         // An index is of no use before it reaches the end, and would slow the download.
-        if indexer.index.length == 1, log.contiguousLength < goal.length {
-          throw LogError.blockNotAvailable(index: log.contiguousLength, length: goal.length)
+        if indexer.index.length == 1, log.wholeLength < goal.length {
+          throw LogError.blockNotAvailable(index: log.wholeLength, length: goal.length)
         }
         repeat {
           stored.withLock { [index = indexer.index] in $0 = index }
-        } while try indexer.step(log, to: goal.length, goal.definition, treeHash: { try log.treeHash(at: $0) })
+        } while try indexer.step(
+          log, to: goal.length, goal.definition, cut: goal.cut, treeHash: { try log.treeHash(at: $0) })
         StoreOwner.handOver(host.directory + "/index")
         hasFailed = false
         rest()

@@ -19,12 +19,15 @@ package final class NodeServer: @unchecked Sendable {
     let address: String
     /// Ends the connections that have lost their rights. Called on the event loop.
     let review: @Sendable () -> Void
+    /// Does what still needs the node, before that stops.
+    let finish: @Sendable () -> Void
     let drain: @Sendable (_ timeoutMilliseconds: Int64) async -> Void
 
     package init(
-      address: String, review: @escaping @Sendable () -> Void, drain: @escaping @Sendable (Int64) async -> Void
+      address: String, review: @escaping @Sendable () -> Void, finish: @escaping @Sendable () -> Void,
+      drain: @escaping @Sendable (Int64) async -> Void
     ) {
-      (self.address, self.review, self.drain) = (address, review, drain)
+      (self.address, self.review, self.finish, self.drain) = (address, review, finish, drain)
     }
   }
 
@@ -167,6 +170,7 @@ package final class NodeServer: @unchecked Sendable {
     guard let (server, tools) = servers else { return 0 }
     announce(server)
     wait(termination, statusRequests, ready: ready)
+    side?.finish()
     loop.execute { [host] in host?.calls.stopWaiting() }
     let time = configuration.drainMilliseconds
     let deadline = ContinuousClock.now + .milliseconds(time)

@@ -4,6 +4,7 @@ package import Database
 import Glibc
 import Hyperbee
 package import Hypercore
+import IndexEncoder
 import SystemPackage
 
 /// Keeps the files of an index in a folder. Anybody may delete them at any time: open files stay readable, and the next
@@ -22,6 +23,7 @@ package final class Indexer {
 
   package private(set) var index = ReadIndex()
   private let folder: String
+  private var cut: Cut?
 
   /// Takes the runs that follow each other from the first block on.
   package init(folder: String) {
@@ -40,15 +42,20 @@ package final class Indexer {
   /// - Parameter length: up to which the view is signed.
   /// - Returns: false when there was none.
   package func step(
-    _ log: any ReadableLog, to length: UInt64, _ definition: Definition, treeHash: (UInt64) throws -> Fixed32
+    _ log: any ReadableLog, to length: UInt64, _ definition: Definition, cut: Cut = .none,
+    treeHash: (UInt64) throws -> Fixed32
   ) throws -> Bool {
     let isValid = try index.runs.allSatisfy { run in
       let origin = run.origin
       return try !run.isDamaged && origin.definition == definition.hash && origin.blocks.upperBound <= length
         && treeHash(origin.blocks.upperBound) == origin.treeHash
     }
-    if !isValid {
+    // Older runs have values that the operator has given up.
+    let isCutSince = exchange(&self.cut, with: cut) ?? cut != cut || cut.lacks(stateAt: index.length)
+    if !isValid || isCutSince && !index.runs.isEmpty {
       index = ReadIndex()
+    } else if index.runs.isEmpty, cut.state > 1 {
+      index.runs = [try firstRun(of: Hyperbee(log).at(cut.state), definition, treeHash(cut.state))]
     } else if index.runs.count > 1, 3 * index.runs[0].byteCount >= index.runs[1].byteCount {
       try merge()
     } else if length >= index.length + minimumBlockCount {
@@ -61,6 +68,15 @@ package final class Indexer {
     }
     sweep()
     return true
+  }
+
+  /// The blocks before a cut are gone, so their run is made from the tree.
+  private func firstRun(of state: Hyperbee, _ definition: Definition, _ treeHash: Fixed32) throws -> Run {
+    var entries = try state.range(KeyRange(lt: [DatabaseView.notePrefix]))
+    let origin = Run.Origin(definition: definition.hash, blocks: 1..<state.version, treeHash: treeHash)
+    return try write(origin.blocks, 300 * state.count()) {
+      try Run(origin, in: $0) { try entries.next().map { try Row(put: $0, definition) } }
+    }
   }
 
   private func merge() throws {

@@ -25,17 +25,7 @@ struct RowBatch {
   }
 
   private mutating func add(_ change: HistoryIterator.Change) throws {
-    var row = Row(key: change.entry.key[...])
-    if change.kind == .put {
-      guard let value = change.entry.value else { throw DatabaseError.invalidKey("a key has no value") }
-      (row.value, row.size) = (value[...], 1)
-      if let (name, record) = try definition.database.record(key: change.entry.key, value: value),
-        let collection = definition.collections.first(where: { $0.fullName == name })
-      {
-        (row.json, row.text) = (try collection.json(record).utf8()[...], TextSearch.text(of: record)[...])
-        row.size = record.roughSize
-      }
-    }
+    let row = try change.kind == .put ? Row(put: change.entry, definition) : Row(key: change.entry.key[...])
     rows.append(row)
     byteCount += 300 + row.key.count + row.value.count + row.json.count + row.text.count
   }
@@ -51,5 +41,17 @@ struct RowBatch {
       order = order.drop { compare(rows[$0].key, row.key) == 0 }
       return row
     }
+  }
+}
+
+extension Row {
+  init(put entry: Hyperbee.Entry, _ definition: Definition) throws {
+    guard let value = entry.value else { throw DatabaseError.invalidKey("a key has no value") }
+    self.init(key: entry.key[...], value: value[...], size: 1)
+    guard let (name, record) = try definition.database.record(key: entry.key, value: value),
+      let collection = definition.collections.first(where: { $0.fullName == name })
+    else { return }
+    (json, text) = (try collection.json(record).utf8()[...], TextSearch.text(of: record)[...])
+    size = record.roughSize
   }
 }

@@ -27,7 +27,8 @@ final class Run: Sendable {
   }
 
   private enum Source {
-    case file(FileDescriptor)
+    /// With the sums of each chunk, and of its texts alone.
+    case file(FileDescriptor, [(whole: Sums, text: Sums)])
     case memory([Chunk])
   }
 
@@ -45,6 +46,7 @@ final class Run: Sendable {
   /// - Parameter file: where to write; the run closes it. Nil for a run in memory.
   init(_ origin: Origin, in file: FileDescriptor?, rows next: () throws -> Row?) throws {
     var (places, chunks, rows, size) = ([Place](), [Chunk](), [Row](), 0)
+    var source: Source?
     func endChunk() throws {
       guard let first = rows.first, case let chunk = Chunk(rows) else { return }
       places.append(
@@ -68,13 +70,13 @@ final class Run: Sendable {
         try file.writeAll(
           directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
         // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
-        try Self.check(places, in: file)
+        source = try Self.check(places, in: file)
       }
     } catch {
       try? file?.close()
       throw error
     }
-    (self.origin, self.places, source) = (origin, places, file.map { .file($0) } ?? .memory(chunks))
+    (self.origin, self.places, self.source) = (origin, places, source ?? .memory(chunks))
   }
 
   /// Reads and checks all of a file.
@@ -87,20 +89,22 @@ final class Run: Sendable {
       let directory = try Self.read(file, at: end - min(size, end + 1), count: size)
       guard Blake2b.hash(directory).bytes == Array(tail[..<32]) else { throw Damage() }
       let (origin, places) = try Self.decode(directory)
-      try Self.check(places, in: file)
-      (self.origin, self.places, source) = (origin, places, .file(file))
+      (self.origin, self.places, source) = (origin, places, try Self.check(places, in: file))
     } catch {
       try? file.close()
       throw error
     }
   }
 
-  deinit { if case .file(let file) = source { try? file.close() } }
+  deinit { if case .file(let file, _) = source { try? file.close() } }
 
-  private static func check(_ places: [Place], in file: FileDescriptor) throws {
-    for place in places where try Blake2b.hash(read(file, at: place.offset, count: place.byteCount)) != place.hash {
-      throw Damage()
+  private static func check(_ places: [Place], in file: FileDescriptor) throws -> Source {
+    let sums = try places.map { place in
+      let bytes = try read(file, at: place.offset, count: place.byteCount)
+      guard Blake2b.hash(bytes) == place.hash else { throw Damage() }
+      return (whole: Sums(bytes[...]), text: Sums(bytes.suffix(place.textCount)))
     }
+    return .file(file, sums)
   }
 
   private static func directory(_ origin: Origin, _ places: [Place]) -> [UInt8] {
@@ -149,22 +153,26 @@ final class Run: Sendable {
   func chunk(_ index: Int) throws(Damage) -> Chunk {
     switch source {
     case .memory(let chunks): return chunks[index]
-    case .file(let file):
+    case .file(let file, let sums):
       let place = places[index]
-      let bytes = try? Self.read(file, at: place.offset, count: place.byteCount)
-      return try checked(bytes.flatMap { Chunk($0, count: place.count, textCount: place.textCount) })
+      let bytes = try read(file, at: place.offset, count: place.byteCount, sums[index].whole)
+      return try checked(Chunk(bytes, count: place.count, textCount: place.textCount))
     }
   }
 
   /// The texts of all rows of a chunk.
   func text(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
     let place = places[index]
-    return switch source {
-    case .memory(let chunks): chunks[index].bytes.suffix(place.textCount)
-    case .file(let file):
-      try checked(try? Self.read(file, at: place.offset + place.byteCount - place.textCount, count: place.textCount))[
-        ...]
+    switch source {
+    case .memory(let chunks): return chunks[index].bytes.suffix(place.textCount)
+    case .file(let file, let sums):
+      let offset = place.offset + place.byteCount - place.textCount
+      return try read(file, at: offset, count: place.textCount, sums[index].text)[...]
     }
+  }
+
+  private func read(_ file: FileDescriptor, at offset: Int, count: Int, _ sums: Sums) throws(Damage) -> [UInt8] {
+    try checked((try? Self.read(file, at: offset, count: count)).flatMap { Sums($0[...]) == sums ? $0 : nil })
   }
 
   private func checked<Part>(_ part: Part?) throws(Damage) -> Part {

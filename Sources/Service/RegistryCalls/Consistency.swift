@@ -20,8 +20,12 @@ public struct Consistency: Hashable, Sendable, CustomStringConvertible {
 extension Consistency {
   package static let all: [Consistency] = [.local, .signed, .fresh]
 
-  package init?(named name: String) {
-    guard let known = Self.all.first(where: { $0.description == name }) else { return nil }
+  package struct UnknownName: Error, CustomStringConvertible {
+    package var description: String { "expected local, signed or fresh" }
+  }
+
+  package init(named name: String) throws(UnknownName) {
+    guard let known = Self.all.first(where: { $0.description == name }) else { throw UnknownName() }
     self = known
   }
 }

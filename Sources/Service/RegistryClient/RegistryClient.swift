@@ -123,7 +123,7 @@ public struct RegistryClient: Sendable {
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try Self.json(ofReply: await send(terms.method(method, json: request), request.utf8()))
+    try Self.json(ofReply: await connection.call(terms.method(method, json: request), request.utf8()))
   }
 
   package static func json(ofReply reply: [UInt8]) throws(RPCError) -> JSON {

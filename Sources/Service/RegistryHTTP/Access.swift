@@ -1,5 +1,6 @@
 import CSodium
 package import HTTP
+import JSON
 import RegistryCalls
 package import RegistryNode
 
@@ -28,6 +29,8 @@ public struct Access: Sendable {
   /// Give the present tokens, and whether reading needs one, whatever the server's options say.
   package var permits: @Sendable () -> Permits = { Permits() }
   package var isPrivate: @Sendable () -> Bool = { false }
+  /// The pages that may read models.
+  package var guests: [Origin] = []
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
@@ -51,7 +54,7 @@ public struct Access: Sendable {
   package func caller(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Denial) -> Caller? {
     var isUnknown = false
     do throws(Refusal) {
-      try checkOrigin(request)
+      if need != .read || guest(of: request) == nil { try checkOrigin(request) }
       var caller: Caller?
       do { caller = try self.caller(of: request) } catch { isUnknown = true }
       return try admit(caller, of: request, needing: need)
@@ -61,14 +64,30 @@ public struct Access: Sendable {
     }
   }
 
+  /// The origin of a request, if it is one of ``guests``.
+  package func guest(of request: HTTPRequest) -> String? {
+    request.fields["Origin"].flatMap { Origin($0).map(guests.contains) == true ? $0 : nil }
+  }
+
+  /// The line of the audit log for a request that is refused before the node hears of it; nil for one that only reads.
+  package func auditLine(refusing request: HTTPRequest) -> AuditLine? {
+    guard ["PUT", "POST", "DELETE"].contains(request.method) else { return nil }
+    // A query may hold a pass.
+    let path = ownPath(String(request.target.prefix { $0 != "?" }.prefix(1_200)))
+    return AuditLine(
+      (try? caller(of: request))?.grant, key: nil, request.method,
+      names: [.string((try? RequestTarget.decode(path.utf8[...])) ?? path)], result: FailureCode.notAuthorized.rawValue)
+  }
+
   /// The server's own path for that of a request.
   package func ownPath(_ path: String) -> String { address?.inner(path) ?? path }
 
-  /// The address under which a client knows the server. Only the operator can tell that a proxy is between them.
+  /// The address under which a client knows the server. Only the operator can tell that a proxy has another name.
   package func base(of request: HTTPRequest) -> String {
     let host = request.fields["Host"]
     guard let address, host == nil || host.flatMap({ Origin(authority: $0) })?.host == address.origin.host else {
-      return "http://" + (host ?? "localhost")
+      // A client must not be sent from TLS to plain HTTP with its token.
+      return (request.fields["X-Forwarded-Proto"] == "https" ? "https://" : "http://") + (host ?? "localhost")
     }
     return address.text
   }

@@ -33,6 +33,7 @@ enum Metrics {
     metrics.add(
       "calls_total", "Answered calls.", calls.map { ([("method", $0.key.method), ("code", $0.key.code)], $0.value) })
     metrics.add("store_size_bytes", "Size of the store's database on disk.", figures.storeByteCount)
+    if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
     return metrics.text
   }
 
@@ -46,8 +47,8 @@ enum Metrics {
     }
     metrics.add("log_length_blocks", "Known length of each log.", logs.map { ($0.labels, $0.log.knownLength) })
     metrics.add(
-      "log_stored_blocks", "Blocks of each log that are here without a gap.",
-      logs.map { ($0.labels, $0.log.contiguousLength) })
+      "log_stored_blocks", "Blocks of each log that are here without a gap, or were given up by a compaction.",
+      logs.map { log in (log.labels, status.storedLength(of: log.log)) })
     metrics.add(
       "node_up", "Whether each node of the registry was heard of lately.",
       nodes.map { (labels($0.key), $0.presence == .up ? 1 : 0) })
@@ -63,6 +64,18 @@ enum Metrics {
     metrics.add("versions_kept", "Versions of which this node has all files.", copies?.keptCount ?? 0)
     metrics.add(
       "versions_short_of_copies", "Versions that fewer members have than a majority.", copies?.shortCount ?? 0)
+    if let scrub = status.live?.scrub {
+      metrics.add("scrub_time_seconds", "When all logs and views were last read for damage.", (scrub.time ?? 0) / 1_000)
+      metrics.add("scrub_damaged_total", "Damaged blocks and hashes that were found in them.", scrub.damageCount)
+      metrics.add("scrub_lost_blocks", "Those that no peer has sent again yet.", scrub.lostCount)
+    }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
+  }
+}
+
+extension NodeStatus {
+  fileprivate func storedLength(of log: Log) -> UInt64 {
+    let compacted = logs.first { $0.key == log.key && $0.historyStart > 0 }
+    return compacted.map { min($0.reachedLength, log.length) } ?? log.contiguousLength
   }
 }

@@ -28,6 +28,8 @@ public struct NodeFigures: Sendable {
   /// Answered calls, those over HTTP included.
   public var callCounts: [CallKind: UInt64] = [:]
   public var storeByteCount: UInt64 = 0
+  /// On the disk of the store; nil when the system does not say.
+  package var freeByteCount: UInt64?
   /// How long the view waits for signatures.
   public var signing = SigningClock()
   /// Name and version of the program.

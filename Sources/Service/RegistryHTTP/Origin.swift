@@ -1,7 +1,7 @@
 import HTTP
 
 /// Scheme, host and port of a page, in one spelling (RFC 6454).
-struct Origin: Equatable, Sendable {
+package struct Origin: Equatable, Sendable {
   let isSecure: Bool
   /// In lower case, without a dot at its end.
   let host: String
@@ -11,6 +11,14 @@ struct Origin: Equatable, Sendable {
   init?(_ text: String) {
     guard let authority = RequestTarget.authority(of: text), authority.endIndex == text.endIndex else { return nil }
     self.init(authority: String(authority), isSecure: text.lowercased().hasPrefix("https:"))
+  }
+
+  /// The same, as people copy it from a browser.
+  package init?(typed text: String) {
+    guard let origin = Origin(text.hasSuffix("/") ? String(text.dropLast()) : text), !origin.host.isEmpty,
+      !origin.host.contains("*")
+    else { return nil }
+    self = origin
   }
 
   /// Reads the value of `Host`.

@@ -9,18 +9,19 @@ struct RequestTerms: Sendable {
   init(_ request: HTTPRequest, _ query: Parameters, path: String) throws(Refusal) {
     var consistency = try query.waits() ? Consistency.settled : .local
     if let name = query.option(Resource.consistency) {
-      guard let named = Consistency(named: name) else {
-        throw .badRequest("consistency is local, signed or fresh, not \(name)")
-      }
       guard consistency == .local else { throw .badRequest("wait=signed takes no consistency") }
-      consistency = named
+      do { consistency = try Consistency(named: name) } catch { throw .badRequest("consistency=\(name): \(error)") }
     }
     guard let key = request.fields["Idempotency-Key"]?.filter({ $0 != "\"" }) else {
       call = CallTerms(consistency)
       return
     }
     guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
-    let id = WriteID(key: Array(key.utf8), method: "\(request.method) \(path)", request: request.body)
+    // Under another condition it is another write.
+    let conditions = ["If-Match", "If-None-Match"].compactMap { name in request.fields[name].map { "\n\(name): \($0)" }
+    }
+    let id = WriteID(
+      key: Array(key.utf8), method: "\(request.method) \(path)" + conditions.joined(), request: request.body)
     call = CallTerms(consistency, id: id)
   }
 

@@ -104,9 +104,9 @@ enum Resource {
         known: RecordSelection.parameters
           + (form.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency]),
         fields: form.fields.map(\.path))
-    case .history: try Parameters(given, known: ["limit", "before", Self.consistency])
+    case .history: try Parameters(given, known: ["limit", "before", "versions", Self.consistency])
     case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
-    case .changes: try Parameters(given, known: ["since"])
+    case .changes: try Parameters(given, known: ["since", "versions"])
     case .record, .call: try Parameters(given, known: ["wait", Self.consistency])
     default: try Parameters([], known: [])
     }

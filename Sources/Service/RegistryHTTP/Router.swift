@@ -149,7 +149,8 @@ public struct Router: Sendable {
     // A browser that connects again repeats the first address, so the newer position is in the field.
     let text = request.fields["Last-Event-ID"].flatMap { $0.isEmpty ? nil : $0 } ?? query["since"]
     let position = try text.map { try ChangePosition($0) }
-    return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(ChangeFeed(after: position))
+    let feed = ChangeFeed(after: position, withVersions: try query.flag("versions"))
+    return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
   }
 
   /// The head of the answer to ``Step/follow(_:)``.

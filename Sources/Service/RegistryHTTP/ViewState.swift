@@ -1,5 +1,6 @@
 import Autobase
 import HTTP
+import Hypercore
 import Registry
 import RegistryNode
 
@@ -43,6 +44,9 @@ struct ViewState: Equatable, CustomStringConvertible {
     if length == view.length, hash == nil || hash == Self.hash(view.treeHash) { return (node.records, try Self(node)) }
     guard length <= view.length else {
       throw Refusal(.notFound, "NO_SUCH_STATE", "the view has \(view.length) blocks, not \(length)")
+    }
+    guard !view.cut.lacks(stateAt: length) else {
+      throw Refusal(.gone, "STATE_GONE", "the history was compacted, and the oldest state has \(view.cut.state) blocks")
     }
     let found = Self.hash(try view.treeHash(at: length))
     guard hash == nil || hash == found else {

@@ -23,14 +23,16 @@ struct EntryCounter {
   }
 
   private var state = State.resting(untilLength: 0)
-  private var viewKey: Fixed32?
+  private var counted: (key: Fixed32, cut: Cut)?
 
   /// Whether ``step(_:)`` has more to do even if the view does not grow.
   var isCounting: Bool { if case .counting = state { true } else { false } }
 
   mutating func step(_ node: RegistryNode) throws {
     let view = try node.base.view(RegistryView.name)
-    if viewKey != view.key { (viewKey, state) = (view.key, .resting(untilLength: interval)) }
+    if case let cut = view.cut, counted?.key != view.key || counted?.cut != cut {
+      (counted, state) = ((view.key, cut), .resting(untilLength: interval))
+    }
     do {
       if case .resting(let length) = state, view.signedLength >= length { try begin(at: view.signedLength, node) }
       try countSlice(node)
@@ -42,7 +44,7 @@ struct EntryCounter {
 
   private mutating func begin(at length: UInt64, _ node: RegistryNode) throws {
     let log = try node.viewLog()
-    guard log.contiguousLength >= length else { return log.close() }
+    guard log.wholeLength >= length else { return log.close() }
     let definition = try node.records.definition(at: length)
     var large: [(collection: String, rest: RecordIterator, count: Int)] = []
     var next = length + interval

@@ -1,6 +1,6 @@
 import Autobase
 package import ByteCoding
-import Corestore
+package import Corestore
 import Hypercore
 import HypercoreCrypto
 import Registry
@@ -10,17 +10,24 @@ package enum FormerViews {
   /// The newest former keys that a node's store knows.
   ///
   /// - Parameter limit: by default as many as a node announces in a DHT.
-  package static func keys(of node: RegistryNode, limit: Int = 16) throws -> [Fixed32] {
-    let (store, present) = (node.store, try node.base.view(RegistryView.name).key)
+  package static func keys(
+    of node: RegistryNode, named name: String = RegistryView.name, limit: Int = 16
+  ) throws -> [Fixed32] {
+    let (store, present) = (node.store, [try node.base.view(RegistryView.name).key, node.base.systemKey])
     return try store.read {
-      let keys = try store.cores().map(\.key).filter { key in
-        let log = try store.get(key: key, isReadOnly: true)
-        defer { log.close() }
-        return try key != present && log.userData(UserDataKey.view) == Array(RegistryView.name.utf8)
-          && log.userData(UserDataKey.referrer) == node.base.key.bytes
+      let keys = try store.cores().map(\.key).filter {
+        try !present.contains($0) && isView($0, named: Array(name.utf8), of: node.base.key.bytes, in: store)
       }
       return Array(keys.suffix(limit))
     }
+  }
+
+  /// Whether a log holds or has held a view of a base.
+  package static func isView(_ key: Fixed32, named name: [UInt8], of base: [UInt8], in store: Corestore) throws -> Bool
+  {
+    let log = try store.get(key: key, isReadOnly: true)
+    defer { log.close() }
+    return try log.userData(UserDataKey.view) == name && log.userData(UserDataKey.referrer) == base
   }
 
   /// What nodes announce in place of a former key. Under the key itself, programs that know nothing of a successor would

@@ -40,6 +40,8 @@ public final class NodeDriver {
     public var sharedLogs = SharedLogs.some([])
     /// Whether peers may read the drives that entries of the registry name. The node then keeps copies of them.
     public var sharesDrives = false
+    /// How long the trash keeps what callers of this node delete.
+    package var trashMilliseconds: UInt64 = 7 * 86_400_000
     package var copies = CopyKeeper.Settings()
     public var name = NodeName(nearest: "")
     /// Name and version of the program.
@@ -82,7 +84,7 @@ public final class NodeDriver {
   let order: OrderPart?
   let peers: PeerPart?
   let notes: StageNotes?
-  private(set) var standstill = Standstill()
+  package private(set) var signing = SigningClock()
   /// The last needs that the stage for peers has heard of.
   private var needs: Needs?
   /// The newest ``MajorityQuestion`` of the calls.
@@ -92,6 +94,7 @@ public final class NodeDriver {
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
   private var retryTime: UInt64?
+  private var relapses = Relapses()
   /// Why invited nodes were not added. Each reason is reported once.
   private var refusals: Set<String> = []
   private var fileCheckTime: UInt64 = 0
@@ -225,7 +228,8 @@ public final class NodeDriver {
     let own = [order?.voter.nextDeadline, order?.advanceTime].compactMap { $0 }.min()
     // While the store fails, the keeper of copies takes its turns with the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
-    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping].compactMap { $0 }.min()
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, relapses.calmTime].compactMap { $0 }
+      .min()
   }
 
   public func expire(at now: UInt64) {
@@ -234,9 +238,10 @@ public final class NodeDriver {
     for event in peers?.cards.expire(at: now) ?? [] {
       onEvent?(event)
       copies?.membersChanged()
+      if notes != nil { tell(at: now) }
     }
     if copies?.expire(at: now) == true { committed(at: now) }
-    if let time = retryTime, time <= now { return advance(at: now) }
+    if relapses.expire(at: now) || retryTime ?? .max <= now { return advance(at: now) }
     guard retryTime == nil, let order else { return }
     if order.advanceTime ?? .max <= now { advance(at: now) }
     guard retryTime == nil, order.voter.isDue(now) else { return }
@@ -280,6 +285,7 @@ public final class NodeDriver {
 
   /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
   private func attempt(at now: UInt64, _ body: () throws -> Void) {
+    relapses.now = now
     func step() throws {
       try body()
       try order?.settle(at: now)
@@ -322,7 +328,8 @@ public final class NodeDriver {
   /// Reports a failure once, and once more when it is over.
   private func note(_ failure: RegistryFailure?) {
     let before = problem
-    guard failure != before, failure != nil || !haveCallsFailed else { return }
+    if failure != nil { relapses.failed() }
+    guard failure != before, failure != nil || !haveCallsFailed && relapses.recover() else { return }
     problem = failure
     if let event = failure.map({ .failed($0) }) ?? before.map({ NodeEvent.recovered($0) }) { onEvent?(event) }
   }
@@ -332,12 +339,12 @@ public final class NodeDriver {
   /// Passes the needs of the base to the part for peers, in this process or in another.
   private func tell(at now: UInt64) {
     noteView(at: now)
-    let own = order?.report()
+    let (own, calls) = (order?.report(), peers == nil ? nil : notes?.read(.calls))
     if let peers {
       peers.cards.noteWrites(at: now)
       peers.copies.look(at: now)
       do {
-        if try !peers.serve(own ?? notedNeeds()) { retryTime = retryTime ?? now + settings.turnMilliseconds }
+        if try !peers.serve(own ?? notedNeeds(with: calls)) { retryTime = retryTime ?? now + settings.turnMilliseconds }
       } catch {
         retryTime = now + settings.retryMilliseconds
         note(RegistryFailure(error))
@@ -346,8 +353,8 @@ public final class NodeDriver {
     guard let notes else { return }
     var mine = StageNote(needs: own)
     if let peers {
-      if let asked = notes.read(.calls)?.question, asked > question { ask(asked, at: now) }
-      (mine.answers, mine.isShutOut) = (cards.answers, cards.isShutOut)
+      if let asked = calls?.question, asked > question { ask(asked, at: now) }
+      (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
       mine.news = peers.news(withOwnLog: (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
@@ -359,15 +366,15 @@ public final class NodeDriver {
 
   func noteView(at now: UInt64) {
     guard let view = try? node.base.view(RegistryView.name) else { return }
-    standstill.note(length: view.length, signedLength: view.signedLength, now: now)
+    signing.note(length: view.length, signedLength: view.signedLength, now: now)
   }
 
   /// What the other stages need. Until the one that orders has said so, the logs of the stored state.
-  private func notedNeeds() -> Needs {
+  private func notedNeeds(with calls: StageNote?) -> Needs {
     let base = node.base
     var all = notes?.read(.order)?.needs ?? needs ?? Needs(cores: (try? base.reading { base.wantedCores }) ?? [])
     needs = all
-    all.blocks += notes?.read(.calls)?.needs?.blocks ?? []
+    all.blocks += calls?.needs?.blocks ?? []
     return all
   }
 
@@ -380,6 +387,10 @@ public final class NodeDriver {
   // MARK: What peers have told
 
   var answers: [Fixed32: Freshness.Answer] { peers == nil ? notes?.read(.peers)?.answers ?? [:] : cards.answers }
+
+  func prospect(at now: UInt64) -> MajorityQuestion.Prospect {
+    peers?.prospect(at: now) ?? notes?.read(.peers)?.prospect ?? .good
+  }
 
   var isShutOut: Bool { peers == nil ? notes?.read(.peers)?.isShutOut == true : cards.isShutOut }
 
@@ -411,6 +422,12 @@ public final class NodeDriver {
 
   /// How many connections the stage for peers has, if this is another stage.
   package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
+
+  /// Takes what the scrubber of the logs has found, and asks peers for the blocks that it has removed.
+  package func hear(_ report: ScrubReport, at now: UInt64) {
+    peers?.scrub = report
+    tell(at: now)
+  }
 
   /// Nil in a stage that has no peers.
   package var copies: CopyKeeper? { peers?.copies }

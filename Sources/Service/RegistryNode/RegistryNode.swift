@@ -48,6 +48,7 @@ public final class RegistryNode {
     (self.store, application) = (store, RegistryApplication())
     (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, nil, .rule)
     try noticeOlderDatabase()
+    try recallBelonging()
   }
 
   /// - Parameters:
@@ -62,6 +63,7 @@ public final class RegistryNode {
     (application.programs, application.cacheByteCount) = (programs, cacheByteCount)
     (base, view, serverKeyPair) = try Self.open(store, application, bootstrap, founding, applier)
     try noticeOlderDatabase()
+    try recallBelonging()
   }
 
   private static func open(
@@ -73,6 +75,8 @@ public final class RegistryNode {
       throw RegistryNodeError.otherRegistry(expected: bootstrap, found: known)
     }
     if store.isReadOnly, try Self.baseKey(in: store) == nil { throw RegistryNodeError.notInitialized }
+    let isLost = try Self.baseKey(in: store) == nil && store.hasEarlierPrimaryKey()
+    let bootstrap = bootstrap ?? (isLost ? Belonging.of(store)?.registry : nil)
     let applying: any Application = if case .program(let program) = applier { program } else { application }
     func open() throws -> Autobase {
       let base = try Autobase(logs, applying, key: bootstrap)
@@ -125,6 +129,11 @@ public final class RegistryNode {
   /// - Throws: ``StoreError/secretsMissing(path:)``.
   public static func serverKey(in store: Corestore) throws -> Fixed32 {
     try store.keyPair(named: serverName).publicKey
+  }
+
+  /// The key of the log that a node with the secrets of a store writes.
+  package static func localKey(in store: Corestore) throws -> Fixed32 {
+    Manifest(publicKey: try store.namespace(namespace).keyPair(named: "local").publicKey).key
   }
 
   /// The key of the registry in a store; nil when the store holds none.

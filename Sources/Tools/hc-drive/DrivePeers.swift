@@ -21,7 +21,7 @@ final class DrivePeers {
   private let storeDirectory: String
   private let nodes: RemoteNodes
   /// The version that is read, whose logs must not follow a later truncation.
-  private let version: ModelVersion?
+  private let pinned: FoundModel.Pinned?
   private let lender: Lender
   /// Whether the node of the store can fetch what the peers do not give.
   private let hasNode: Bool
@@ -36,11 +36,11 @@ final class DrivePeers {
 
   init(
     _ options: PeerOptions, over nodes: RemoteNodes, _ store: Corestore, in storeDirectory: String, drive: Fixed32,
-    _ version: ModelVersion?, _ member: StoreMember?
+    _ pinned: FoundModel.Pinned?, _ member: StoreMember?
   ) {
     (named, dht) = (options.peers.map(\.peer), options.dht)
     (self.nodes, self.store, self.storeDirectory) = (nodes, store, storeDirectory)
-    (self.version, hasNode, dials) = (version, member != nil, Dials(named: named))
+    (self.pinned, hasNode, dials) = (pinned, member != nil, Dials(named: named))
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
     lender = Lender(
       drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
@@ -68,11 +68,11 @@ final class DrivePeers {
   ///
   /// - Returns: whether peers have told of it.
   func fetchList(of drive: Drive, _ text: String, searches: Bool) throws -> Bool {
-    if let pin = version?.list, try drive.hasList(at: pin) { return false }
+    if let pin = pinned?.version.list, try drive.hasList(at: pin) { return false }
     do {
       try fetchNewestList(of: drive, in: store, text)
       // The peers may be behind the view, or have only a part.
-      if let pin = version?.list, try !drive.hasList(at: pin) { _ = try borrow(drive.log, .everything, text) }
+      if let pin = pinned?.version.list, try !drive.hasList(at: pin) { _ = try borrow(drive.log, .everything, text) }
       // From now on, the store knows the log of contents, and can be read without peers.
       if drive.log.length > 0 { _ = try drive.contents() }
       return true
@@ -80,7 +80,7 @@ final class DrivePeers {
       if error.status == .negative, !searches {
         error.hints.append("another --peer may have it, or one that --dht NODES finds")
       }
-      guard drive.log.length > 0, error.status == .temporary, version == nil else { throw error }
+      guard drive.log.length > 0, error.status == .temporary, pinned == nil else { throw error }
       Messages.warning("\(error.message): reading version \(drive.version), which is stored here")
       return false
     }
@@ -99,8 +99,16 @@ final class DrivePeers {
     do { try replicate(log, policy, text, byteCount: byteCount, acceptsGaps: acceptsGaps) } catch let error as ToolError
     {
       let mayHelp = error.status == .negative || error.status == .temporary && hasNode
-      guard mayHelp, policy != .head, try borrow(log, policy, text, byteCount: byteCount) else { throw error }
+      if mayHelp, policy != .head, try borrow(log, policy, text, byteCount: byteCount) { return }
+      guard error.status == .negative, let pinned, pinned.hasCopies, pin(of: log)?.fork == log.fork else { throw error }
+      throw ToolError(
+        .temporary, "the nodes that were reached lack files of \(pinned.text), which others have",
+        hint: "`hc-drive versions` tells which nodes have the version")
     }
+  }
+
+  private func pin(of log: Hypercore) -> ModelVersion.Pin? {
+    pinned.map { log.key == $0.version.drive ? $0.version.list : $0.version.contents }
   }
 
   /// - Returns: whether the store has the blocks now.
@@ -137,9 +145,7 @@ final class DrivePeers {
       store: store, goals: [goal], isWhole: false, policy: policy, isLive: false,
       timeoutMilliseconds: nodes.timeoutMilliseconds, now: TransportLoop.now, byteCount: byteCount)
     job.isDownload = true
-    if let pin = version.map({ log.key == $0.drive ? $0.list : $0.contents }) {
-      job.replicator.core(log.discoveryKey)?.forkLimit = pin.fork
-    }
+    if let pin = pin(of: log) { job.replicator.core(log.discoveryKey)?.forkLimit = pin.fork }
     (job.dials, job.obstacle) = (dials, obstacle)
     try run(job)
     do { try job.throwFailure(ReplicationSummary(job), isLive: false) } catch let error as ToolError {

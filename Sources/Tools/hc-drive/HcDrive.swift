@@ -14,6 +14,7 @@ struct HcDrive: ToolCommand {
         name: "More",
         subcommands: [
           CatCommand.self, InfoCommand.self, DiffCommand.self, VerifyCommand.self, PinCommand.self, DeleteCommand.self,
+          MirrorCommand.self, PruneCommand.self, TrashCommand.self, UndeleteCommand.self,
         ]),
       CommandGroup(
         name: "Own drive",

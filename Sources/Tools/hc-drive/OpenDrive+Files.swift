@@ -78,6 +78,31 @@ extension OpenDrive {
     reader.checksBlocks = try content.blob.isBlockMap || places(of: content).map(\.blocks) != [content.blob.blocks]
     return reader
   }
+
+  /// Gives the bytes of a file, or a part of them, and fetches what the store lacks or has damaged.
+  func stream(_ file: DriveFile, _ part: Range<UInt64>? = nil, _ take: ([UInt8]) throws -> Void) throws {
+    guard let content = try file.content else { return }
+    func fetchAll() throws { if let failure = try LargeFiles([file], of: self).fetch().failure { throw failure } }
+    if let part {
+      try fetch(part, of: file)
+      try version?.checkTree(of: self)
+    } else {
+      if try hasPeers && !content.isStored() { try fetchAll() }
+      try version?.check([file], of: self)
+    }
+    do {
+      var reader = try self.reader(of: content, part ?? 0 ..< .max)
+      func write() throws { while let block = try reader.next() { try take(block) } }
+      do { try write() } catch is LogError where hasPeers && (try? content.isStored()) == true {
+        try forgetDamage(in: file)
+        try fetchAll()
+        try write()
+      }
+    } catch is LogError {
+      try warnOfLostFiles()
+      throw DriveError.contentMissing(file.path)
+    }
+  }
 }
 
 extension ToolError {

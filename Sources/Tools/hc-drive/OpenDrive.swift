@@ -74,7 +74,7 @@ struct OpenDrive {
     var isNewest = false
     if let peers, let remote, !peers.peers.isEmpty || hasPeers && needsPeers {
       let found = try DrivePeers(
-        peers, over: remote, store, in: options.location.resolve().path, drive: key, pinned?.version, member)
+        peers, over: remote, store, in: options.location.resolve().path, drive: key, pinned, member)
       self.peers = found
       if searches, try pinned.map({ try !drive.isWhole(at: $0.version.list) }) ?? true {
         try found.search(for: key, text)

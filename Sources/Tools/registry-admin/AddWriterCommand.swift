@@ -2,7 +2,7 @@ import ArgumentParser
 import RegistryNode
 import ToolKit
 
-struct AddWriterCommand: ParsableCommand {
+struct AddWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "add-writer", abstract: "Make a node a writer, normally with a vote.")
 
@@ -22,7 +22,7 @@ struct AddWriterCommand: ParsableCommand {
   @Argument(help: "The new node's local key, or its name while it is connected.")
   var writer: NodeArgument
 
-  func run() throws {
+  func perform() throws {
     try Membership(
       change: isPlain ? .addPlain : .add, writer: writer, isDryRun: isDryRun, isForced: isForced, location: location,
       options: options

@@ -8,7 +8,7 @@ import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
-struct ConfirmCommand: ParsableCommand {
+struct ConfirmCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "confirm", abstract: "Confirm that members know all operations, or list those that may not.")
 
@@ -21,7 +21,7 @@ struct ConfirmCommand: ParsableCommand {
   @Argument(help: "The writers' keys or names, as `registry-admin status` prints them (default: list those in doubt).")
   var writers: [NodeArgument] = []
 
-  func run() throws {
+  func perform() throws {
     let isReading = isDryRun || writers.isEmpty
     let store = try location.openNode(isReadOnly: isReading)
     let members =

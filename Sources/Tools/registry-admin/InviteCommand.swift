@@ -9,7 +9,7 @@ import StoreToolKit
 import ToolKit
 import Transport
 
-struct InviteCommand: ParsableCommand {
+struct InviteCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "invite", abstract: "Print a token with which one new node joins.")
 
@@ -37,7 +37,9 @@ struct InviteCommand: ParsableCommand {
     if lifetime?.milliseconds == 0 { throw ValidationError("--expires needs a time above 0") }
   }
 
-  func run() throws {
+  var isDryRun: Bool { lists }
+
+  func perform() throws {
     let (store, output) = (try location.openNode(isReadOnly: lists), Output.standard())
     if lists {
       try store.read { try list(RegistryNode(store), to: output) }

@@ -7,7 +7,7 @@ import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
-struct PrivacyCommand: ParsableCommand {
+struct PrivacyCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "privacy", abstract: "Show or change whether only members and named readers may read.")
 
@@ -19,7 +19,9 @@ struct PrivacyCommand: ParsableCommand {
   @Argument(help: "What the registry is to be, at all its nodes.")
   var choice: Choice?
 
-  func run() throws {
+  var isDryRun: Bool { choice == nil }
+
+  func perform() throws {
     let store = try location.openNode(isReadOnly: choice == nil)
     if let choice {
       try store.write {

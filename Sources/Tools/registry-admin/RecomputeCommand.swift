@@ -6,7 +6,7 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 
-struct RecomputeCommand: ParsableCommand {
+struct RecomputeCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "recompute", abstract: "Compute the unsigned part of a view that differs again.")
 
@@ -19,7 +19,7 @@ struct RecomputeCommand: ParsableCommand {
   @Flag(name: .customLong("force"), help: "Do it even if a member that is down may have signed the same as this node.")
   var isForced = false
 
-  func run() throws {
+  func perform() throws {
     let store = try location.openNode(isReadOnly: isDryRun)
     let (computes, clears) =
       try isDryRun ? store.read { try mend(.existing(in: store)) } : store.write { try mend(.existing(in: store)) }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ToolKit
 
-struct RecoverQuorumCommand: ParsableCommand {
+struct RecoverQuorumCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "recover-quorum",
     abstract: "Continue without permanently lost indexers when too few are left to decide.")

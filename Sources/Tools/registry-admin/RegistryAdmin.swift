@@ -21,6 +21,8 @@ struct RegistryAdmin: ToolCommand {
         subcommands: [AddWriterCommand.self, RemoveWriterCommand.self, RotateCommand.self, ConfirmCommand.self]),
       CommandGroup(
         name: "Recovery",
-        subcommands: [RestoreCommand.self, AdoptCommand.self, RecoverQuorumCommand.self, RecomputeCommand.self]),
+        subcommands: [
+          RestoreCommand.self, AdoptCommand.self, RecoverQuorumCommand.self, RecomputeCommand.self, CompactCommand.self,
+        ]),
     ])
 }

@@ -2,7 +2,7 @@ import ArgumentParser
 import RegistryNode
 import ToolKit
 
-struct RemoveWriterCommand: ParsableCommand {
+struct RemoveWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "remove-writer", abstract: "Remove a writer.")
 
@@ -20,7 +20,7 @@ struct RemoveWriterCommand: ParsableCommand {
   @Argument(help: "The writer's key or name, as `registry-admin status` prints it.")
   var writer: NodeArgument
 
-  func run() throws {
+  func perform() throws {
     try Membership(
       change: .remove, writer: writer, isDryRun: isDryRun, isForced: isForced, location: location, options: options
     ).perform()

@@ -17,6 +17,11 @@ struct RestoreCommand: ParsableCommand {
     help: "Bring back the old node itself; needs its secrets, --beyond and --force.")
   var resurrect = false
 
+  @Flag(
+    name: .customLong("new-cluster"),
+    help: "After the loss of all nodes: make a node that writes and decides alone; needs --force.")
+  var isNewCluster = false
+
   @Option(
     name: .customLong("beyond"),
     help: ArgumentHelp(
@@ -25,7 +30,7 @@ struct RestoreCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "With --resurrect: declare that you asked all peers, and that the old node never runs again.")
+    help: "Declare that the old node never runs again; with --new-cluster, that none of them does.")
   var isForced = false
 
   @Flag(
@@ -43,6 +48,11 @@ struct RestoreCommand: ParsableCommand {
     if asWriter, resurrect {
       throw ValidationError("--as-writer makes a new writer, --resurrect brings back the old one.")
     }
-    if !resurrect, beyond != nil || isForced { throw ValidationError("--beyond and --force need --resurrect.") }
+    if isNewCluster, asWriter || resurrect {
+      throw ValidationError("--new-cluster excludes --as-writer and --resurrect.")
+    }
+    if !resurrect, beyond != nil || isForced && !isNewCluster {
+      throw ValidationError("--beyond needs --resurrect, and --force needs that or --new-cluster.")
+    }
   }
 }

@@ -1,7 +1,7 @@
 import ArgumentParser
 import ToolKit
 
-struct RotateCommand: ParsableCommand {
+struct RotateCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "rotate", abstract: "Replace a lost writer with a new node, in one atomic step.")
 

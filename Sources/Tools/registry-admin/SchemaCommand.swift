@@ -39,7 +39,7 @@ extension SchemaCommand {
     }
   }
 
-  struct Change: ParsableCommand {
+  struct Change: AuditedCommand {
     static let configuration = CommandConfiguration(
       commandName: "set", abstract: "Change the schema of the store's database, on all its nodes.")
 
@@ -60,7 +60,7 @@ extension SchemaCommand {
     @Argument(help: "The whole description, with what is new; - is standard input.")
     var file: String
 
-    func run() throws {
+    func perform() throws {
       let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
       let change = SchemaChange(command: self, directory: try location.resolve().path, milliseconds: time)
       do { try change.perform(DescriptionFile.read(file)) } catch LogError.blockNotAvailable {

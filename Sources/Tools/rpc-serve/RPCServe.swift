@@ -68,8 +68,14 @@ struct RPCServe: ToolCommand {
   @OptionGroup var udp: DHTPortOptions
 
   @OptionGroup var http: HTTPOptions
+  @OptionGroup var fetching: FetchingOptions
 
   @OptionGroup var voting: VotingOptions
+
+  @Option(
+    name: .customLong("trash"),
+    help: ArgumentHelp("How long models that callers delete can be undeleted (default: 7d).", valueName: "time"))
+  var trashTime: DurationArgument?
 
   @Option(
     name: .customLong("timeout"),
@@ -129,21 +135,28 @@ struct RPCServe: ToolCommand {
     try requireNamedWriters(nodes)
     try Daemon.check(listen, peers: peers, nodes: nodes)
     try http.check(hasRights: node.rightsFile != nil)
+    let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
     if checksOnly { return }
     SQLiteLibrary.countNoMemory()
     for address in addresses { try address.checkPlace() }
     var configuration = try node.configuration(stage: callsOnly ? .calls : nil, tokenFile: http.tokenFile)
     voting.apply(to: &configuration.driver)
+    if let trashTime { configuration.driver.trashMilliseconds = UInt64(trashTime.milliseconds) }
     configuration.addresses = usesStandardAddress ? nil : addresses
     (configuration.peers, configuration.drainMilliseconds) = (peers.map(\.peer), timeout.milliseconds)
     let rights = configuration.rights
     let web = try http.setup(rights, hasRights: node.rightsFile != nil)
     // Only files need large blocks, and threads that share their memory wait for each other.
     if web != nil, node.sharesDrives { Heap.sharesBetweenThreads() }
-    // A transfer has a second descriptor of its socket, and a file.
-    let transferCount = web == nil ? 0 : 3 * HTTPServerSettings().connectionCount
-    try Descriptors.prepare(
-      connections: configuration.maximumConnectionCount + transferCount, withStore: keyFile == nil)
+    // A transfer has a second descriptor of its socket.
+    let (others, wanted) = (configuration.maximumConnectionCount, web == nil ? 0 : http.connectionCount ?? 4_096)
+    let spare = web == nil ? 0 : HTTPServerSettings.surplusCount
+    let room = try Descriptors.prepare(connections: others + 2 * wanted + spare, withStore: keyFile == nil)
+    // Under a low limit, peers and the store keep half.
+    let connectionCount = min(wanted, max(1, (room - others - spare) / 2, room / 4))
+    if let asked = http.connectionCount, connectionCount < asked {
+      Messages.warning("the limit of open files allows only \(connectionCount) HTTP connections; `ulimit -n` raises it")
+    }
     let reporter = Reporter(isVerbose: node.verbose, isJSON: json)
     var daemon = try Daemon(reporter)
     let path = keyFile == nil ? try location.resolve().path : nil
@@ -154,15 +167,19 @@ struct RPCServe: ToolCommand {
     }
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
     let book = CallBook(host, try writeLog.map { try WriteLog($0, rights, reporter) }, counts: web != nil)
+    if let path { try book.log?.collect(from: path) ?? AuditLine.decline(in: path) }
+    defer { if let path, let writeLog { WriteLog.collect(from: path, to: writeLog) } }
     let service = CommandService(
       try handlers(reporter), rights: rights, book: book, timeout: .milliseconds(timeout.milliseconds))
     defer { service.stop() }
     daemon.dht = (try nodes.isChosen || callsOnly ? nodes : dht.or(host?.joined?.dht).serverNodes(), udp.port)
     if let web, let path, let host {
-      let hub = Hub(directory: path, uploadByteCount: http.uploadByteCount, access: web.access)
+      let hub = Hub(directory: path, uploadByteCount: http.uploadByteCount, upstream: upstream, access: web.access)
       daemon.sideServer = { loop in
         try HTTPSide(host, extra: service) { book.counts ?? [:] }
-          .listen(at: web.address, access: web.access, hub: hub, reporter, on: loop, widen: web.permissions.apply)
+          .listen(
+            at: web.address, access: web.access, hub: hub, connectionCount: connectionCount, reporter, on: loop,
+            widen: web.permissions.apply)
       }
     }
     try daemon.run(host, extra: service, keyPair: keyPair, configuration) { readiness.announce() }

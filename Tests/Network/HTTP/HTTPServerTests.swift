@@ -126,11 +126,13 @@ import Transport
     await drained
   }
 
-  @Test func furtherConnectionsAreClosed() async throws {
+  @Test func furtherConnectionsEndAfterOneAnswer() async throws {
     let (server, port) = try await start { $0.connectionCount = 1 }
     let first = try LoopbackSocket(port: port)
     first.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\n")
-    #expect(try LoopbackSocket(port: port).readToEnd() == "")
+    let second = try LoopbackSocket(port: port)
+    second.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\n\r\ny")
+    #expect(second.readToEnd()?.hasSuffix("y") == true)
     first.write("x")
     first.endInput()
     #expect(first.readToEnd()?.hasSuffix("x") == true)

@@ -201,6 +201,21 @@ let liveSeeds: Range<UInt64> = 0..<(getenv("HYPERTOOLS_LONG") == nil ? 6 : 300)
     #expect(arrived == [12, 5, 40])
   }
 
+  /// A peer that lacks the beginning of a log does not tell the writer which of the new blocks it has stored.
+  @Test func writerGetsBackABlockFromAPeerWithGaps() throws {
+    let network = TestNetwork(seed: 9)
+    let (writer, reader) = try pair(network, blocks: 100, policy: .ranges([50..<1000]))
+    try writer.clear(0..<10)
+    writer.replicator.downloadPolicy = .everything
+    try network.connect(writer, reader)
+    try network.run()
+    try writer.append(testBlocks(100..<120))
+    try network.run()
+    try writer.clear(110..<111)
+    try network.run()
+    #expect(try writer.log.has(110))
+  }
+
   /// Four nodes, each connected to each; only one has the blocks at first.
   @Test(arguments: liveSeeds) func fullyConnectedNodesAllGetTheLog(seed: UInt64) throws {
     let network = TestNetwork(seed: seed)

@@ -12,7 +12,7 @@ import Testing
     }
     #expect(meanings("gpt2/resolve/main/a/b") == [.model("gpt2", .file(revision: "main", path: "a/b"))])
     #expect(meanings("api/models/me/refs") == [.model("me/refs", .information(revision: "main")), .model("me", .refs)])
-    #expect(meanings("api/datasets/a") == [.unknown])
+    #expect(meanings("api/spaces/a") == [.unknown])
     for path in ["", "status", "entries/a/resolve/main/b", "me/kimi", "me/kimi/resolve/main"] {
       #expect(meanings(path).isEmpty, "\(path)")
     }

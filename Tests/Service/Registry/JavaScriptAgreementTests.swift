@@ -15,7 +15,7 @@ import Testing
     func isRemovable(_ key: Fixed32) -> Bool { true }
   }
 
-  @Test(arguments: ["04-databases", "07-models", "08-once"])
+  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash"])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")
     #expect(!runs.isEmpty)

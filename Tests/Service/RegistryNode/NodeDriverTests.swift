@@ -46,8 +46,10 @@ import Testing
     }
     #expect(now >= 10_000)
     disk.isFull = false
-    for _ in 0..<4 {
-      now = max(now, try #require(driver.nextDeadline))
+    // A store that has failed again and again must work for three seconds.
+    let end = now + 4_000
+    while let deadline = driver.nextDeadline, deadline <= end {
+      now = max(now, deadline)
       driver.expire(at: now)
     }
     #expect(driver.problem == nil)

@@ -61,6 +61,7 @@ def parse() -> argparse.Namespace:
     add("--staged", type=int, choices=range(6), metavar="N", help="how many nodes run in stages")
     add("--database", choices=["registry", "own"])
     add("--private", action=argparse.BooleanOptionalAction)
+    add("--lose-all", action=argparse.BooleanOptionalAction, help="end with a new cluster from one backup")
     add("--delay", type=int, choices=range(1001), metavar="MS", help="of each link, one way")
     add("--hold", type=seconds, metavar="TIME", help="how long each event lasts at least")
     add("--events", type=lambda text: [names(episode, "+", events) for episode in text.split(",") if episode], metavar="A,B+C",
@@ -84,7 +85,8 @@ def judge(path: Path) -> bool:
 
 
 def soak(seed: int, options: argparse.Namespace, source: Path) -> bool:
-    given = {name: getattr(options, name) for name in ("nodes", "staged", "database", "private", "delay", "hold", "tmpfs")}
+    given = {name: getattr(options, name)
+             for name in ("nodes", "staged", "database", "private", "lose_all", "delay", "hold", "tmpfs")}
     scenario = replace(Scenario.choose(seed, has_old=bool(options.old)),
                        **{name: value for name, value in given.items() if value is not None})
     folder = Path(tempfile.mkdtemp(prefix=f"hypertools-soak-{seed}.")).absolute()

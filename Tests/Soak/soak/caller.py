@@ -53,6 +53,8 @@ class Caller:
         if result.status is not None:
             crashed = result.status == 2 or not 0 <= result.status <= 7
             entry.outcome = outcomes.get(result.status, "broken" if crashed else "unknown")
+        if self.node.is_rotten and any(text in result.errors for text in ("is damaged: it", "The store is inconsistent")):
+            entry.outcome = "unknown"
         entry.data["by"] = " ".join([tool, *(word for word in arguments if "@unix:" not in word and "{" not in word)])
         if result.status != 0:
             entry.data.update(status=result.status, error=result.errors)

@@ -29,12 +29,12 @@ def by_key(entries: Entries) -> dict[str, Entries]:
 def orders(entries: Entries) -> Iterator[Order]:
     """None if the run got stuck, which another check then reports."""
     records = by_key(of(entries, "read", *WRITES))
-    has_new_index = any(entry.key.startswith("schema set") for entry in of(entries, "command"))
+    has_repeats = any(entry.key.startswith(("schema set", "compact")) for entry in of(entries, "command"))
     for final in of(entries, "order"):
         for key in sorted(records.keys() | final.data["values"].keys()):
             values = final.data["values"].get(key, [])
-            # To fill a new index, the nodes put each record again as it is.
-            yield Order([value for value, _ in groupby(values)] if has_new_index else values, records.get(key, []))
+            # To fill a new index, or to free an old block, the nodes put a record again as it is.
+            yield Order([value for value, _ in groupby(values)] if has_repeats else values, records.get(key, []))
 
 
 def linearizable(entries: Entries) -> Iterator[str]:
@@ -77,6 +77,11 @@ def downloads(entries: Entries) -> Iterator[str]:
     for entry in of(entries, "download"):
         if entry.outcome == "done" and entry.data["files"] != published[entry.data["version"]].data["files"]:
             yield f"has other bytes: {entry}\n    than {published[entry.data['version']]}"
+    for entry in of(entries, "fetch"):
+        # A publisher that got no answer does not know its id.
+        for version, path, found in entry.data.get("cached", []):
+            if version in published and published[version].data["files"][path] != found:
+                yield f"has another {path} in its cache: {entry}\n    than {published[version]}"
 
 
 def versions(entries: Entries) -> Iterator[str]:
@@ -85,7 +90,7 @@ def versions(entries: Entries) -> Iterator[str]:
     for entry in of(entries, "erase"):
         if entry.outcome in ("done", "unknown"):
             erasures[entry.data["version"]].append(entry)
-    for entry in of(entries, "download", "tag", "erase"):
+    for entry in of(entries, "download", "tag", "erase", "undelete"):
         before = [erasure for erasure in erasures[entry.data["version"]] if erasure.start < entry.end]
         settled = entry.data.get("settled")
         if entry.outcome == "missing" and not before and (settled or entry.data["sure"]):
@@ -100,6 +105,13 @@ def privacy(entries: Entries) -> Iterator[str]:
         for entry in of(entries, "stranger"):
             if entry.outcome in ("done", "missing") or entry.data.get("got"):
                 yield f"a stranger was answered: {entry}"
+
+
+def readiness(entries: Entries) -> Iterator[str]:
+    """A node that lacks a stage is not ready. One that is merely cut off or alone is, unless it knows that it is behind."""
+    for entry in of(entries, "ready"):
+        if entry.key == "ok" if entry.data["harm"] else entry.key not in ("ok", "behind"):
+            yield f"gives a wrong answer for /ready: {entry}"
 
 
 def in_time(*kinds: str) -> Callable[[Entries], Iterator[str]]:
@@ -139,6 +151,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "downloads": downloads,
     "versions": versions,
     "privacy": privacy,
+    "readiness": readiness,
     "signing": signing,
     "alarm": in_time("alarm"),
     "recovery": in_time("setup", "recovery"),

@@ -14,6 +14,7 @@ from .links import Link, Links
 from .node import Node, Response
 from .processes import Processes, Result, Tools
 from .scenario import Scenario
+from .upstream import Hub
 
 DATABASE = Path(__file__).absolute().parent.parent / "database"
 
@@ -35,6 +36,9 @@ class Cluster:
         self.links = Links(scenario.delay / 1000, lambda: {
             process.pid: node.name for node in self.made for process in list(node.running.values())})
         self.token = ""
+        self.fetched: list[str] = []  # the requests that the upstream has had
+        Path("upstream").mkdir()
+        self.upstream = Hub(Path("upstream").absolute(), self.fetched.append)
 
     def form(self, old: Tools | None) -> None:
         """The first node founds the database, and each other one joins with a token."""
@@ -52,29 +56,51 @@ class Cluster:
             else:
                 node = self.make(self.tools, staged=place in places[:self.scenario.staged])
             if self.nodes:
-                self.install_program(node)
-                node.options += ["--join", self.admin(random.choice(self.nodes), "invite", "-q").output.strip()]
-                if node.parts != ["whole"]:
-                    node.start("init")
-                    self.wait("setup", node, "the token is taken", lambda: node.running["init"].poll() == 0)
-                    del node.running["init"]
+                self.invite(node, random.choice(self.nodes))
             else:
                 self.admin(node, "init", *["--private"] * self.scenario.private,
                            *["--schema", str(DATABASE / "schema.json")] * (self.scenario.database == "own"))
                 self.install_program(node)
-            node.start()
-            self.wait("setup", node, "the node answers", lambda: bool(self.status(node)))
-            node.keys = self.admin(node, "status", "--json").lines()[0]
-            self.nodes = [*self.nodes, node]
-            self.wait_for_indexers()
+            self.add(node)
+
+    def refound(self, *restoring: str) -> None:
+        """All nodes are lost. A backup becomes the first node of a new cluster, which has as many."""
+        lost, self.nodes = self.nodes, []
+        for old in lost:
+            node = self.make(self.tools, staged=len(old.parts) > 1)
+            if self.nodes:
+                self.invite(node, self.nodes[-1])
+            else:
+                self.admin(node, "restore", "--new-cluster", "--force", *restoring)
+            self.add(node)
+
+    def invite(self, node: Node, member: Node) -> None:
+        self.install_program(node)
+        node.options += ["--join", self.admin(member, "invite", "-q").output.strip()]
+        if node.parts != ["whole"]:
+            node.start("init")
+            self.wait("setup", node, "the token is taken", lambda: node.running["init"].poll() == 0)
+            del node.running["init"]
+
+    def add(self, node: Node) -> None:
+        node.start()
+        self.wait("setup", node, "the node answers", lambda: bool(self.status(node)))
+        node.keys = self.admin(node, "status", "--json").lines()[0]
+        self.nodes = [*self.nodes, node]
+        self.wait_for_indexers()
 
     def make(self, tools: Tools, staged: bool) -> Node:
         node = Node(f"n{len(self.made) + 1}", tools, staged, self.processes, self.history)
         node.options += ["--advertise", self.links.add(node.name, node.socket)]
         node.options += ["--drives"] * (self.scenario.database == "registry")
+        self.name_upstream(node)
         self.disks.add(node)
         self.made = [*self.made, node]
         return node
+
+    def name_upstream(self, node: Node) -> None:
+        if self.scenario.database == "registry" and node.tools.knows("--upstream"):
+            node.options += ["--upstream", self.upstream.address, "--upstream-allow", "far/*"]
 
     def install_program(self, node: Node) -> None:
         if self.scenario.database == "own":
@@ -90,6 +116,8 @@ class Cluster:
                 follower.join()
             self.disks.remove(node)
         self.links.close()
+        self.upstream.shutdown()
+        self.upstream.server_close()
 
     def must(self, tools: Tools, *command: str, node: Node | None = None) -> Result:
         """Runs a command, again and again while its failure is a temporary one."""
@@ -109,11 +137,11 @@ class Cluster:
     def admin(self, node: Node, *arguments: str) -> Result:
         return self.must(node.tools, "registry-admin", *arguments, "--store", node.store, node=node)
 
-    def attempt(self, node: Node, *arguments: str) -> bool:
-        """Runs a command of registry-admin that may well fail for now."""
+    def attempt(self, node: Node, *arguments: str, strict: bool = False) -> bool:
+        """Runs a command of registry-admin that may well fail for now; if strict, only with the status for that."""
         with self.history.record("command", node.name, " ".join(arguments)) as entry:
             result = self.processes.run(node.tools, "registry-admin", *arguments, "--store", node.store, limit=self.patience)
-            entry.outcome = "done" if result.status == 0 else "unknown"
+            entry.outcome = "done" if result.status == 0 else "broken" if strict and result.status != 3 else "unknown"
             entry.data.update(status=result.status, error=result.errors)
         return result.status == 0
 

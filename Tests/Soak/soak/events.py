@@ -9,7 +9,11 @@ from itertools import combinations
 from pathlib import Path
 from random import Random
 
+from . import models, rot
+from .caller import Caller
+from .changes import Changes
 from .cluster import Cluster
+from .history import Entry
 from .links import Link
 from .node import Node
 from .processes import Process
@@ -21,8 +25,11 @@ class Episode:
 
     cluster: Cluster
     random: Random
+    caller: Callable[[Node], Caller]
+    changes: Changes
     harmed: dict[Node, str] = field(default_factory=dict)  # nothing is expected of these
     away: list[Node] = field(default_factory=list)  # these surely do nothing
+    is_compacted: bool = False
 
     def sound(self) -> list[Node]:
         return [node for node in self.cluster.nodes if node not in self.harmed]
@@ -125,6 +132,7 @@ def upgrade(episode: Episode) -> Iterator[None]:
     end_gently(episode.cluster, node)
     yield
     node.tools = episode.cluster.tools
+    episode.cluster.name_upstream(node)
     node.start()
 
 
@@ -170,6 +178,93 @@ def change_schema(episode: Episode) -> Iterator[None]:
     cluster.wait("recovery", node, "the new schema holds", lambda: cluster.attempt(node, "schema", "set", "schema.json"))
 
 
+def delete_late(episode: Episode) -> Iterator[None]:
+    """A node that is cut off deletes a model, while the others get a new version of it. That one must stay."""
+    cluster, model = episode.cluster, f"soak/late-{episode.random.getrandbits(48):x}"
+    away, other = episode.random.sample(cluster.nodes, 2)
+    attempts: list[Entry] = []
+
+    def publish(node: Node) -> bool:
+        attempts.append(models.publish(episode.caller(node), model))
+        return attempts[-1].outcome == "done"
+
+    cluster.wait("recovery", away, f"{model} is published", lambda: publish(away))
+    cluster.links.resets = True
+    cluster.links.cut = {Link((away.name, node.name)) for node in cluster.nodes if node is not away}
+    cluster.wait("recovery", away, f"it takes the deletion of {model}",
+                 lambda: cluster.http(away, "DELETE", f"/entries/{model}", 30).status in (204, 404))
+    cluster.wait("signing", other, f"{model} is published again", lambda: publish(other))
+    models.note_version(episode.caller(other), attempts[-1], attempts[-1].data["version"])
+    yield
+    cluster.links.cut = set()
+
+
+def lose_fetch(episode: Episode) -> Iterator[None]:
+    """A node and the upstream are lost in the middle of a file. What came before must load elsewhere, and that file must not."""
+    cluster, model = episode.cluster, f"far/model-{episode.random.getrandbits(48):x}"
+    node, other = episode.random.sample(cluster.nodes, 2)
+    files = {path: episode.random.randbytes(size) for path, size in [("config", 500), ("first", 1_200_000), ("rest", 2_200_000)]}
+    (cluster.upstream.root / model).mkdir(parents=True)
+    for path, content in files.items():
+        (cluster.upstream.root / model / path).write_bytes(content)
+
+    def status(at: Node, path: str) -> int:
+        response = cluster.http(at, "GET", f"/{model}/resolve/main/{path}", 30)
+        if response.status == 404 or response.status == 200 and response.body != files[path]:
+            cluster.history.note("command", at.name, f"get {model}/{path}", "broken", status=response.status, error="wrong")
+        return response.status
+
+    def is_kept() -> bool:
+        response = cluster.http(other, "GET", f"/api/summaries?name={model}", 30)
+        return response.status == 200 and response.json().get(model, {}).get("upstream", {}).get("keptFiles") == 2
+
+    cluster.wait("recovery", node, f"it fetches {model}", lambda: status(node, "config") == status(node, "first") == 200)
+    cluster.wait("signing", other, f"{model} is kept", is_kept)
+    cluster.upstream.spoil(stall=1_000_000)
+    cluster.wait("recovery", node, "it sends while it fetches", lambda: cluster.http(
+        node, "GET", f"/{model}/resolve/main/rest", 30, Range="bytes=0-499999").body == files["rest"][:500_000])
+    episode.harm("killed", node, away=True).stop()
+    cluster.upstream.spoil(status=502)
+    cluster.wait("recovery", other, f"it gives what was fetched of {model}, and no more",
+                 lambda: [status(other, path) for path in files] == [200, 200, 503])
+    yield
+    cluster.upstream.spoil()
+    node.start()
+    cluster.wait("recovery", node, f"it fetches the rest of {model}", lambda: status(node, "rest") == 200)
+
+
+def spoil(episode: Episode) -> Iterator[None]:
+    cluster = episode.cluster
+    node = episode.harm("rotten")
+    node.is_rotten = True
+    spoilt = rot.spoil(node, episode.random.choice(episode.sound()), episode.random)
+    yield
+
+    def is_mended() -> bool:
+        # A round of the scrubber would take minutes.
+        cluster.attempt(node, "doctor")
+        return all(rot.read(node, block) == value for block, value in spoilt.items())
+
+    cluster.wait("recovery", node, f"it mends {len(spoilt)} blocks", is_mended)
+
+
+def compact(episode: Episode) -> Iterator[None]:
+    """One node gives up all its history, or all give up most of it."""
+    cluster, nodes, kept = episode.cluster, episode.sound(), 400
+    episode.is_compacted = True
+    # Somebody must still have the changes that are not collected yet.
+    if episode.random.random() < 0.5 and "lost" not in episode.harmed.values():
+        nodes, kept = [episode.random.choice(nodes)], 0
+    for node in nodes:
+        episode.changes.collect()
+        cluster.attempt(node, "compact", "--keep-changes", str(kept), "--yes", "--timeout", "5s", strict=True)
+    yield
+    for node in nodes:
+        start = max(log.get("historyStart", 0) for log in cluster.admin(node, "status", "--json").lines()[0]["logs"]
+                    if log["role"] == "db-view")
+        cluster.wait("recovery", node, "other nodes have its changes", lambda: episode.changes.collect(start))
+
+
 @dataclass(frozen=True)
 class Event:
     name: str
@@ -182,8 +277,21 @@ def may_lose(episode: Episode) -> bool:
     return bool(episode.victims()) and "lost" not in episode.harmed.values()
 
 
+def all_are_new(episode: Episode) -> bool:
+    return all(node.tools is episode.cluster.tools for node in episode.cluster.nodes)
+
+
+def lacks(episode: Episode, *harms: str) -> bool:
+    """Such a harm could take the last copy of a block."""
+    return all_are_new(episode) and not set(harms) & set(episode.harmed.values())
+
+
 # Events of one episode begin and end in this order, so those whose end needs a majority come last.
 EVENTS = [
+    Event("lost-fetch", 2, lose_fetch, lambda episode: not episode.harmed
+          and all("--upstream" in node.options for node in episode.cluster.nodes)),
+    Event("late-deletion", 2, delete_late, lambda episode: all_are_new(episode) and not episode.cluster.links.cut
+          and not episode.harmed and episode.cluster.scenario.database == "registry"),
     Event("partition", 6, partition, lambda episode: not episode.cluster.links.cut),
     Event("kill-all", 1, kill_all),
     Event("upgrade", 2, upgrade, old_nodes),
@@ -195,4 +303,6 @@ EVENTS = [
     Event("rotate", 1, lambda episode: replace(episode, from_backup=False), may_lose),
     Event("restore", 1, lambda episode: replace(episode, from_backup=True), may_lose),
     Event("schema", 2, change_schema, lambda episode: episode.cluster.scenario.database == "own"),
+    Event("rot", 3, spoil, lambda episode: episode.victims() and lacks(episode, "lost", "rotten")),
+    Event("compact", 4, compact, lambda episode: lacks(episode, "rotten") and not episode.is_compacted),
 ]

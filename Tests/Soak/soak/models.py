@@ -1,6 +1,7 @@
 """Operations on models: publishing by hc-drive and by the hub's paths, tags, deletions and downloads."""
 
 import json
+import os
 from base64 import b64encode
 from contextlib import AbstractContextManager
 from hashlib import sha256
@@ -34,8 +35,9 @@ def note_version(caller: Caller, entry: Entry, version: str) -> None:
     caller.known.revisions.append(Revision(entry.key, version, version))
 
 
-def publish(caller: Caller) -> Entry:
-    with caller.record("publish", caller.random.choice(MODELS)) as entry, TemporaryDirectory(dir=".") as folder:
+def publish(caller: Caller, model: str = "") -> Entry:
+    """A version of another model than the usual ones stays unknown to other callers."""
+    with caller.record("publish", model or caller.random.choice(MODELS)) as entry, TemporaryDirectory(dir=".") as folder:
         for path, content in make_files(caller, entry).items():
             Path(folder, path).write_bytes(content)
         at_node = caller.random.random() < 0.3
@@ -43,7 +45,9 @@ def publish(caller: Caller) -> Entry:
         result = caller.run(entry, {0: "done", 1: "broken", 4: "broken"}, "hc-drive", "publish", "--json", folder, entry.key,
                             "--store", *store, tools=caller.node.tools if at_node else None)
         if entry.outcome == "done":
-            note_version(caller, entry, result.lines()[0]["id"])
+            entry.data["version"] = result.lines()[0]["id"]
+            if not model:
+                note_version(caller, entry, entry.data["version"])
     return entry
 
 
@@ -109,6 +113,26 @@ def erase(caller: Caller) -> Entry | None:
     return entry
 
 
+def undelete(caller: Caller) -> Entry:
+    """Deletes a new model at one node, and brings it back at another."""
+    published = publish(caller, f"soak/mistake-{caller.random.getrandbits(48):x}")
+    if published.outcome != "done":
+        return published
+    with caller.record("mistake", published.key) as deletion:
+        caller.http(deletion, {204: "done"}, "DELETE", f"/entries/{published.key}?wait=signed")
+    if deletion.outcome != "done":
+        return deletion
+    # A node without a majority may not have heard of the deletion, and a member of the last release has no trash.
+    access = caller.access(caller.random.choice(caller.cluster.nodes))
+    sure = not caller.cluster.scenario.old and access == caller.access()
+    with caller.record("undelete", published.key, version=published.data["version"], sure=sure) as entry:
+        with TemporaryDirectory(dir=".") as store:
+            caller.run(entry, {0: "done", 1: "missing"}, "hc-drive", "undelete", published.key, "--store", store, *access)
+        if entry.outcome == "done":
+            note_version(caller, entry, entry.data["version"])
+    return entry
+
+
 def begin_download(caller: Caller, revision: Revision, settled: bool = False) -> AbstractContextManager[Entry]:
     # Only an id is promised to be found at once. A tag is read from the signed view, which may be old.
     by_tag = {"sure": False} if revision.name != revision.version else {}
@@ -141,11 +165,30 @@ def download(caller: Caller, revision: Revision | None = None, settled: bool = F
     return entry
 
 
+def fetch(caller: Caller) -> Entry | None:
+    """The real client asks for a file in two requests, and a commit can come between them."""
+    # The last release let it mix two versions.
+    if not (revision := recent(caller)) or not caller.node.tools.knows("--consistency"):
+        return None
+    with caller.record("fetch", revision.model) as entry:
+        script = str(Path(__file__).with_name("hub_client.py"))
+        result = caller.cluster.processes.run(
+            caller.cluster.tools, os.environ["HYPERTOOLS_CLIENT"], "-I", script, f"{caller.node.name}.http", caller.cluster.token,
+            revision.model, "0.5", *FILES, limit=10 + caller.timeout, user=caller.name)
+        entry.data.update(cached=[json.loads(line) for line in result.output.splitlines() if line.endswith("]")])
+        entry.outcome = "done" if entry.data["cached"] else "unknown"
+        if result.status != 0:
+            entry.data["error"] = result.errors[-400:]
+    return entry
+
+
 OPERATIONS = [
     Operation("publish", 2, publish, "registry"),
     Operation("commit", 2, commit, "registry"),
     Operation("tag", 2, tag, "registry"),
     Operation("get", 3, get, "registry"),
     Operation("download", 8, download, "registry"),
+    Operation("fetch", 0.5, fetch, "registry"),
     Operation("erase", 3, erase, "registry"),
+    Operation("undelete", 1, undelete, "registry"),
 ]

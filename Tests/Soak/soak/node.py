@@ -42,6 +42,7 @@ class Node:
         self.socket = f"{name}.sock"
         self.options = ["--store", self.store, "--name", name, "--listen", f"unix:{self.socket}",
                         "--http", f"unix:{name}.http", "--rights", "rights"]
+        self.is_rotten = False  # whether its database has had damage
         self.keys: dict[str, Any] = {}
         self.running: dict[str, Process] = {}
         self.followers: list[Thread] = []

@@ -37,10 +37,11 @@ class Tools:
                 os.link((source / name).resolve(), folder / name)
             except OSError:
                 shutil.copy(source / name, folder / name)
-        self._help = subprocess.run([self.folder / "rpc-call", "--help"], capture_output=True, text=True).stdout
+        self._help = "".join(subprocess.run([self.folder / name, "--help"], capture_output=True, text=True).stdout
+                             for name in ("rpc-call", "rpc-serve"))
 
     def knows(self, option: str) -> bool:
-        """Whether the version has what came with this option of rpc-call."""
+        """Whether the version has what came with this option of rpc-call or rpc-serve."""
         return option in self._help
 
 

@@ -1,9 +1,9 @@
 """One run: forms a cluster, loads it while episodes of events come and go, and records how it ends."""
 
+import json
 import os
 import re
 import time
-from collections import defaultdict
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
@@ -14,6 +14,7 @@ from threading import Event as Flag
 
 from . import models, records, strangers
 from .caller import Caller, Knowledge, Operation, Revision
+from .changes import Changes
 from .cluster import Cluster, Stuck
 from .events import EVENTS, Episode, end_gently
 from .node import Node
@@ -30,6 +31,7 @@ class Run:
         self.history = cluster.history
         self.random = Random(f"events {cluster.scenario.seed}")
         self.known = Knowledge()
+        self.changes = Changes(cluster)
         self.operations = [
             operation for operation in OPERATIONS if operation.database in ("", cluster.scenario.database)
             and cluster.tools.knows(operation.needs) and (not only or operation.name in only)]
@@ -110,13 +112,16 @@ class Run:
         # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
         liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "upgrade")]
         while self.history.now() < end:
-            events = [event for event in liked if event.possible(Episode(self.cluster, self.random))]
+            events = [event for event in liked if event.possible(self._new_episode())]
             chosen = self.random.choices(events, [event.weight for event in events], k=self.random.choice([1, 1, 2, 2, 3]))
             yield [event.name for event in chosen]
             time.sleep(self.random.uniform(0, 3))
 
+    def _new_episode(self) -> Episode:
+        return Episode(self.cluster, self.random, self._caller, self.changes)
+
     def _episode(self, names: list[str]) -> None:
-        cluster, episode, begun = self.cluster, Episode(self.cluster, self.random), []
+        cluster, episode, begun = self.cluster, self._new_episode(), []
         for event in EVENTS:
             for _ in range(names.count(event.name)):
                 if event.possible(episode):
@@ -137,10 +142,18 @@ class Run:
             else:
                 self._expect_alarm(episode.sound())
             time.sleep(max(0, end - self.history.now()))
+            self._ask_who_is_ready(episode)
             entry.outcome = "done"
         for _, rest in begun:
             next(rest, None)
         self._recover()
+
+    def _ask_who_is_ready(self, episode: Episode) -> None:
+        for node in self.cluster.nodes:
+            if (harm := episode.harmed.get(node, "")) in ("", "killed order", "killed peers"):
+                response = self.cluster.http(node, "GET", "/ready", 30)
+                if response.status:
+                    self.history.note("ready", node.name, response.json()["status"], harm=harm)
 
     def _expect_signing(self, nodes: list[Node]) -> None:
         for node in nodes:
@@ -165,6 +178,7 @@ class Run:
         self._expect_signing(cluster.nodes)
         for node in cluster.nodes:
             cluster.wait("recovery", node, "it is healthy", lambda: cluster.http(node, "GET", "/health", 30).status == 200)
+            cluster.wait("recovery", node, "it is ready", lambda: cluster.http(node, "GET", "/ready", 30).status == 200)
 
     def _finish(self) -> None:
         """Records the order that all nodes have signed, and what each gives of every version."""
@@ -173,22 +187,53 @@ class Run:
                      for node in cluster.nodes]
             return all(view["treeHash"] == views[0]["treeHash"] and view["signedLength"] == view["length"] for view in views)
 
-        def gives(node: Node, revision: Revision) -> bool:
-            entry = models.download(self._caller(node), revision, settled=True)
-            return entry is not None and entry.outcome != "unknown"
-
         cluster = self.cluster
         self._recover()
         cluster.wait("recovery", None, "all nodes have the same signed view", agree)
         node = self.random.choice(cluster.nodes)
-        order: dict[str, list[str | None]] = defaultdict(list)
-        for change in cluster.must(node.tools, "hdb-view", "history", "--json", "--store", node.store).lines():
-            if change["value"]["name"] not in models.MODELS:
-                order[change["value"]["name"]].append(change["value"]["description"] if change["op"] == "put" else None)
-        self.history.note("order", node.name, values=order)
-        for node in cluster.nodes:
+        length = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store).lines()[0]["signedLength"]
+        cluster.wait("recovery", None, "all changes are known", lambda: self.changes.collect(length))
+        self.history.note("order", node.name, values=self.changes.values)
+        self._get_each_version()
+        if cluster.scenario.lose_all:
+            self._lose_all()
+        self._end_nodes()
+
+    def _get_each_version(self) -> None:
+        def gives(node: Node, revision: Revision) -> bool:
+            entry = models.download(self._caller(node), revision, settled=True)
+            return entry is not None and entry.outcome != "unknown"
+
+        for node in self.cluster.nodes:
             for revision in self.known.revisions:
-                cluster.wait("recovery", node, f"it answers for {revision.name}", lambda: gives(node, revision))
+                self.cluster.wait("recovery", node, f"it answers for {revision.name}", lambda: gives(node, revision))
+
+    def _end_nodes(self) -> None:
+        for node in self.cluster.nodes:
+            end_gently(self.cluster, node)
+            self.cluster.admin(node, "doctor")
+
+    def _lose_all(self) -> None:
+        """One backup must bring back all records and versions, in a cluster that signs."""
+        def descriptions(node: Node) -> dict[str, str] | None:
+            result = cluster.processes.run(node.tools, "hdb-view", "scan", "--json", "--store", node.store, limit=60)
+            return {record["name"]: record.get("description") for record in result.lines()} if result.status == 0 else None
+
+        def is_saved() -> bool:
+            Path("all.backup").unlink(missing_ok=True)
+            return not cluster.admin(node, "backup", "all.backup", *secrets).errors.count("lacks")
+
+        cluster = self.cluster
+        node = self.random.choice([node for node in cluster.nodes if node.tools is cluster.tools])
+        secrets, expected = ["--with-secrets"] * self.random.randrange(2), descriptions(node)
+        print(f"{self.history.now():7.1f} s  lose-all {secrets}", flush=True)
+        cluster.wait("recovery", node, "its backup lacks nothing", is_saved)
+        self._end_nodes()
+        cluster.refound("all.backup")
         for node in cluster.nodes:
-            end_gently(cluster, node)
-            cluster.admin(node, "doctor")
+            cluster.wait("recovery", node, "it has the records of the backup", lambda: descriptions(node) == expected)
+        for node in cluster.nodes:
+            caller = self._caller(node)
+            put = ["--wait-signed", f"put-{caller.collection}", json.dumps(records.record(caller, "afterwards", node.name))]
+            cluster.must(cluster.tools, "rpc-call", *caller.access(), *put, node=node)
+        self._get_each_version()

@@ -14,6 +14,7 @@ class Scenario:
     old: bool  # whether one node begins with the last release
     delay: int  # milliseconds on each link, one way
     rest: int  # the mean milliseconds between two operations of a caller; each node has two
+    lose_all: bool = False  # whether the run ends with the loss of all nodes
     hold: float | None = None  # the least seconds of each episode, if they are not to vary
     tmpfs: bool = False  # whether the disks are in memory
 
@@ -28,4 +29,5 @@ class Scenario:
         return Scenario(
             seed, nodes, staged=random.choice([0, 1, 2, nodes]), database=random.choice(["registry", "own"]),
             private=random.random() < 0.5, old=random.random() < 0.4 and has_old,
-            delay=random.choice([0, 2, 10, 40]), rest=random.choice([20, 50, 100]) * nodes)
+            delay=random.choice([0, 2, 10, 40]), rest=random.choice([20, 50, 100]) * nodes,
+            lose_all=random.random() < 0.5)

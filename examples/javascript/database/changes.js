@@ -15,6 +15,7 @@ const { conditions, split } = require('./operations')
  * @property {Uint8Array} key of the record in the Hyperbee
  * @property {number} condition
  * @property {Uint8Array} [read] in the encoding of the present type
+ * @property {boolean} [isVoid] whether only its condition counts
  */
 
 /**
@@ -75,7 +76,7 @@ async function check (definition, steps, transaction) {
 function apply (definition, steps, view) {
   return inTransaction(definition, view, async (transaction) => {
     const refusal = await check(definition, steps, transaction)
-    for (const { collection, isPut, fields } of refusal ? [] : steps) {
+    for (const { collection, isPut, fields } of refusal ? [] : steps.filter((step) => !step.isVoid)) {
       await (isPut ? transaction.insert(collection.fullName, fields) : transaction.delete(collection.fullName, fields))
     }
     return refusal

@@ -4,17 +4,27 @@
 const b4a = require('b4a')
 const c = require('compact-encoding')
 const crypto = require('hypercore-crypto')
-const { inTransaction } = require('./changes')
+const changes = require('./changes')
 const { limited, safeUint } = require('./limits')
 const { idSize, sequence } = require('./operations')
 
 /**
  * @typedef {import('./view')} View
  * @typedef {import('./rule').Place} Place
+ * @typedef {import('./changes').Step} Step
  * @typedef {import('./definition').Fields} Fields
  * @typedef {{ ref: string, tag: boolean, expected: Uint8Array | null, target: Uint8Array | null }} Move
  * @typedef {{ isFinished: boolean, holders: Uint8Array[] }} Standing
  * @typedef {{ key: Uint8Array, fork: number, length: number, treeHash: Uint8Array }} Pin The first blocks of a log.
+ * @typedef {{ ref: string, id: Uint8Array }} SeenRef
+ * @typedef {{ name: string, finished: Uint8Array[], unfinished: Uint8Array[], refs: SeenRef[] }} Sight
+ * @typedef {{ time: number, expiry: number, sights: Sight[] }} Seen What the node of a deletion had seen.
+ *
+ * @typedef {object} Removal What a deletion takes of a model.
+ * @property {string} name
+ * @property {boolean} meetsLaterWork
+ * @property {boolean} isWorthKeeping
+ * @property {{ kind: string, subject: Uint8Array }[]} notes
  *
  * @typedef {object} Version
  * @property {Uint8Array} id
@@ -31,7 +41,7 @@ const { idSize, sequence } = require('./operations')
 const entries = '@registry/entry'
 const main = 'main'
 /** The letters that follow the model's name in the name of a note. */
-const kinds = { version: 'f', ref: 'r', standing: 's' }
+const kinds = { version: 'f', ref: 'r', standing: 's', deletion: 't' }
 
 const pin = sequence({ key: c.fixed32, fork: safeUint, length: safeUint, treeHash: c.fixed32 })
 const file = sequence({ path: c.string, kind: limited(c.uint, (kind) => kind <= 2), size: safeUint, sha256: c.fixed32 })
@@ -47,6 +57,14 @@ const version = sequence({
 })
 const pointer = sequence({ id: c.fixed(idSize), tag: c.bool })
 const standing = sequence({ isFinished: c.bool, holders: c.array(c.fixed32) })
+const deletion = sequence({ name: c.string, time: c.uint, expiry: c.uint, entry: c.uint8array })
+
+/** @type {(bytes: Uint8Array) => string} */
+const hex = (bytes) => b4a.toString(bytes, 'hex')
+
+/** @type {(name: string, time: number) => string} The name under which the trash has the notes of a deletion. */
+const placeOf = (name, time) =>
+  `\0${hex(crypto.hash(b4a.from(name)).subarray(0, 16))}${time.toString(16).padStart(14, '0')}`
 
 /** @type {(bytes: Uint8Array) => Uint8Array} The id of a version. */
 const idOf = (bytes) => crypto.hash([b4a.from('hypertools/version'), bytes]).subarray(0, idSize)
@@ -99,6 +117,12 @@ class Model {
     return value && c.decode(pointer, value)
   }
 
+  /** @returns {Promise<{ name: Uint8Array, id: Uint8Array, tag: boolean }[]>} */
+  async refs () {
+    const notes = await this.view.notes(this.noteName(kinds.ref, ''))
+    return notes.map(({ rest, value }) => ({ name: rest, ...c.decode(pointer, value) }))
+  }
+
   /**
    * @param {Uint8Array} id
    * @param {(standing: Standing) => Partial<Standing>} change
@@ -114,11 +138,11 @@ class Model {
   /**
    * Deletes all notes. One by one, since the versions of a model need not fit into memory together.
    *
-   * @param {Model} [heir] gets each of them first
+   * @param {Model} [heir] gets each of them first, unless it has the same already
    */
   async clear (heir) {
     for (let note = await this.first(); note; note = await this.first()) {
-      if (heir) await this.view.setNote(b4a.concat([heir.prefix, note.rest]), note.value)
+      if (heir) await heir.set('', note.rest, note.value)
       await this.view.setNote(b4a.concat([this.prefix, note.rest]), null)
     }
   }
@@ -126,7 +150,7 @@ class Model {
 
 /** @type {(place: Place, method: 'get' | 'insert' | 'delete', fields: Fields) => Promise<Fields | null>} */
 const entry = ({ definition, view }, method, fields) =>
-  inTransaction(definition, view, (transaction) => transaction[method](entries, fields))
+  changes.inTransaction(definition, view, (transaction) => transaction[method](entries, fields))
 
 /** @type {(model: Model, move: Move) => Promise<boolean>} */
 async function isAllowed (model, { ref, tag, expected, target }) {
@@ -162,9 +186,7 @@ const handlers = {
 
   async 'delete-version' ({ name, id }, { view }) {
     const model = new Model(view, name)
-    const refs = (await view.notes(model.noteName(kinds.ref, '')))
-      .map(({ rest, value }) => ({ name: rest, ...c.decode(pointer, value) }))
-      .filter((ref) => same(ref.id, id))
+    const refs = (await model.refs()).filter((ref) => same(ref.id, id))
     if (refs.some((ref) => !ref.tag)) return refusedAt(0)
     for (const tag of refs) await model.set(kinds.ref, tag.name, null)
     await model.set(kinds.standing, id, null)
@@ -188,6 +210,104 @@ const handlers = {
         return { holders: others.length < least ? holders : others }
       })
     }
+  },
+
+  async undelete ({ name, time, newName }, place) {
+    const [item, heir] = [new Model(place.view, placeOf(name, time)), new Model(place.view, newName)]
+    const note = await item.get(kinds.deletion, '')
+    if (!note) return refusedAt(0)
+    const record = c.decode(deletion, note).entry
+    const isPlace = newName[0] === '\0' && b4a.byteLength(newName) === 47
+    if (isPlace || (record.byteLength > 0) === !!await entry(place, 'get', { name: newName })) return refusedAt(1)
+    for (const ref of await item.refs()) if (await heir.get(kinds.ref, ref.name)) return refusedAt(2)
+    await item.set(kinds.deletion, '', null)
+    await item.clear(heir)
+    if (record.byteLength > 0) await entry(place, 'insert', { ...c.decode(recordOf(place), record), name: newName })
+  },
+
+  'empty-trash': ({ name, time }, { view }) => forget(view, placeOf(name, time)),
+
+  async 'show-main' ({ name, id, driveKey }, place) {
+    const model = new Model(place.view, name)
+    const [old, head] = [await entry(place, 'get', { name }), await model.get(kinds.ref, main)]
+    const own = (await model.get(kinds.version, id))?.subarray(0, 32)
+    if (!old || !head || !own || !same(c.decode(pointer, head).id, id) || !same(old.driveKey, own)) return
+    await entry(place, 'insert', { ...old, driveKey })
+    await place.view.setNote(b4a.concat([b4a.from('stand-in/'), driveKey]), '')
+  }
+}
+
+/** @type {(place: Place) => import('./code').Encoding} */
+const recordOf = ({ definition }) => definition.code.encoding(definition.collection('entry').type)
+
+/**
+ * @param {View} view
+ * @param {string} name
+ * @param {Seen} seen
+ * @param {Uint8Array} [only] the id, if one version is deleted
+ * @returns {Promise<Removal>}
+ */
+async function removal (view, name, seen, only) {
+  const model = new Model(view, name)
+  const sight = seen.sights.find((sight) => sight.name === name) ?? { finished: [], unfinished: [], refs: [] }
+  const [finished, unfinished] = [sight.finished, sight.unfinished].map((ids) => new Set(ids.map(hex)))
+  const seenRefs = new Set(sight.refs.map(({ ref, id }) => hex(id) + hex(b4a.from(ref))))
+  // An id can begin with any byte, so the notes end where the next letter begins.
+  const versions = (await view.notes(model.noteName(kinds.standing, ''), -1, model.noteName(kinds.deletion, '')))
+    .map(({ rest, value }) => ({ id: rest, ...c.decode(standing, value) })).filter(({ id }) => !only || same(id, only))
+  const refs = (await model.refs()).filter(({ id }) => !only || same(id, only))
+  const later = versions
+    .filter(({ id, isFinished }) => !finished.has(hex(id)) && (isFinished || !unfinished.has(hex(id))))
+  const laterRefs = refs.filter(({ name, id }) => !seenRefs.has(hex(id) + hex(name)))
+  const meetsLaterWork = laterRefs.length > 0 || later.some(({ isFinished }) => isFinished)
+  const head = meetsLaterWork && await model.ref(main)
+  const staying = new Set([...later, ...laterRefs, ...(head ? [head] : [])].map(({ id }) => hex(id)))
+  const going = versions.filter(({ id }) => !staying.has(hex(id)))
+  const notes = [
+    ...going.map(({ id }) => ({ kind: kinds.version, subject: id })),
+    ...refs.filter(({ id }) => !staying.has(hex(id))).map((ref) => ({ kind: kinds.ref, subject: ref.name })),
+    ...going.map(({ id }) => ({ kind: kinds.standing, subject: id }))
+  ]
+  return { name, meetsLaterWork, isWorthKeeping: going.some(({ isFinished }) => isFinished), notes }
+}
+
+/** @type {(removal: Removal, seen: Seen, record: Fields | null, place: Place) => Promise<void>} */
+async function carryOut ({ name, isWorthKeeping, notes }, { time, expiry }, record, place) {
+  const [model, item] = [new Model(place.view, name), new Model(place.view, placeOf(name, time))]
+  const isKept = expiry > 0 && isWorthKeeping
+  for (const { kind, subject } of notes) {
+    if (isKept) await item.set(kind, subject, await model.get(kind, subject))
+    await model.set(kind, subject, null)
+  }
+  const entry = record ? c.encode(recordOf(place), record) : b4a.alloc(0)
+  if (isKept) await item.set(kinds.deletion, '', c.encode(deletion, { name, time, expiry, entry }))
+  if (record && await place.view.note(`moved/${name}`)) await place.view.setNote(`moved/${name}`, null)
+}
+
+/** @type {Record<string, (request: any, seen: Seen, place: Place) => Promise<string | void>>} Within as-seen. */
+const asSeen = {
+  async 'delete-version' ({ name, id }, seen, place) {
+    const taken = await removal(place.view, name, seen, id)
+    const isBranch = (await new Model(place.view, name).refs()).some((ref) => !ref.tag && same(ref.id, id))
+    return isBranch || taken.meetsLaterWork ? refusedAt(0) : carryOut(taken, seen, null, place)
+  },
+
+  async 'rename-model' (request, seen, place) {
+    const { meetsLaterWork } = await removal(place.view, request.name, seen)
+    const refusal = meetsLaterWork ? refusedAt(0) : await handlers['rename-model'](request, place)
+    return refusal ?? place.view.setNote(`moved/${request.name}`, request.newName)
+  },
+
+  async write (steps, seen, place) {
+    const removals = []
+    for (const step of steps.filter((/** @type {Step} */ { isPut }) => !isPut)) {
+      const taken = await removal(place.view, step.fields.name, seen)
+      step.isVoid = taken.meetsLaterWork
+      removals.push({ taken, record: step.isVoid ? null : await entry(place, 'get', step.fields) })
+    }
+    const refusal = await changes.apply(place.definition, steps, place.view)
+    if (refusal) return refusal
+    for (const { taken, record } of removals) await carryOut(taken, seen, record, place)
   }
 }
 
@@ -204,4 +324,4 @@ async function read (view, name, ref) {
   return { id, ...fields, parent: fields.parent.byteLength === idSize ? fields.parent : null }
 }
 
-module.exports = { handlers, forget, read }
+module.exports = { handlers, asSeen, forget, read }

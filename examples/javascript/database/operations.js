@@ -54,7 +54,8 @@ const common = {
     request: sequence({
       series: c.fixed(16), writes: c.array(sequence({ number: safeUint, messages: c.array(c.uint8array) }))
     })
-  }
+  },
+  rewrite: { id: 15, request: c.array(c.uint8array) }
 }
 
 /** The bytes in the id of a version. */
@@ -78,6 +79,10 @@ const moves = limited(
   (/** @type {{ ref: string }[]} */ list) => new Set(list.map((move) => move.ref)).size === list.length
 )
 
+const sight = sequence({
+  name: c.string, finished: c.array(id), unfinished: c.array(id), refs: c.array(sequence({ ref: c.string, id }))
+})
+
 /** @type {typeof common} The registry also has those about the versions of models. */
 const ofRegistry = {
   ...common,
@@ -85,7 +90,13 @@ const ofRegistry = {
   'move-refs': { id: 10, request: sequence({ name, moves }) },
   'delete-version': { id: 11, request: sequence({ name, id }) },
   'rename-model': { id: 12, request: sequence({ name, newName: name }) },
-  'note-copies': { id: 13, request: c.array(sequence({ name, id, held: c.bool, least: safeUint })) }
+  'note-copies': { id: 13, request: c.array(sequence({ name, id, held: c.bool, least: safeUint })) },
+  'as-seen': {
+    id: 16, request: sequence({ time: safeUint, expiry: safeUint, sights: c.array(sight), message: c.uint8array })
+  },
+  undelete: { id: 17, request: sequence({ name, time: safeUint, newName: name }) },
+  'empty-trash': { id: 18, request: sequence({ name, time: safeUint }) },
+  'show-main': { id: 19, request: sequence({ name, id, driveKey: c.fixed32 }) }
 }
 
 /**

@@ -114,6 +114,18 @@ const handlers = {
     for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
   },
 
+  async 'as-seen' ({ message, ...seen }, place) {
+    const { definition } = place
+    const { id, bytes } = attempt(() => split(message)) ?? {}
+    const name = Object.keys(models.asSeen).find((name) => definition.builtIn[name].id === id)
+    const request = name
+      ? attempt(() => c.decode(definition.builtIn[name].request, bytes))
+      : id === definition.operation('delete-entry').id && [{ message, condition: conditions.none }]
+    if (name && name !== 'write') return request && models.asSeen[name](request, seen, place)
+    const steps = request && attempt(() => changes.decode(definition, request))
+    return steps ? models.asSeen.write(steps, seen, place) : null
+  },
+
   async once ({ series, writes }, place) {
     const seen = new Seen(place.view, series)
     for (const { number, messages } of writes) {
@@ -137,6 +149,11 @@ const handlers = {
   async 'set-schema' ({ parent, text }, { definition, view, host }) {
     if (definition.isRegistry) return
     return b4a.equals(parent, definition.hash) ? adopt(text, definition, view, host) : 'STALE_SCHEMA'
+  },
+
+  async rewrite (keys, { view }) {
+    for (const key of keys) await view.rewrite(key)
+    await view.setNote('rewritten', '')
   },
 
   async reindex (_, { definition, view }) {

@@ -100,12 +100,13 @@ module.exports = class View {
   /**
    * @param {Uint8Array} prefix of their names, which go on with a text
    * @param {number} [limit]
+   * @param {Uint8Array} [end] the name before which they end, if they may go on with any bytes
    * @returns {Promise<{ rest: Uint8Array, value: Uint8Array }[]>} in the order of their names
    */
-  async notes (prefix, limit = -1) {
+  async notes (prefix, limit = -1, end = b4a.concat([prefix, b4a.from([0xff])])) {
     await this.db.ready()
     const gt = noteKey(prefix)
-    const range = { gt, lt: b4a.concat([gt, b4a.from([0xff])]) }
+    const range = { gt, lt: noteKey(end) }
     const notes = []
     for await (const { key, value } of this.db.db.createReadStream(range, { limit, update: false })) {
       notes.push({ rest: key.subarray(gt.byteLength), value })
@@ -119,6 +120,13 @@ module.exports = class View {
    */
   async setNote (name, value) {
     await (value === null ? this.db.db.del(noteKey(name)) : this.db.db.put(noteKey(name), b4a.from(value)))
+  }
+
+  /** @param {Uint8Array} key of the Hyperbee, which gets a new block if it is there */
+  async rewrite (key) {
+    await this.db.ready()
+    const entry = await this.db.db.get(key, { update: false })
+    if (entry) await this.db.db.put(key, entry.value ?? b4a.alloc(0))
   }
 
   close () { return this.db.close() }

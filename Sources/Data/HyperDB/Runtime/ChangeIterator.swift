@@ -1,5 +1,5 @@
 public import CompactEncoding
-import Hyperbee
+package import Hyperbee
 import IndexEncoder
 
 /// Inserts and deletes of records in the order of the log. Changes of indexes are skipped.
@@ -20,7 +20,22 @@ public struct ChangeIterator {
     public let collection: String
     /// The record; for a delete, only its key fields.
     public let value: Value
+
+    package init(kind: Kind, sequence: UInt64, collection: String, value: Value) {
+      (self.kind, self.sequence, self.collection, self.value) = (kind, sequence, collection, value)
+    }
   }
+
+  /// What the owner of a database knows about its log.
+  package struct Extras {
+    package var past: HistoryIterator.Past?
+    /// Reads a block that belongs to no collection.
+    package var other: ((HistoryIterator.Change) throws -> Change?)?
+
+    package init(past: HistoryIterator.Past? = nil) { self.past = past }
+  }
+
+  package var extras = Extras() { didSet { history.past = extras.past } }
 
   private let schema: DatabaseSchema
   private var history: HistoryIterator
@@ -36,7 +51,11 @@ public struct ChangeIterator {
   public mutating func next() throws -> Change? {
     while remaining > 0, let change = try history.next() {
       var reader = IndexKeyReader(change.entry.key)
-      guard let id = try? reader.uint(), let position = schema.identifiers[id] else { continue }
+      guard let id = try? reader.uint(), let position = schema.identifiers[id] else {
+        guard let other = try extras.other?(change) else { continue }
+        remaining -= 1
+        return other
+      }
       let plan = schema.collections[position]
       remaining -= 1
       let value: Value

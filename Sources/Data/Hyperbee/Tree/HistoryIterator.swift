@@ -1,4 +1,4 @@
-import Hypercore
+package import Hypercore
 import IndexEncoder
 
 /// The puts and deletes of a bee in the order in which they were appended, or in reverse.
@@ -14,6 +14,17 @@ public struct HistoryIterator {
     public let entry: Hyperbee.Entry
   }
 
+  /// The past of a log that was compacted.
+  package struct Past {
+    package let cut: Cut
+    let has: (UInt64) throws -> Bool
+
+    /// - Parameter has: whether a block is stored. Unlike reading, it must make nobody fetch one.
+    package init(_ cut: Cut, has: @escaping (UInt64) throws -> Bool) { (self.cut, self.has) = (cut, has) }
+  }
+
+  /// Set it to get, before the cut, only the changes that still hold in the first whole state.
+  package var past: Past?
   private let bee: Hyperbee
   private var lower: UInt64
   /// The sequence number after the last one covered; nil for a live history, which never ends.
@@ -43,7 +54,10 @@ public struct HistoryIterator {
 
   private mutating func step() throws -> Change? {
     let version = bee.version
-    let end = min(upper ?? version, version)
+    var end = min(upper ?? version, version)
+    while lower < end, try isGivenUp(reverse ? end - 1 : lower) {
+      if reverse { (upper, end) = (end - 1, end - 1) } else { lower += 1 }
+    }
     guard remaining > 0, lower < end else { return nil }
     let sequence = reverse ? end - 1 : lower
     let block = try bee.tree.block(at: sequence)
@@ -53,6 +67,12 @@ public struct HistoryIterator {
     if reverse { upper = sequence } else { lower = sequence + 1 }
     remaining -= 1
     return Change(kind: kind, entry: entry)
+  }
+
+  private func isGivenUp(_ sequence: UInt64) throws -> Bool {
+    guard let past, sequence < past.cut.start else { return false }
+    guard try past.has(sequence), case let state = bee.at(past.cut.state) else { return true }
+    return try state.tree.findThroughCache(state.tree.block(at: sequence).key)?.sequence != sequence
   }
 
   /// Returns all remaining changes; for a live history those that are in the log already.

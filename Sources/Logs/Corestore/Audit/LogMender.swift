@@ -9,9 +9,11 @@ struct LogMender {
   private let record: CoreRecord
   private let storage: any Storage
   private let isDryRun: Bool
+  private let blocks: Range<UInt64>
   private(set) var repair: LogRepair
 
-  init(_ record: CoreRecord, _ storage: any Storage, isDryRun: Bool) {
+  init(_ record: CoreRecord, _ storage: any Storage, isDryRun: Bool, blocks: Range<UInt64> = 0..<BlockID.limit) {
+    self.blocks = blocks
     self.record = record
     self.storage = storage
     self.isDryRun = isDryRun
@@ -40,7 +42,8 @@ struct LogMender {
     _ area: Area, where isRight: (MerkleTree) -> Bool
   ) throws -> (tree: MerkleTree, mender: TreeMender)? {
     let head = area.head
-    var mender = TreeMender(StoredRows(storage).reader(of: area), sharedLength: area.dependency?.length ?? 0)
+    let own = blocks.clamped(to: (area.dependency?.length ?? 0)..<UInt64.max)
+    var mender = TreeMender(StoredRows(storage).reader(of: area), blocks: own)
     func tree(_ roots: [TreeNode]) -> MerkleTree? {
       try? MerkleTree(roots: roots, length: head.length, fork: head.fork)
     }
@@ -55,8 +58,9 @@ struct LogMender {
     area.head.rootHash = tree.hash
     repair.mendedHashes += mender.nodes.count + (area.head == stored.head ? 0 : 1)
     repair.lostBlocks = mender.lostRanges
-    let missing = try storage.firstMissingBlock(from: 0, in: area.id)
-    if missing < min(area.contiguousLength, area.head.length) {
+    let stated = blocks.clamped(to: 0..<min(area.contiguousLength, area.head.length))
+    if try !storage.hasBlocks(stated, in: area.id) {
+      let missing = try storage.firstMissingBlock(from: stated.lowerBound, in: area.id)
       // Readers rely on this number.
       area.contiguousLength = missing
       repair.lostBlocks.insert(missing..<missing + 1, at: 0)

@@ -25,8 +25,13 @@ extension Corestore {
   /// - Parameter isDryRun: whether to leave the store unchanged.
   /// - Throws: ``StoreError``, also when pages of the file are damaged.
   public func repair(_ record: CoreRecord, isDryRun: Bool = false) throws -> LogRepair {
+    try repair(record, blocks: 0..<BlockID.limit, isDryRun: isDryRun)
+  }
+
+  /// The same for some blocks, and the hashes between them and the head.
+  package func repair(_ record: CoreRecord, blocks: Range<UInt64>, isDryRun: Bool) throws -> LogRepair {
     func repair() throws -> LogRepair {
-      var mender = LogMender(record, context.storage, isDryRun: isDryRun)
+      var mender = LogMender(record, context.storage, isDryRun: isDryRun, blocks: blocks)
       try mender.run()
       return mender.repair
     }

@@ -8,17 +8,17 @@ import Hypercore
 /// that node.
 struct TreeMender {
   private let rows: StoredRows.Reader
-  /// Number of blocks at the start that belong to another log, which is repaired separately.
-  private let sharedLength: UInt64
+  /// The blocks to look at. Those that a draft shares with its log are repaired there.
+  private let blocks: Range<UInt64>
   /// The nodes that replace stored ones.
   private(set) var nodes: [TreeNode] = []
   private(set) var lostBlocks: [UInt64] = []
   /// The nodes below which all blocks and nodes are lost.
   private(set) var lostSubtrees: [TreeNode] = []
 
-  init(_ rows: StoredRows.Reader, sharedLength: UInt64) {
+  init(_ rows: StoredRows.Reader, blocks: Range<UInt64>) {
     self.rows = rows
-    self.sharedLength = sharedLength
+    self.blocks = blocks
   }
 
   var losesBlocks: Bool { !lostBlocks.isEmpty || !lostSubtrees.isEmpty }
@@ -50,7 +50,7 @@ struct TreeMender {
 
   /// Checks the subtree below a correct node.
   mutating func mend(_ node: TreeNode) throws {
-    if FlatTree.entry(of: node.index) < sharedLength { return }
+    guard FlatTree.entries(below: node.index).overlaps(blocks) else { return }
     if try rows.node(at: node.index) != node { nodes.append(node) }
     guard let left = FlatTree.leftChild(node.index), let right = FlatTree.rightChild(node.index) else {
       let index = node.index / 2

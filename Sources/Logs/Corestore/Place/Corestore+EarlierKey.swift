@@ -37,17 +37,20 @@ extension Corestore {
     let alias = Alias(namespace: namespace, name: Array(name.utf8))
     let pair = try keyPair(of: alias)
     return try context.write {
-      if try !has(name: name) {
-        var record = try store(manifest: manifest(of: pair), keyPair: pair, alias: alias)
-        if record.publicKey == nil {
-          let session = try open(record, keyPair: pair)
-          record.publicKey = pair.publicKey
-          record.manifest = record.manifest ?? manifest(of: pair).encoded()
-          try session.updateRecord(record)
-        }
-      }
+      if try !has(name: name) { _ = try storeOwn(pair, as: alias) }
       return try get(name: name)
     }
+  }
+
+  /// Gives a name to the log of a key pair, which may be stored already as that of another writer.
+  func storeOwn(_ pair: KeyPair, as alias: Alias) throws -> CoreRecord {
+    var record = try store(manifest: manifest(of: pair), keyPair: pair, alias: alias)
+    guard record.publicKey == nil else { return record }
+    let session = try open(record, keyPair: pair)
+    record.publicKey = pair.publicKey
+    record.manifest = record.manifest ?? manifest(of: pair).encoded()
+    try session.updateRecord(record)
+    return record
   }
 
   /// Refuses to create a log that may have been written before.

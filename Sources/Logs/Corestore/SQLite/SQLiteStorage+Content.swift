@@ -12,6 +12,23 @@ extension SQLiteStorage {
     return try bytes ?? blockInFile(index, in: area)
   }
 
+  /// The same, but nil for a block that has not the hash in its row. That is noted for the store's node.
+  func soundBlock(_ index: UInt64, in area: AreaID) throws -> [UInt8]? {
+    guard index < BlockID.limit else { return nil }
+    sql.blockAndNodes.bind(BlockID.make(area, index), at: 1)
+    guard try sql.blockAndNodes.step() else { return nil }
+    let bytes = sql.blockAndNodes.optionalBytes(0)
+    let isSound = bytes.map { bytes in
+      sql.blockAndNodes.withBytes(1) { PackedNodes.holds(TreeNode(block: bytes, at: index), $0) }
+    }
+    sql.blockAndNodes.reset()
+    guard isSound == false else { return try bytes ?? blockInFile(index, in: area) }
+    if let key = try self.area(area).flatMap({ try core($0.core) })?.key {
+      DamagedBlock(log: key, index: index).note(in: directory)
+    }
+    return nil
+  }
+
   public func hasBlock(_ index: UInt64, in area: AreaID) throws -> Bool {
     guard index < BlockID.limit else { return false }
     sql.hasBlock.bind(BlockID.make(area, index), at: 1)

@@ -4,7 +4,7 @@ final class Statements {
   let coreByID, coreByDiscoveryKey, allCores, insertCore, setCoreArea, updateCore: Statement
   let coreByAlias, setAlias, aliases, aliasesOfNamespace, aliasesOfCore: Statement
   let areaByID, draftByName, draftsOfCore, dependents, insertArea, updateArea, deleteArea: Statement
-  let block, hasBlock, blockIndexes, entries, nodes, nodesOfRange: Statement
+  let block, blockAndNodes, hasBlock, blockIndexes, entries, nodes, nodesOfRange: Statement
   let putEntry, putBlock, putNodes, copyEntries, deleteBlocks, deleteEntries: Statement
   let userData, putUserData, deleteUserData, userDataKeys, deleteAreaUserData: Statement
   let local, putLocal, deleteLocal, locals, deleteAreaLocal: Statement
@@ -60,6 +60,7 @@ final class Statements {
     deleteArea = try prepare("DELETE FROM areas WHERE id = ?")
 
     block = try prepare("SELECT value FROM blocks WHERE id = ?")
+    blockAndNodes = try prepare("SELECT value, nodes FROM blocks WHERE id = ?")
     hasBlock = try prepare("SELECT 1 FROM blocks WHERE id = ? AND value IS NOT NULL")
     blockIndexes = try prepare(
       "SELECT id FROM blocks WHERE id >= ? AND id < ? AND value IS NOT NULL ORDER BY id LIMIT ?")

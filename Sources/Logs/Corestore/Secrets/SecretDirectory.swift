@@ -11,6 +11,7 @@ public final class SecretDirectory: SecretStore {
   /// The name of the directory in the store's directory.
   public static let name = "secrets"
   private static let seedName = "seed"
+  private static let noteName = "registry.note"
 
   /// The path of the directory.
   public let path: String
@@ -34,7 +35,11 @@ public final class SecretDirectory: SecretStore {
     try keep(secretKey, as: publicKey.description)
   }
 
-  private func read(_ name: String, count: Int) throws -> [UInt8]? {
+  /// What must outlast the database. A backup leaves it out, since that has the database.
+  package func note() throws -> [UInt8]? { try read(Self.noteName, count: nil) }
+  package func setNote(_ bytes: [UInt8]) throws { try keep(bytes, as: Self.noteName, replaces: true) }
+
+  private func read(_ name: String, count: Int?) throws -> [UInt8]? {
     let file = path + "/" + name
     let descriptor = open(file, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else {
@@ -42,23 +47,23 @@ public final class SecretDirectory: SecretStore {
       throw failure("read", file, errno)
     }
     defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: count + 1)
+    var bytes = [UInt8](repeating: 0, count: count.map { $0 + 1 } ?? 1 << 16)
     let found = Glibc.read(descriptor, &bytes, bytes.count)
     guard found >= 0 else { throw failure("read", file, errno) }
-    guard found == count else {
+    if let count, found != count {
       throw StoreError.corrupt(path: file, detail: "a secret of \(count) bytes was expected")
     }
-    return Array(bytes[..<count])
+    return Array(bytes[..<found])
   }
 
-  /// Writes a file atomically, and never replaces an existing one. On return its name is on disk too, even for an
+  /// Writes a file atomically, and replaces an existing one only on request. On return its name is on disk too, even for an
   /// existing file: the process that wrote it may have failed to sync.
-  private func keep(_ bytes: [UInt8], as name: String) throws {
+  private func keep(_ bytes: [UInt8], as name: String, replaces: Bool = false) throws {
     let isNew = access(path, F_OK) != 0
     try SQLiteStorage.makeDirectory(path, mode: 0o700)
     if isNew { StoreOwner.handOver(path) }
     let file = path + "/" + name
-    if access(file, F_OK) == 0 { return try SQLiteStorage.sync(directory: path) }
+    if !replaces, access(file, F_OK) == 0 { return try SQLiteStorage.sync(directory: path) }
     let temporary = "\(file).\(getpid()).\(UInt32.random(in: 0 ... .max))"
     let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw failure("write", temporary, errno) }
@@ -71,7 +76,9 @@ public final class SecretDirectory: SecretStore {
         guard fsync(descriptor) == 0 else { throw Errno(rawValue: errno) }
       }
     } catch { throw failure("write", temporary, error.systemCode) }
-    guard link(temporary, file) == 0 || errno == EEXIST else { throw failure("write", file, errno) }
+    guard (replaces ? rename(temporary, file) : link(temporary, file)) == 0 || errno == EEXIST else {
+      throw failure("write", file, errno)
+    }
     try SQLiteStorage.sync(directory: path)
   }
 

@@ -1,8 +1,9 @@
+import Glibc
 package import Hypercore
 
 extension Corestore {
   /// Below this much free space, deleting takes steps that the reserve has room for.
-  private static let tightByteCount: UInt64 = 48 << 20
+  static let tightByteCount: UInt64 = 48 << 20
 
   /// Some builds of SQLite overwrite what is deleted, which takes as much space again in the write-ahead log. This stops
   /// that, for a caller that gives the space back afterwards.
@@ -10,22 +11,36 @@ extension Corestore {
     try (context.storage as? SQLiteStorage)?.database.execute("PRAGMA secure_delete = FAST")
   }
 
+  /// Makes the reserve, or gives it up if the disk is full. The write-ahead log then stays short, so that the space lasts.
+  ///
+  /// - Returns: whether what is left must stay for deleting and voting.
+  @discardableResult
+  package func tendReserve() -> Bool {
+    guard let storage = context.storage as? SQLiteStorage else { return false }
+    let (room, isShort) = (Room(store: storage.directory), Room.shortage(storage.directory) != nil)
+    if isShort { room.useReserve() } else if access(room.reserve, F_OK) != 0, room.affordsReserve { room.makeReserve() }
+    storage.gauge.limit = isShort ? 32 : Checkpoint.Gauge().limit
+    return isShort && room.affordsReserve
+  }
+
   /// Deletes blocks of a log in several transactions, and gives their space back to the system. Works on a full disk.
   ///
+  /// - Parameter erases: whether to leave nothing of them in free pages and the write-ahead log, if the disk has room for that.
   /// - Returns: false when the database keeps the space, for later blocks.
   @discardableResult
-  package func free(_ ranges: [Range<UInt64>], of log: Hypercore) throws -> Bool {
+  package func free(_ ranges: [Range<UInt64>], of log: Hypercore, erases: Bool = false) throws -> Bool {
     guard let storage = context.storage as? SQLiteStorage else {
       try write { for range in ranges { try log.clear(range) } }
       return true
     }
-    try deletesInPlace()
+    defer { try? deletesInPlace() }
     let pages = try FreePages(storage)
     /// Runs transactions that each delete at most so many files or blocks, until one finds nothing.
     func inSteps(_ step: (_ limit: Int) throws -> Bool) throws {
       while true {
         let isTight = Room.free(storage.directory) ?? .max < Self.tightByteCount
-        guard try write({ try step(isTight ? 32 : 2048) }) else { return }
+        try storage.database.execute("PRAGMA secure_delete = \(erases && !isTight ? "ON" : "FAST")")
+        guard try write({ try step(isTight ? 32 : erases ? 256 : 2048) }) else { return }
         storage.database.endIdleRead()
         if isTight { _ = try pages.punch() }
       }
@@ -38,6 +53,7 @@ extension Corestore {
       return true
     }
     pending = ranges
+    var hadBlocks = false
     try inSteps { limit in
       var count = 0
       while count < limit, let range = pending.popLast() {
@@ -47,10 +63,13 @@ extension Corestore {
         pending.append(last + 1..<range.upperBound)
         count += found.count
       }
+      hadBlocks = hadBlocks || count > 0
       return count > 0
     }
     storage.database.endIdleRead()
     let hasHoles = try pages.punch()
-    return try pages.shrink() || hasHoles
+    let isSmaller = try pages.shrink()
+    if erases, hadBlocks { try pages.wipeLog() }
+    return isSmaller || hasHoles
   }
 }

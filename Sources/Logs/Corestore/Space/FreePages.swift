@@ -1,5 +1,6 @@
 internal import CStatx
 import Glibc
+import Hypercore
 import SystemPackage
 
 /// Gives the unused pages of a database back to the system, without needing any room for it.
@@ -46,15 +47,47 @@ final class FreePages {
     }
   }
 
+  /// Restarts the write-ahead log, and makes a hole of all that it had before. Does nothing while readers need that.
+  ///
+  /// - Returns: whether all that it had before is in the database.
+  @discardableResult
+  func wipeLog() throws -> Bool {
+    let database = storage.database
+    storage.copyLog(patience: Self.patience)
+    let isCopied = database.walIndex.map { $0.length == 0 || $0.isCopied } == true
+    // Any commit restarts a log that was copied.
+    try StoreContext(storage).write {
+      try database.execute("PRAGMA application_id = \(database.integer("PRAGMA application_id") ?? 0)")
+    }
+    guard let index = database.walIndex, let size = try database.integer("PRAGMA page_size"),
+      database.lock(.writer, until: .now + Self.patience)
+    else { return false }
+    defer { database.unlock(.writer) }
+    guard index.length > 0 else { return false }
+    // Otherwise a power cut could leave the old header with only the first of its frames, which would undo later ones.
+    try database.syncLog()
+    try StoreError.telling("write", database.path) {
+      // SQLite has no locks on this file that closing it would drop.
+      let log = try FileDescriptor.open(database.fullPath + "-wal", .readWrite, options: .closeOnExec)
+      try log.closeAfter {
+        let (used, end) = (32 + Int64(index.length) * (24 + size), try log.seek(offset: 0, from: .end))
+        if end > used { _ = hypertools_punch(log.rawValue, used, end - used) }
+      }
+    }
+    return isCopied
+  }
+
   /// Makes the file itself smaller, if that is cheap.
   ///
+  /// - Parameter isWanted: whether the operator has asked for it, so that it may take longer and gain less.
   /// - Returns: whether it did.
-  func shrink() throws -> Bool {
+  func shrink(isWanted: Bool = false) throws -> Bool {
     let database = storage.database
     func number(_ name: String) throws -> Int64 { try database.integer("PRAGMA \(name)") ?? 0 }
     let (free, size) = (try number("freelist_count"), try number("page_size"))
     let rest = try (number("page_count") - free) * size
-    guard free * size > rest, rest <= Self.largestCopyByteCount, Room.free(database.fullPath) ?? 0 > 3 * rest,
+    guard isWanted || free * size > rest, rest <= Self.largestCopyByteCount * (isWanted ? 16 : 1),
+      Room.free(database.fullPath) ?? 0 > 3 * rest,
       (try? database.execute("VACUUM")) != nil
     else { return false }
     storage.copyLog(patience: Self.patience)

@@ -19,11 +19,23 @@ package struct Room {
     return UInt64(disk.f_bavail) * UInt64(disk.f_frsize)
   }
 
-  /// The bytes that a node may fill with copies. A twentieth of the disk stays for its database, but 8 MiB to 1 GiB.
-  package static func spare(_ path: String) -> UInt64? {
+  /// The bytes that a node may fill with copies.
+  package static func spare(_ path: String) -> UInt64? { free(path).map { $0 - min($0, margin(path)) } }
+
+  /// A twentieth of the disk stays for the database, but 8 MiB to 1 GiB.
+  private static func margin(_ path: String) -> UInt64 { max(8 << 20, min(1 << 30, size(path) / 20)) }
+
+  private static func size(_ path: String) -> UInt64 {
     var disk = statvfs()
-    guard let free = free(path), statvfs(path, &disk) == 0 else { return nil }
-    return free - min(free, max(8 << 20, min(1 << 30, UInt64(disk.f_blocks) * UInt64(disk.f_frsize) / 20)))
+    return statvfs(path, &disk) == 0 ? UInt64(disk.f_blocks) * UInt64(disk.f_frsize) : 0
+  }
+
+  /// Whether the disk is large enough to leave a part unused. A smaller one has no room for the files of models anyway.
+  var affordsReserve: Bool { Self.size(store) > Self.margin(store) }
+
+  /// A line for people if a node will soon take no more files.
+  package static func warning(_ directory: String) -> String? {
+    free(directory).flatMap { $0 < 2 * margin(directory) ? "space on the disk: only \(sizeText($0)) are free" : nil }
   }
 
   /// The bytes that a file takes on its disk; 0 when there is none.
@@ -55,8 +67,12 @@ package struct Room {
     unlink(reserve)
   }
 
-  /// A line for people if the store in `directory` has so little space that commits will soon fail.
+  /// A line for people if the store in `directory` has so little space that commits will soon fail. What the reserve has given
+  /// up does not count.
   package static func shortage(_ directory: String) -> String? {
-    free(directory).flatMap { $0 < 1 << 20 ? "space on the disk: \(sizeText($0)) free" : nil }
+    guard let free = free(directory), free < 2 * reserveByteCount,
+      free < reserveByteCount || access(Room(store: directory).reserve, F_OK) != 0
+    else { return nil }
+    return "space on the disk: \(sizeText(free)) free"
   }
 }

@@ -26,6 +26,9 @@ extension Hypercore: ReadableLog {
     }
   }
 
+  /// Makes all sessions of the log compare each block that they read with its hash. A damaged one counts as missing.
+  package func checkReads() { context.checkedCores.insert(core.record.id) }
+
   /// Whether a block is stored locally.
   public func has(_ index: UInt64) throws -> Bool {
     try readAlone("has") { view in index < view.tree.length ? try view.hasBlock(index) : false }

@@ -40,6 +40,9 @@ extension Hypercore {
     }
   }
 
+  /// Where the storage keeps the default state.
+  package var area: AreaID { core.record.area }
+
   /// The indexes of the stored blocks in a range, ascending, at most `limit`.
   package func storedBlockIndexes(in range: Range<UInt64>, limit: Int) throws -> [UInt64] {
     try read("has") { _ in try context.storage.blockIndexes(range, in: mainState.id, limit: limit) }
@@ -65,7 +68,7 @@ extension Hypercore {
   }
 
   /// Stores proven blocks, also in a frozen log: they belong to the head that it has.
-  func store(_ blocks: [StoredBlock], nodes: [TreeNode]) throws {
+  package func store(_ blocks: [StoredBlock], nodes: [TreeNode]) throws {
     try write("apply") {
       try mainState.store(blocks, nodes: nodes)
     }

@@ -74,6 +74,7 @@ extension LogState {
     for box in snapshots { try box.value?.keepBlocks(range) }
     try storage.deleteBlocks(range, in: id)
     area.contiguousLength = min(area.contiguousLength, range.lowerBound)
+    keptRun = 0..<0
     pendingClears.append(range)
   }
 

@@ -56,6 +56,7 @@ extension LogState {
   func didRollBack() {
     isTouched = false
     nodes.removeAll()
+    (knownCut, keptRun) = (nil, 0..<0)
     isHeadStale = false
     pendingSigner = nil
     pendingTruncation = nil

@@ -26,6 +26,9 @@ final class LogState: NodeReader {
   var snapshots: [WeakBox<LogSnapshot>] = []
   var listeners: [WeakBox<Hypercore>] = []
   var nodes = NodeCache()
+  var knownCut: Cut?
+  /// Blocks from the cut on that were found stored, so that none is looked for twice.
+  var keptRun: Range<UInt64> = 0..<0
 
   init(_ area: Area, context: StoreContext) throws {
     self.context = context
@@ -50,6 +53,7 @@ final class LogState: NodeReader {
     guard isStale else { return }
     try context.willRemember()
     nodes.removeAll()
+    knownCut = nil
     guard !isDead, let stored = try storage.area(id) else {
       isDead = true
       throw SessionError.closed("read")
@@ -88,6 +92,7 @@ final class LogState: NodeReader {
     if let dependency = area.dependency, index < dependency.length {
       return try parent(dependency).block(at: index)
     }
+    if let read = context.soundBlock, context.checkedCores.contains(area.core) { return try read(index, id) }
     return try storage.block(index, in: id)
   }
 

@@ -59,7 +59,9 @@ extension Hypercore {
       }
       tree.fork = state.fork
       try state.extend(to: tree, from: source.state, .given(nil))
-      for key in try context.storage.userDataKeys(in: source.core.record.area) where key != EarlierHeads.userDataKey {
+      try takeCut(of: source, upTo: prologue.length)
+      let own = [EarlierHeads.userDataKey, Cut.userDataKey]
+      for key in try context.storage.userDataKeys(in: source.core.record.area) where !own.contains(key) {
         let value = try context.storage.userData(key, in: source.core.record.area)
         try context.storage.setUserData(key, value, in: core.record.area)
       }
@@ -76,5 +78,13 @@ extension Hypercore {
     context.touch(state)
     try state.copy(start..<prologue.length, from: source.state)
     try state.didStoreBlocks(start..<prologue.length)
+    state.keptRun = 0..<0
+    try takeCut(of: source, upTo: prologue.length)
+  }
+
+  /// The copy has the gaps of its source.
+  private func takeCut(of source: Hypercore, upTo length: UInt64) throws {
+    let theirs = try source.mainState.storedCut()
+    if try theirs.start > state.storedCut().start, theirs.state <= length { try setCut(theirs) }
   }
 }

@@ -21,6 +21,10 @@ public final class StoreContext {
   weak var owningAtom: Atom?
   var states: [AreaID: LogState] = [:]
   var cores: [CoreID: CoreState] = [:]
+  /// Reads a block unless it has other bytes than its hash says; nil for a storage that cannot rot.
+  package var soundBlock: ((UInt64, AreaID) throws -> [UInt8]?)?
+  /// The logs that are read like that.
+  var checkedCores: Set<CoreID> = []
   private(set) var undoneTransactions: UInt64 = 0
   /// Increases whenever cached heads may be stale: after a commit of another process and after a rollback, but not
   /// after our own commits.

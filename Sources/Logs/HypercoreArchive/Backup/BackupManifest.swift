@@ -10,6 +10,9 @@ public struct BackupManifest: Sendable, Equatable {
   public static let version = 1
   /// The version of a backup with such files, which earlier programs would not restore.
   static let versionWithFiles = 2
+  /// The same for files of the folder `programs`.
+  static let versionWithPrograms = 3
+  static let programFolder = "programs"
   static let fileName = "manifest.json"
   static let maximumSize: UInt64 = 64 << 20
 
@@ -22,13 +25,18 @@ public struct BackupManifest: Sendable, Equatable {
   }
 
   public struct File: Sendable, Equatable {
-    /// `store.db`, or a name in `files/` or `secrets/`.
+    /// `store.db`, or a name in `files/`, `programs/` or `secrets/`.
     public var name: String
     public var size: UInt64
     /// BLAKE2b-256 of its content.
     public var hash: Fixed32
 
     var isSecret: Bool { name.hasPrefix(SecretDirectory.name + "/") }
+    /// The name in the folder `programs`.
+    var program: String? {
+      let parts = name.split(separator: "/", omittingEmptySubsequences: false)
+      return parts.count == 2 && parts[0] == programFolder && isProgram(parts[1]) ? String(parts[1]) : nil
+    }
     /// The SHA-256 that the name of a file in `files/` promises.
     var contentHash: Fixed32? { PinnedFile.hash(inName: name) }
   }
@@ -52,6 +60,7 @@ public struct BackupManifest: Sendable, Equatable {
 
   /// The files with contents of drives.
   package var contents: [File] { files.filter { $0.contentHash != nil } }
+  package var programs: [String] { files.compactMap(\.program) }
   /// The bytes that a restored store takes.
   package var storeSize: UInt64 {
     UInt64(clamping: files.filter { !$0.isSecret }.reduce(UInt128(0)) { $0 + UInt128($1.size) })
@@ -64,7 +73,11 @@ extension BackupManifest {
   public var json: JSON {
     var object = JSONObject([
       ("format", .string(Self.format)),
-      ("version", .integer(Int64(contents.isEmpty ? Self.version : Self.versionWithFiles))),
+      (
+        "version",
+        .integer(
+          Int64(!programs.isEmpty ? Self.versionWithPrograms : contents.isEmpty ? Self.version : Self.versionWithFiles))
+      ),
       ("created", .integer(Int64(clamping: created))), ("software", .string(software)),
     ])
     object["baseKey"] = base.map { .string($0.description) } ?? .null
@@ -93,7 +106,9 @@ extension BackupManifest {
     guard let json = try? JSON(parsing: bytes), json["format"]?.string == Self.format,
       let version = json["version"]?.integer
     else { throw .notABackup(detail: "it has no manifest of a backup") }
-    guard version <= Self.versionWithFiles else { throw .newer(found: Int(version), supported: Self.versionWithFiles) }
+    guard version <= Self.versionWithPrograms else {
+      throw .newer(found: Int(version), supported: Self.versionWithPrograms)
+    }
     func key(_ json: JSON?) -> Fixed32? { (json?.string).flatMap { Hex.decode($0) }.flatMap { Fixed32($0) } }
     guard let created = json["created"]?.unsigned else { throw bad("time") }
     self.created = created
@@ -115,14 +130,22 @@ extension BackupManifest {
         throw bad("valid list of files")
       }
       let secret = name.hasPrefix("secrets/") ? name.dropFirst("secrets/".count) : ""
-      let isContent = version == Self.versionWithFiles && PinnedFile.hash(inName: name) != nil
+      let file = File(name: name, size: size, hash: hash)
+      let isCarried =
+        version >= Self.versionWithFiles && file.contentHash != nil
+        || version == Self.versionWithPrograms && file.program != nil
       guard
-        name == Self.storeName || isContent || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
+        name == Self.storeName || isCarried || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
         names.insert(name).inserted
       else { throw bad("valid list of files: \(name)") }
-      files.append(File(name: name, size: size, hash: hash))
+      files.append(file)
     }
     guard files.first?.name == Self.storeName else { throw bad("database") }
+  }
+
+  /// Whether a file of the folder `programs` can be carried. With that of the folder, its name must fit a header of tar.
+  static func isProgram(_ name: some StringProtocol) -> Bool {
+    (1...90).contains(name.utf8.count) && name.first != "." && name.utf8.allSatisfy { (0x21...0x7e).contains($0) }
   }
 
   /// Whether the name of a secret may contain this byte.

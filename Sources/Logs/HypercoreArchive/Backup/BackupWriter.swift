@@ -65,7 +65,7 @@ public struct BackupWriter {
     if !contents.isEmpty { symlink(try store.fileFolder().path, folder.path + "/" + FileFolder.name) }
     // Another thread hashes the blocks while this one hashes and compresses the files.
     let audit = SnapshotAudit(folder.path, known: snapshot.damage)
-    var sources = [try BackupSource(BackupManifest.storeName, at: database, mode: 0o644)] + contents
+    var sources = try [BackupSource(BackupManifest.storeName, at: database, mode: 0o644)] + contents + programs()
     if hasSecrets {
       for name in try Self.names(in: directory + "/" + SecretDirectory.name).map({ SecretDirectory.name + "/" + $0 }) {
         sources.append(try BackupSource(name, at: directory + "/" + name, mode: 0o600))
@@ -109,6 +109,21 @@ public struct BackupWriter {
     try put([UInt8](repeating: 0, count: 2 * TapeHeader.blockSize))
     try frames.finish()
     return manifest
+  }
+
+  /// The files in the folder `programs` that this user can read.
+  private func programs() throws -> [BackupSource] {
+    try (Folder.names(in: directory + "/" + BackupManifest.programFolder) ?? []).filter(BackupManifest.isProgram)
+      .sorted()
+      .compactMap { file in
+        let name = BackupManifest.programFolder + "/" + file
+        let path = directory + "/" + name
+        var status = stat()
+        // No links: the owner of a store could have root copy any file.
+        guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size > 0, access(path, R_OK) == 0
+        else { return nil }
+        return try BackupSource(name, at: path, mode: 0o700)
+      }
   }
 
   private func takeSnapshot(in temporary: String) throws -> Snapshot {

@@ -1,5 +1,7 @@
+internal import ByteCoding
 public import Corestore
 internal import Glibc
+internal import HypercoreCrypto
 
 /// Makes a store from a backup: complete, durable, readable only by its owner and with a correct schema, or not at all.
 public struct Restoration {
@@ -34,11 +36,32 @@ public struct Restoration {
   public func asNewNode<R>(isRehearsal: Bool = false, _ finish: (Corestore) throws -> R) throws -> R {
     try restore(withSecrets: false, isRehearsal) { path in
       try Corestore.renewPrimaryKey(directory: path)
-      let store = try Corestore(directory: path, options: StoreOptions(create: false))
-      // No peer can have a log of the new key.
-      try store.endDoubt()
-      return try finish(store)
+      return try finish(Self.openRenewed(path))
     }
+  }
+
+  /// The same, after the old node has had a last word, if the backup has its secrets.
+  ///
+  /// - Parameter bequeath: gets the store with its old identity, and an empty one with the new.
+  package func asHeir<R>(
+    isRehearsal: Bool, bequeath: (_ old: Corestore, _ heir: Corestore) throws -> Void,
+    _ finish: (Corestore, _ path: String) throws -> R
+  ) throws -> R {
+    try restore(withSecrets: true, isRehearsal) { path in
+      var generator = SystemRandomNumberGenerator()
+      let (key, secrets) = (Fixed32.random(using: &generator), SecretDirectory(storeDirectory: path).path)
+      if manifest.hasSecrets { try Corestore.adopt(directory: path) { try bequeath($0, .inMemory(primaryKey: key)) } }
+      for name in Folder.names(in: secrets) ?? [] { unlink(secrets + "/" + name) }
+      try Corestore.renewPrimaryKey(directory: path, to: key)
+      return try finish(Self.openRenewed(path), path)
+    }
+  }
+
+  private static func openRenewed(_ path: String) throws -> Corestore {
+    let store = try Corestore(directory: path, options: StoreOptions(create: false))
+    // No peer can have a log of the new key.
+    try store.endDoubt()
+    return store
   }
 
   /// Restores the store with its old identity. This is safe only if no peer has seen more of its logs than the backup

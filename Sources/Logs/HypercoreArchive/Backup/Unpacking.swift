@@ -11,6 +11,7 @@ struct Unpacking {
   func run() throws {
     let folders =
       (withSecrets ? [SecretDirectory.name] : []) + (reader.manifest.contents.isEmpty ? [] : [FileFolder.name])
+      + (reader.manifest.programs.isEmpty ? [] : [BackupManifest.programFolder])
     for name in folders where mkdir(folder + "/" + name, 0o700) != 0 {
       throw BackupError.system(path: folder, operation: "write into", code: errno)
     }
@@ -22,7 +23,8 @@ struct Unpacking {
       if current?.name != file.name {
         if let current { close(current.descriptor) }
         current = nil
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, file.contentHash == nil ? 0o600 : 0o400)
+        let mode: mode_t = file.program != nil ? 0o700 : file.contentHash == nil ? 0o600 : 0o400
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
         guard descriptor >= 0 else { throw BackupError.system(path: path, operation: "write", code: errno) }
         current = (file.name, descriptor)
       }

@@ -31,7 +31,7 @@ final class HTTPConnection: ChannelInboundHandler {
   /// The parts of the budget for bodies that the request, and answers that are not sent yet, use.
   private var requestByteCount = 0
   private var answerByteCount = 0
-  private var closesAfterAnswer = false
+  private var closesAfterAnswer: Bool
   /// Parts of answers that the system has not taken yet, and when it last took one.
   private var unsentCount = 0
   private var sentTime = NIODeadline.now()
@@ -40,7 +40,18 @@ final class HTTPConnection: ChannelInboundHandler {
   let probe = ClientProbe()
   let gate = ReadGate()
 
-  init(_ server: HTTPServer.State) { self.server = server }
+  /// Whether it came past the limit. It gets one answer, which is 503 unless the service gives it at once.
+  let isSurplus: Bool
+
+  init(_ server: HTTPServer.State, isSurplus: Bool) {
+    (self.server, self.isSurplus, closesAfterAnswer) = (server, isSurplus, isSurplus)
+  }
+
+  /// Since when its client has asked for nothing. A new connection has a moment for its first request.
+  var idleTime: NIODeadline? {
+    guard case .idle = phase, unsentCount == 0, head != nil || phaseTime + .seconds(1) < .now() else { return nil }
+    return phaseTime
+  }
 
   var isOpen: Bool { context?.channel.isActive ?? false }
   var channel: (any Channel)? { context?.channel }
@@ -83,7 +94,9 @@ final class HTTPConnection: ChannelInboundHandler {
     if checked.isLast { closesAfterAnswer = true }
     if let work = (server.service as? any HTTPTransferService)?.work(for: checked.request) {
       let transfer = HTTPTransfer(checked, self, server)
-      do { try transfer.start(work) } catch { return refuse(.busy) }
+      guard !isSurplus, server.start(transfer, work, reads: Self.safeMethods.contains(head.method.rawValue)) else {
+        return refuse(.busy)
+      }
       phase = .transferring(head, transfer)
       return
     }
@@ -288,6 +301,11 @@ final class HTTPConnection: ChannelInboundHandler {
     guard let head = prepareAnswer(of: transfer) else { return reply(-1) }
     writeHead(response, to: head, length: length)
     flush(.body(.byteBuffer(ByteBuffer()))) { [self] in reply(channel.flatMap { SocketState($0) }?.duplicate() ?? -1) }
+  }
+
+  /// - Parameter body: called when the system has taken the bytes.
+  func send(_ bytes: [UInt8], then body: @escaping () -> Void) {
+    flush(.body(.byteBuffer(ByteBuffer(bytes: bytes))), then: body)
   }
 
   func endAnswer(_ transfer: HTTPTransfer) {

@@ -57,7 +57,8 @@ extension HTTPServer {
     private let logger: Logger
     private var socket: ListeningSocket?
     private(set) var connections: [ObjectIdentifier: HTTPConnection] = [:]
-    private var bodiesByteCount = 0
+    let threads: TransferThreads
+    private var (bodiesByteCount, surplusCount, writerCount) = (0, 0, 0)
     private(set) var isDraining = false
     private var drained: EventLoopPromise<Void>?
 
@@ -66,9 +67,12 @@ extension HTTPServer {
       self.service = service
       self.settings = settings
       self.logger = logger
+      threads = TransferThreads(on: eventLoop)
     }
 
-    private static let backlog: Int32 = 128
+    private static let backlog: Int32 = 4_096
+    /// Each has a thread, and some megabytes.
+    private static let maximumWriterCount = 256
 
     /// Listens on the address and returns it with the port in use.
     func bind(_ address: TransportAddress) async throws -> TransportAddress {
@@ -80,8 +84,11 @@ extension HTTPServer {
     }
 
     private func accept(_ channel: any Channel, at address: TransportAddress) throws {
-      guard !isDraining, connections.count < settings.connectionCount else {
-        logger.notice("HTTP connection refused: too many", metadata: ["address": "\(address)"])
+      var isSurplus = connections.count - surplusCount >= settings.connectionCount
+      if isSurplus, closeIdle(isSurplus: false) { isSurplus = false }
+      if isSurplus { logger.notice("HTTP connection refused: too many", metadata: ["address": "\(address)"]) }
+      guard !isDraining, !isSurplus || surplusCount < HTTPServerSettings.surplusCount || closeIdle(isSurplus: true)
+      else {
         return channel.close(promise: nil)
       }
       var limits = NIOHTTPDecoderLimitConfiguration()
@@ -95,15 +102,35 @@ extension HTTPServer {
       let pipeline = channel.pipeline.syncOperations
       try pipeline.configureHTTPServerPipeline(
         withErrorHandling: false, withEncoderConfiguration: encoding, withDecoderLimitConfiguration: limits)
-      let connection = HTTPConnection(self)
+      let connection = HTTPConnection(self, isSurplus: isSurplus)
       try pipeline.addHandler(connection.probe, position: .first)
       try pipeline.addHandler(connection.gate, position: .first)
       connections[ObjectIdentifier(connection)] = connection
+      if isSurplus { surplusCount += 1 }
       try pipeline.addHandler(connection)
     }
 
+    /// Closes the connection of a kind that has been idle longest.
+    private func closeIdle(isSurplus: Bool) -> Bool {
+      let idle = connections.values.lazy.filter { $0.isSurplus == isSurplus && $0.isOpen }
+      guard let oldest = idle.compactMap({ one in one.idleTime.map { ($0, one) } }).min(by: { $0.0 < $1.0 })?.1 else {
+        return false
+      }
+      oldest.close()
+      return true
+    }
+
+    /// - Returns: false when there is no thread for it.
+    func start(_ transfer: HTTPTransfer, _ work: @escaping @Sendable (HTTPTransfer) -> Void, reads: Bool) -> Bool {
+      guard !reads else { return (try? transfer.start(work, onEnd: nil)) != nil }
+      guard writerCount < Self.maximumWriterCount, (try? transfer.start(work) { [self] in writerCount -= 1 }) != nil
+      else { return false }
+      writerCount += 1
+      return true
+    }
+
     func ended(_ connection: HTTPConnection) {
-      connections[ObjectIdentifier(connection)] = nil
+      if connections.removeValue(forKey: ObjectIdentifier(connection))?.isSurplus == true { surplusCount -= 1 }
       if connections.isEmpty { finishDrain() }
     }
 

@@ -1,6 +1,9 @@
 /// Limits and timeouts of an HTTP server.
 public struct HTTPServerSettings: Sendable {
-  /// The number of connections at a time; more are closed at once.
+  /// How many connections past ``connectionCount`` get an answer; more are closed at once.
+  package static let surplusCount = 1_024
+
+  /// The number of connections at a time. A further one takes the place of an idle one, or else ends after its first answer.
   public var connectionCount = 256
   /// The size of the target and the header fields of a request, in bytes.
   public var fieldsByteCount = 32 << 10

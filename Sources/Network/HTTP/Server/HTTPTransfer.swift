@@ -2,17 +2,23 @@ import Glibc
 import NIOCore
 import Pipelines
 
-/// A service that gives some requests a thread of their own, so that their bodies can have any size.
+/// A service that gives some requests a thread, so that their bodies can have any size.
 package protocol HTTPTransferService: HTTPService {
   /// What that thread does for a request of which the head has arrived; nil to answer it like all others.
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)?
 }
 
-/// A request as its own thread sees it. Every function may wait. A client may take as long as it likes, unless it is
+/// A request as a thread sees it. Every function may wait. A client may take as long as it likes, unless it is
 /// silent, or reads nothing, for the times of ``HTTPServerSettings``.
 package final class HTTPTransfer: @unchecked Sendable {
   /// The connection has ended.
   package struct Gone: Error {}
+
+  /// The client is slow, or others wait for the thread. The work calls ``HTTPTransfer/goOn(with:)``, and returns.
+  package struct Pause: Error {
+    /// How many of the last bytes count as sent.
+    package let sentCount: Int
+  }
 
   /// What has arrived and was not read yet.
   private struct Input {
@@ -30,6 +36,8 @@ package final class HTTPTransfer: @unchecked Sendable {
 
   /// The connection stops reading above this.
   private static let waitingByteCount = 512 << 10
+  /// How long a download keeps its thread while others wait, and how long it waits for its client while none do.
+  private static let (turn, patience) = (TimeAmount.milliseconds(10), TimeAmount.milliseconds(1_000))
 
   /// Has no body.
   package let request: HTTPRequest
@@ -40,27 +48,37 @@ package final class HTTPTransfer: @unchecked Sendable {
   private var mustAskForBody: Bool
   private let connection: HTTPConnection
   private let loop: any EventLoop
-  private let stallMilliseconds: Int64
+  private let threads: TransferThreads
+  private var turnTime = NIODeadline.now()
+  /// Only threads touch this, since it may wait when it is released.
+  private var work: ((HTTPTransfer) -> Void)?
+  /// Of a pause: the connection sends them, and so finds out when the client takes more.
+  private var lastBytes: [UInt8] = []
+  /// Belongs to the event loop.
+  private var isPaused = false
+
+  /// Added to the answer.
+  package var fields = HTTPFields()
+  package var unsentByteCount: UInt64 { if case .sending(_, let rest) = output { rest } else { 0 } }
 
   // MARK: On the event loop
 
   init(_ head: RequestHead, _ connection: HTTPConnection, _ server: HTTPServer.State) {
     (request, byteCount, mustAskForBody) = (head.request, head.bodyByteCount, head.waitsForContinue)
-    (self.connection, loop, stallMilliseconds) = (connection, server.eventLoop, server.settings.stallMilliseconds)
+    (self.connection, loop, threads) = (connection, server.eventLoop, server.threads)
   }
 
-  func start(_ work: @escaping @Sendable (HTTPTransfer) -> Void) throws {
+  /// - Parameter onEnd: gives it a thread of its own, and is called when that ends.
+  func start(_ work: @escaping @Sendable (HTTPTransfer) -> Void, onEnd: (@Sendable () -> Void)?) throws {
+    self.work = work
+    guard let onEnd else { return threads.add(isNew: true, run) }
     try WorkerThread.detach { [self] in
-      work(self)
-      // The end of the connection is the only way to tell a client that its body is not whole.
-      switch output {
-      case .done: return
-      case .sending(let socket, _): close(socket)
-      case .open: break
-      }
-      loop.execute { [self] in connection.abort(self) }
+      run()
+      loop.execute(onEnd)
     }
   }
+
+  private func resume() { if exchange(&isPaused, with: false) { threads.add(isNew: false, run) } }
 
   var hasWholeBody: Bool { input.change { $0.hasEnded } }
 
@@ -74,9 +92,41 @@ package final class HTTPTransfer: @unchecked Sendable {
   }
 
   func receiveEnd() { input.change { $0.hasEnded = true } }
-  func ended() { input.change { $0.isGone = true } }
+
+  func ended() {
+    input.change { $0.isGone = true }
+    resume()
+  }
 
   // MARK: On its thread
+
+  @Sendable private func run() {
+    turnTime = .now()
+    work.take()?(self)
+    if work != nil {
+      return loop.execute { [self, lastBytes] in
+        isPaused = true
+        if connection.isOpen { connection.send(lastBytes, then: resume) } else { ended() }
+      }
+    }
+    if unsentByteCount == 0 { try? write([]) }
+    // The end of the connection is the only way to tell a client that its body is not whole.
+    switch output {
+    case .done: return
+    case .sending(let socket, _): close(socket)
+    case .open: break
+    }
+    loop.execute { [self] in connection.abort(self) }
+  }
+
+  /// After a ``Pause``: what a thread does next. It is also called when the client has gone.
+  package func goOn(with rest: @escaping () -> Void) { work = { _ in rest() } }
+
+  private func completed(_ response: HTTPResponse) -> HTTPResponse {
+    var response = response
+    for field in fields.all { response.fields[field.name] = field.value }
+    return response
+  }
 
   /// Runs `body` on the event loop, and waits for its reply or the end of the connection.
   private func ask<R>(_ body: @escaping @Sendable (_ reply: @escaping (R) -> Void) -> Void) throws(Gone) -> R {
@@ -113,36 +163,44 @@ package final class HTTPTransfer: @unchecked Sendable {
   package func answer(_ response: HTTPResponse) {
     guard case .open = output else { return }
     output = .done
-    loop.execute { [self] in connection.answer(self, response) }
+    loop.execute { [self, response = completed(response)] in connection.answer(self, response) }
   }
 
   /// Sends the head of an answer. Unless it is to `HEAD`, ``write(_:)`` must then send exactly so many bytes.
-  package func begin(_ response: HTTPResponse, byteCount: UInt64) throws(Gone) {
+  package func begin(_ response: HTTPResponse, byteCount: UInt64) throws {
     guard case .open = output else { throw Gone() }
-    let socket: Int32 = try ask { [self] in connection.beginAnswer(self, response, length: Int(clamping: byteCount), $0)
+    let socket: Int32 = try ask { [self, response = completed(response)] in
+      connection.beginAnswer(self, response, length: Int(clamping: byteCount), $0)
     }
     guard socket >= 0 else { throw Gone() }
     output = .sending(socket: socket, rest: request.method == "HEAD" ? 0 : byteCount)
     try write([])
   }
 
-  package func write(_ bytes: ArraySlice<UInt8>) throws(Gone) {
+  /// - Throws: ``Gone``, ``Pause``.
+  package func write(_ bytes: ArraySlice<UInt8>) throws {
     guard case .sending(let socket, let rest) = output, bytes.count <= rest, !input.change({ $0.isGone }) else {
       throw Gone()
     }
-    var (unsent, waited) = (bytes, Int64(0))
+    var (unsent, sentTime) = (bytes, NIODeadline.now())
+    func pause(sending count: Int) -> Pause {
+      lastBytes = Array(unsent.prefix(count))
+      let sentCount = bytes.count - unsent.count + lastBytes.count
+      output = .sending(socket: socket, rest: rest - UInt64(sentCount))
+      return Pause(sentCount: sentCount)
+    }
     while !unsent.isEmpty {
       let count = unsent.withUnsafeBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
       guard count < 0 else {
-        (unsent, waited) = (unsent.dropFirst(count), 0)
+        (unsent, sentTime) = (unsent.dropFirst(count), .now())
         continue
       }
-      guard [EAGAIN, EINTR].contains(errno), waited < stallMilliseconds, !input.change({ $0.isGone }) else {
-        throw Gone()
-      }
+      guard [EAGAIN, EINTR].contains(errno) else { throw Gone() }
+      if threads.isCrowded || sentTime + Self.patience < .now() { throw pause(sending: 1) }
       var item = pollfd(fd: socket, events: Int16(POLLOUT), revents: 0)
-      if poll(&item, 1, 200) == 0 { waited += 200 }
+      poll(&item, 1, 20)
     }
+    if !bytes.isEmpty, bytes.count < rest, turnTime + Self.turn < .now(), threads.isCrowded { throw pause(sending: 0) }
     output = .sending(socket: socket, rest: rest - UInt64(bytes.count))
     guard bytes.count == rest else { return }
     close(socket)

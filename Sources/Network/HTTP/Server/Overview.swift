@@ -16,6 +16,7 @@
 /// * make the server keep a body that the service does not want: see ``HTTPService/bodyByteCount(for:)``;
 /// * send more than the limits of one request, or, with others, more than ``HTTPServerSettings/allBodiesByteCount``.
 ///
-/// An ``HTTPTransferService`` can give a request a thread instead, with bodies of any size: see ``HTTPTransfer``.
+/// An ``HTTPTransferService`` can give a request a thread instead, with bodies of any size: see ``HTTPTransfer``. Downloads
+/// take turns on a few threads, and have none while they wait for their clients.
 ///
 /// A connection that is owed an answer stays open for as long as the answer takes.

@@ -27,6 +27,9 @@ extension CorePeer {
     if lateNews != nil { announceLate() }
     for drop in drops {
       toldComplete = nil
+      // The peer has not announced its own copies while this side had them.
+      localWants.forget(drop.range)
+      rewind(to: drop.range.lowerBound)
       send(.range, RangeMessage(drop: true, start: drop.range.lowerBound, length: UInt64(drop.range.count)))
     }
     let syncsFirst = hasNewHead && (toldCanUpgrade || !drops.isEmpty)

@@ -120,7 +120,7 @@ extension CoreReplicator {
     return LogCondition(
       tree: try log.currentTree(), contiguousLength: log.contiguousLength, knowsManifest: log.manifest != nil,
       isCompat: log.isCompat, prologueLength: log.verifier.prologue?.length ?? 0, isFrozen: log.isFrozen,
-      version: version)
+      keptStart: log.contiguousLength < log.length ? try log.cut().start : 0, version: version)
   }
 
   /// Reads the log's state for the first time, and starts to observe it.

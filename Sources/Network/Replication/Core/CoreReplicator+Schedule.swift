@@ -146,17 +146,21 @@ extension CoreReplicator {
   func policyWants(_ index: UInt64) -> Bool {
     switch downloadPolicy {
     case .none, .head: false
-    case .everything: true
-    case .ranges(let ranges): ranges.contains { $0.contains(index) }
+    case .everything: kept(0 ..< .max).contains(index)
+    case .ranges(let ranges): ranges.contains { kept($0).contains(index) }
     }
   }
 
   var policyRanges: [Range<UInt64>] {
     switch downloadPolicy {
     case .none, .head: []
-    case .everything: [0..<state.length]
-    case .ranges(let ranges): ranges.map { $0.clamped(to: 0..<state.length) }
+    case .everything: [kept(0 ..< .max).clamped(to: 0..<state.length)]
+    case .ranges(let ranges): ranges.map { kept($0).clamped(to: 0..<state.length) }
     }
+  }
+
+  private func kept(_ range: Range<UInt64>) -> Range<UInt64> {
+    respectsCut && range.followsEnd ? range.clamped(to: state.keptStart ..< .max) : range
   }
 
   func markInFlight(_ index: UInt64) {

@@ -28,6 +28,9 @@ public final class CoreReplicator {
       runSoon()
     }
   }
+  /// Whether a policy that follows the end leaves out the blocks that the store has given up. Its owner may learn of a
+  /// compaction only after they are deleted, and they would be back by then.
+  package var respectsCut = false
   /// Called when data from peers has changed the log: it has grown, got blocks, followed a fork, or was frozen.
   public var onChange: (() -> Void)?
   /// The highest fork to follow.

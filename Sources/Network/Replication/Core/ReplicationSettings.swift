@@ -57,8 +57,12 @@ public enum DownloadPolicy: Hashable, Sendable {
 
   /// Whether all future blocks are wanted.
   var followsEnd: Bool {
-    if case .ranges(let ranges) = self { ranges.contains { $0.upperBound >= 1 << 53 } } else { self == .everything }
+    if case .ranges(let ranges) = self { ranges.contains(where: \.followsEnd) } else { self == .everything }
   }
+}
+
+extension Range<UInt64> {
+  var followsEnd: Bool { upperBound >= 1 << 53 }
 }
 
 /// Identifies a request to a ``CoreReplicator``, so that it can be cancelled.

@@ -1,4 +1,5 @@
 package import ByteCoding
+import Hypercore
 
 /// Where a node is, with the proof of it (docs/formats/chain.md).
 package struct Offer: Hashable, Sendable {
@@ -11,6 +12,8 @@ package struct Offer: Hashable, Sendable {
   package var state: [UInt8] = []
   /// Whether it has all blocks of that state.
   package var isWhole = false
+  /// For a node that has all blocks but those that it has given up: the cuts of its views, the system view last.
+  var cuts: [Cut] = []
 
   package init() {}
 
@@ -33,6 +36,15 @@ extension Offer: CompactCodable {
     guard links.reduce(0, { $0 + $1.count }) <= Self.maximumByteCount else { throw .invalid("A chain is too long") }
     (state, isWhole) = (try reader.buffer(), try reader.bool())
   }
+
+  /// The offer as nodes send it to each other. Only there can more follow: replies and proofs go on with other fields.
+  package var message: [UInt8] { encoded() + (cuts.isEmpty ? [] : Writer.bytes { $0.array(cuts) }) }
+
+  package init(message: [UInt8]) throws(DecodingError) {
+    var reader = Reader(message.span.bytes)
+    try self.init(from: &reader)
+    if reader.remaining > 0 { cuts = try reader.array(minimumSize: 2) }
+  }
 }
 
 /// What a node knows of the others at the moment.
@@ -48,14 +60,14 @@ package struct Company: Hashable, Sendable {
 
 extension Company: CompactCodable {
   package func encode(into writer: inout Writer) {
-    writer.array(offers)
+    writer.uint(UInt64(offers.count))
+    for offer in offers { writer.buffer(offer.message) }
     writer.bool(hasPlainPeer)
     writer.array(absent)
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
-    (offers, hasPlainPeer, absent) = (
-      try reader.array(minimumSize: 3), try reader.bool(), try reader.array(minimumSize: 32)
-    )
+    for _ in 0..<(try reader.count()) { offers.append(try Offer(message: reader.buffer())) }
+    (hasPlainPeer, absent) = (try reader.bool(), try reader.array(minimumSize: 32))
   }
 }

@@ -16,8 +16,9 @@ final class Whereabouts {
   private(set) var company = Company()
   private(set) var offeredLinks: [Link] = []
   private(set) var offeredStates: [Excerpt] = []
-  /// For each offered core, whether a peer has all blocks of its state.
-  private(set) var isOfferedWhole: [Fixed32: Bool] = [:]
+  /// For each offered core, the cuts of the peer that has most of its past: none for a peer that has all, and nil if each lacks
+  /// blocks that it wants.
+  private(set) var offeredCuts: [Fixed32: [Cut]?] = [:]
   private var chain: [Link] = []
   private unowned let base: Autobase
 
@@ -44,10 +45,23 @@ final class Whereabouts {
     guard case let old = exchange(&company, with: new), old.offers != new.offers else { return false }
     let before = (offeredLinks.map(\.key), offeredStates.map(\.key))
     offeredLinks = checked(new.offers.flatMap(\.links))
-    let states = new.offers.compactMap { offer in (try? Excerpt(decoding: offer.state)).map { ($0, offer.isWhole) } }
+    let states = new.offers.compactMap { offer in (try? Excerpt(decoding: offer.state)).map { ($0, offer) } }
     offeredStates = states.map(\.0)
-    isOfferedWhole = Dictionary(states.map { ($0.key, $1) }) { $0 || $1 }
+    offeredCuts = Dictionary(states.map { ($0.key, $1.isWhole ? [] : $1.cuts.isEmpty ? nil : $1.cuts) }) { a, b in
+      [a, b].compactMap(\.self).min { $0.last?.start ?? 0 < $1.last?.start ?? 0 }
+    }
     return before != (offeredLinks.map(\.key), offeredStates.map(\.key))
+  }
+
+  /// Whether a peer has all that the base lacks of a core's state, so that it can fetch that before it moves there. Nil if no peer
+  /// offers the core.
+  func offersRest(of core: Fixed32) -> Bool? {
+    offeredCuts[core].map { cuts in
+      guard let cuts else { return false }
+      // The cut of the base comes to another core only with the move.
+      if core != base.systemKey { return cuts.isEmpty && base.system.view.cut == .none }
+      return zip(cuts, base.allViews).allSatisfy { $0.start <= $1.fixedLength }
+    }
   }
 
   // MARK: Of this base
@@ -120,14 +134,21 @@ extension Autobase {
       let state = try before.map { try whereabouts.head(of: $0.key) } ?? whereabouts.state()
       offer.links = try whereabouts.completedChain(&logs).map(\.bytes)
       offer.state = state?.encoded() ?? []
-      offer.isWhole = isWhole && state?.length ?? .max <= signedLength
+      guard isWhole, state?.length ?? .max <= signedLength else { return offer }
+      if system.view.cut == .none { offer.isWhole = true } else { offer.cuts = allViews.map(\.cut) }
       return offer
     }
+  }
+
+  /// Stores the links to the present core, for a base that moves on before a running node has done that.
+  package func storeChain() throws {
+    var logs = WriterLogs(storage, keys)
+    try whereabouts.store(storage.read { try whereabouts.completedChain(&logs) })
   }
 
   /// Makes the base trust nothing but a system core and what follows it, until it has moved there. The store remembers that.
   package func setCheckpoint(_ core: Fixed32) throws { try whereabouts.setCheckpoint(core == systemKey ? nil : core) }
 
-  /// Whether all signed blocks of all views are stored.
+  /// Whether all signed blocks of all views are stored, but for those that were given up.
   package var isWhole: Bool { allViews.allSatisfy { $0.storage.missingRange == nil } }
 }

@@ -80,7 +80,7 @@ extension Autobase {
 
   /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.
   package var awaitsViews: Bool {
-    options.downloadsViews && !isWhole && whereabouts.isOfferedWhole[systemKey] == true
+    options.downloadsViews && !isWhole && whereabouts.offeredCuts[systemKey, default: nil] != nil
   }
 
   /// Whether the local writer's newest node is from before the base moved to another system core. An indexer's next node

@@ -185,7 +185,7 @@ extension Autobase {
     }
     guard let best = due.max(by: { $1.standing.beats($0.standing) }) else { return nil }
     var next = FastForward(best.id, best.state, awaited: min(best.standing.length, prompt), self, now: now)
-    if best.standing.activeCount > 0, whereabouts.isOfferedWhole[best.id.core] == false { next.staysWhole = false }
+    if best.standing.activeCount > 0, whereabouts.offersRest(of: best.id.core) == false { next.staysWhole = false }
     if survey.checkpoint == nil { next.origin = (systemKey, !best.isApart) }
     return next
   }

@@ -80,7 +80,7 @@ struct FastForward {
     for view in info.views + [Checkout(key: id.core, length: system.length)] where view.length > 0 {
       guard let core = try needs.core(view.key, view.length, "a view", in: base.storage) else { continue }
       try needs.read(view.key, "a view") { _ = try core.signedLog.block(at: view.length - 1) }
-      if staysWhole, let first = (core.signedLog as? Hypercore)?.contiguousLength, first < view.length {
+      if staysWhole, let first = (core.signedLog as? Hypercore)?.wholeLength, first < view.length {
         rest[view.key] = first..<view.length
       }
     }

@@ -18,25 +18,8 @@ extension Autobase {
         key: view.key, role: .view(view.name), download: missing.isEmpty ? .nothing : .head(blocks: missing),
         isActive: true)
     }
-    var cores = manifestCores + writerCores + views
-    // What a fast-forward needs, or the search for one, comes before all other blocks of a core.
-    for (key, blocks) in fastForwardState.wanted.sorted(by: { $0.key < $1.key }) {
-      guard let index = cores.firstIndex(where: { $0.key == key }) else {
-        cores.append(WantedCore(key: key, role: .fastForward, download: .head(blocks: blocks), isActive: true))
-        continue
-      }
-      cores[index].isActive = true
-      switch cores[index].download {
-      case .nothing: cores[index].download = .head(blocks: blocks)
-      case .head(let others): cores[index].download = .head(blocks: blocks + others)
-      case .everything: if !blocks.isEmpty { cores[index].download = .head(blocks: blocks + [0..<Self.endOfLog]) }
-      }
-    }
-    return cores
+    return (manifestCores + writerCores + views).preferring(fastForwardState.wanted)
   }
-
-  /// A range that ends here includes all future blocks.
-  private static let endOfLog: UInt64 = 1 << 53
 
   private var writerCores: [WantedCore] {
     let readers = readers.all
@@ -64,14 +47,13 @@ extension Autobase {
     }.map { WantedCore(key: $0, role: .writer, download: .head(blocks: []), isActive: true) }
   }
 
-  /// All blocks; or, if the writer was opened after a fast-forward, only the blocks after the part that was already
-  /// final.
+  /// All blocks; or, after a fast-forward or a compaction, only those after the part that was skipped or given up.
   private func download(of reader: WriterReader) -> WantedCore.Download {
-    guard let log = (reader.source as? LoggedMessages)?.log, log.contiguousLength < reader.start else {
-      return .everything
-    }
+    guard let log = (reader.source as? LoggedMessages)?.log,
+      case let start = max(reader.start, (log as? StoredWriterLog)?.cut.start ?? 0), log.contiguousLength < start
+    else { return .everything }
     let signatures = reader.missingBlock.map { [$0..<$0 + 1] } ?? []
-    return .head(blocks: signatures + [reader.start..<Self.endOfLog])
+    return .head(blocks: signatures + [start..<WantedCore.endOfLog])
   }
 
   private func isWanted(_ reader: WriterReader) -> Bool {

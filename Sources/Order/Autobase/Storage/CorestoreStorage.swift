@@ -105,13 +105,17 @@ private final class UnknownWriterLog: WriterLog {
 final class StoredWriterLog: LocalLog {
   private let core: Hypercore
 
-  init(_ core: Hypercore) { self.core = core }
+  init(_ core: Hypercore) {
+    self.core = core
+    core.checkReads()
+  }
 
   var keyPair: KeyPair? { core.keyPair }
   var key: Fixed32 { core.key }
   var manifest: Manifest? { core.manifest }
   var length: UInt64 { core.length }
   var contiguousLength: UInt64 { core.contiguousLength }
+  var cut: Cut { core.contiguousLength < core.length ? (try? core.cut()) ?? .none : .none }
   var hasConflict: Bool { core.isFrozen }
   var fork: UInt64 { core.fork }
 

@@ -10,7 +10,7 @@ final class StoredView: ViewStorage {
 
   let key: Fixed32
   let manifest: Manifest
-  private let core: Hypercore
+  let core: Hypercore
   private var draft: Hypercore?
   /// Number of applied blocks of the signed log, while there is no draft.
   private var shownLength: UInt64
@@ -19,12 +19,13 @@ final class StoredView: ViewStorage {
     key = core.key
     self.manifest = manifest
     self.core = core
+    core.checkReads()
     shownLength = core.length
     if try core.draftNames().contains(Self.draftName) { draft = try core.session(named: Self.draftName) }
   }
 
   var missingRange: Range<UInt64>? {
-    let (first, end) = (core.contiguousLength, signedLength)
+    let (first, end) = (core.wholeLength, signedLength)
     return first < end ? first..<end : nil
   }
 

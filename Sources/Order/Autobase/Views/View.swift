@@ -1,4 +1,5 @@
 public import ByteCoding
+package import Hyperbee
 public import Hypercore
 import HypercoreCrypto
 
@@ -148,12 +149,19 @@ extension View {
   /// Whether a block can be read. Unlike an attempt, the question does not make anybody fetch it.
   func has(_ index: UInt64) -> Bool { index < kept ? (try? storage.block(at: index)) != nil : index < length }
 
+  /// How much of its past the store has given up.
+  package var cut: Cut { (try? (storage as? StoredView)?.core.cut()) ?? .none }
+
+  package var past: HistoryIterator.Past { .init(cut) { [self] in has($0) } }
+
   /// Forgets the needed blocks, because the engine tries again or continues without them.
   func clearNeeded() { needed.removeAll() }
 
   /// The blocks to download, starting with those that a reader asked for.
   func missingBlocks(all: Bool) -> [Range<UInt64>] {
-    unread = unread.filter { $0 < length && !has($0) }
+    // What was given up is fetched again only for the engine.
+    let start = unread.isEmpty ? 0 : cut.start
+    unread = unread.filter { $0 < length && ($0 >= start || needed.contains($0)) && !has($0) }
     let ranges = unread.sorted().map { $0..<$0 + 1 }
     guard all, let rest = storage.missingRange else { return ranges }
     return ranges + [rest]

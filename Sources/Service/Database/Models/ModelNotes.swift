@@ -10,6 +10,8 @@ package struct ModelNotes {
     case version(VersionID)
     case ref(String)
     case standing(VersionID)
+    /// A ``TrashItem``.
+    case deletion
   }
 
   package struct Ref: Sendable, Hashable {
@@ -44,8 +46,12 @@ package struct ModelNotes {
     case .version(let id): prefix(name) + "f".utf8 + id.bytes
     case .ref(let ref): prefix(name) + "r".utf8 + ref.utf8
     case .standing(let id): prefix(name) + "s".utf8 + id.bytes
+    case .deletion: prefix(name) + "t".utf8
     }
   }
+
+  static func key(ofStandIn drive: Fixed32) -> [UInt8] { DatabaseView.key("stand-in/") + drive.bytes }
+  static func key(ofMoved name: String) -> [UInt8] { DatabaseView.key("moved/") + name.utf8 }
 
   /// Reads a key of ``range``.
   package static func subject(of key: [UInt8]) -> (name: String, subject: Subject)? {
@@ -57,14 +63,15 @@ package struct ModelNotes {
     case UInt8(ascii: "f"): VersionID(end).map { (name, .version($0)) }
     case UInt8(ascii: "r"): (name, .ref(String(decoding: end, as: UTF8.self)))
     case UInt8(ascii: "s"): VersionID(end).map { (name, .standing($0)) }
+    case UInt8(ascii: "t"): (name, .deletion)
     default: nil
     }
   }
 
-  /// The notes of a model, or those whose key goes on with a letter.
+  /// The notes of a model, or those whose key goes on with some letters.
   func notes(of name: String, _ kind: String = "", limit: Int? = nil) throws -> [(subject: Subject, value: [UInt8])] {
     let start = Self.prefix(name)
-    let end = start + [kind.utf8.first.map { $0 + 1 } ?? 0xff]
+    let end = start + kind.utf8.dropLast() + [kind.utf8.last.map { $0 + 1 } ?? 0xff]
     var (entries, notes) = (
       try bee.range(KeyRange(gt: start + kind.utf8, lt: end), limit: limit), [(Subject, [UInt8])]()
     )
@@ -81,6 +88,27 @@ package struct ModelNotes {
   package func isEmpty() throws -> Bool { try bee.peek(Self.range) == nil }
   package func has(_ name: String) throws -> Bool { try !notes(of: name, limit: 1).isEmpty }
 
+  /// Whether the nodes have made a drive to show the files of a version.
+  package func isStandIn(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofStandIn: drive)) != nil }
+
+  /// The name that a model got when it gave up this one.
+  package func newName(of name: String) throws -> String? {
+    try bee.get(Self.key(ofMoved: name))?.value.map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  /// The first model whose name differs at most in the case of its ASCII letters.
+  package func name(like name: String) throws -> String? {
+    let (whole, start) = (Self.prefix(name), Self.prefix(name).count - name.utf8.count)
+    var open = [Array(whole[..<start])]
+    while let head = open.popLast() {
+      guard let key = try bee.peek(KeyRange(gt: head, lt: head + [0xff]))?.key else { continue }
+      guard head.count < whole.count else { return Self.subject(of: key)?.name }
+      let byte = whole[head.count]
+      open += (0x61...0x7a ~= byte | 0x20 ? [byte | 0x20, byte & ~0x20] : [byte]).map { head + [$0] }
+    }
+    return nil
+  }
+
   /// The first model that has notes, or the next one. Shorter names come first.
   package func name(after last: String?) throws -> String? {
     let rest = KeyRange(gt: last.map { Self.prefix($0) + [0xff] } ?? Self.prefix, lt: Self.prefix + [0xff])
@@ -89,8 +117,10 @@ package struct ModelNotes {
 
   /// - Throws: `DecodingError` for bytes that are no version. Applying does not look into them.
   package func version(_ name: String, _ id: VersionID) throws -> ModelVersion? {
-    try value(name, .version(id)).map { try ModelVersion(decoding: $0) }
+    try bytes(ofVersion: id, name).map { try ModelVersion(decoding: $0) }
   }
+
+  package func bytes(ofVersion id: VersionID, _ name: String) throws -> [UInt8]? { try value(name, .version(id)) }
 
   package func standing(_ name: String, _ id: VersionID) throws -> Standing? {
     try value(name, .standing(id)).map { try Standing(decoding: $0) }
@@ -103,12 +133,27 @@ package struct ModelNotes {
     }
   }
 
+  /// The same, or only one of them.
+  func standings(of name: String, _ only: VersionID?) throws -> [(id: VersionID, standing: Standing)] {
+    try only.map { id in try standing(name, id).map { [(id, $0)] } ?? [] } ?? standings(of: name)
+  }
+
   package func ref(_ name: String, _ ref: String) throws -> Ref? { try value(name, .ref(ref)).flatMap { Ref(ref, $0) } }
 
-  package func refs(of name: String) throws -> [Ref] {
-    try notes(of: name, "r").compactMap { subject, value in
+  package func refs(of name: String, beginning start: String = "") throws -> [Ref] {
+    try notes(of: name, "r" + start).compactMap { subject, value in
       if case .ref(let ref) = subject { Ref(ref, value) } else { nil }
     }
+  }
+
+  /// What a deletion of the model, or of one version, sees of it.
+  package func sight(of name: String, version: VersionID? = nil) throws -> AsSeen.Sight {
+    var sight = AsSeen.Sight(name)
+    for (id, standing) in try standings(of: name, version) {
+      if standing.isFinished { sight.finished.append(id) } else { sight.unfinished.append(id) }
+    }
+    sight.refs = try refs(of: name).filter { version ?? $0.id == $0.id }.map { AsSeen.Ref($0.name, $0.id) }
+    return sight
   }
 
   /// The versions of all models that pin a log. Reads every version.
@@ -142,7 +187,7 @@ package struct ModelNotes {
 }
 
 extension ModelNotes.Ref {
-  fileprivate init?(_ name: String, _ value: [UInt8]) {
+  init?(_ name: String, _ value: [UInt8]) {
     guard let id = VersionID(value.dropLast()) else { return nil }
     self.init(name: name, id: id, isTag: value.last == 1)
   }

@@ -17,7 +17,7 @@ package struct ModelRule {
       WriteRefusal(.conditionFailed, "\(position)", because: cause)
     }
     switch operation {
-    case .putVersion, .noteCopies: break
+    case .putVersion, .noteCopies, .asSeen, .emptyTrash, .showMain: break
     case .moveRefs(let name, let moves):
       for (position, move) in moves.enumerated() {
         if let cause = try obstacle(to: move, name) { throw refusal(position, cause) }
@@ -28,6 +28,14 @@ package struct ModelRule {
     case .renameModel(let name, let newName):
       if try entry(name) == nil { throw refusal(0, "there is no entry \(name)") }
       if try entry(newName) != nil || notes.has(newName) { throw refusal(1, "there already is a model \(newName)") }
+    case .undelete(let name, let time, let newName):
+      guard let item = try notes.trashItem(name, time: time) else { throw refusal(0, "\(name) is not in the trash") }
+      guard !TrashItem.isPlace(newName), try item.isWholeModel == (entry(newName) == nil) else {
+        throw refusal(1, "there \(item.isWholeModel ? "already is a" : "is no") model \(newName)")
+      }
+      for ref in try notes.refs(of: TrashItem.place(name, time)) where try notes.ref(newName, ref.name) != nil {
+        throw refusal(2, "\(newName) has another \(ref.name) by now")
+      }
     }
   }
 
@@ -54,6 +62,20 @@ package struct ModelRule {
       for tag in try notes.refs(of: name) where tag.id == id { try set(name, .ref(tag.name), nil) }
       for subject in [ModelNotes.Subject.standing(id), .version(id)] { try set(name, subject, nil) }
     case .renameModel(let name, let newName): try rename(name, to: newName)
+    case .asSeen: break  // ``DatabaseRule`` opens it.
+    case .undelete(let name, let time, let newName):
+      guard let item = try notes.trashItem(name, time: time) else { return }
+      try set(TrashItem.place(name, time), .deletion, nil)
+      try moveNotes(of: TrashItem.place(name, time), to: newName)
+      guard item.isWholeModel, case let old = try collection().record(decoding: item.entry) else { return }
+      try put(old, name: newName, drive: old["driveKey"])
+    case .emptyTrash(let name, let time): try forget(TrashItem.place(name, time))
+    case .showMain(let name, let id, let drive):
+      guard try notes.ref(name, ModelOperation.main)?.id == id, let old = try entry(name),
+        let own = try notes.value(name, .version(id))?.prefix(32), old["driveKey"] == .bytes(Array(own))
+      else { return }
+      try put(old, name: name, drive: .bytes(drive.bytes))
+      try view.bee.put(ModelNotes.key(ofStandIn: drive), [])
     case .noteCopies(let copies):
       guard let writer else { throw CannotApply.schema("a note about copies must be applied with its log entry") }
       for copy in copies {
@@ -63,6 +85,42 @@ package struct ModelRule {
           if !copy.isHeld, others.count >= copy.least { standing.holders = others }
         }
       }
+    }
+  }
+
+  /// Also refuses to delete a version, or to rename a model, if that would take later work along.
+  package func check(_ operation: ModelOperation, as seen: AsSeen) throws {
+    guard try removal(by: operation, seen).meetsLaterWork else { return try check(operation) }
+    throw WriteRefusal(.conditionFailed, "0", because: "the model has changed")
+  }
+
+  func apply(_ operation: ModelOperation, as seen: AsSeen) throws {
+    try check(operation, as: seen)
+    guard case .renameModel(let name, let newName) = operation else {
+      return try carryOut(removal(by: operation, seen), seen, entry: nil)
+    }
+    try rename(name, to: newName)
+    try view.bee.put(ModelNotes.key(ofMoved: name), Array(newName.utf8))
+  }
+
+  private func removal(by operation: ModelOperation, _ seen: AsSeen) throws -> Removal {
+    let version: VersionID? = if case .deleteVersion(_, let id) = operation { id } else { nil }
+    return try Removal(of: operation.names[0], version: version, seen, in: notes)
+  }
+
+  /// - Parameter entry: the one that was deleted with the versions.
+  func carryOut(_ removal: Removal, _ seen: AsSeen, entry: Value?) throws {
+    let record = try entry.map { try collection().bytes($0) } ?? []
+    let item = TrashItem(name: removal.name, time: seen.time, expiry: seen.expiry, entry: record)
+    let isKept = seen.expiry > 0 && removal.isWorthKeeping
+    for subject in removal.subjects {
+      if isKept { try set(item.place, subject, notes.value(removal.name, subject)) }
+      try set(removal.name, subject, nil)
+    }
+    if isKept { try set(item.place, .deletion, item.encoded()) }
+    // The name was used again.
+    if entry != nil, try notes.newName(of: removal.name) != nil {
+      try view.bee.delete(ModelNotes.key(ofMoved: removal.name))
     }
   }
 
@@ -86,11 +144,15 @@ package struct ModelRule {
     try put(old ?? new, name: name, drive: .bytes(Array(version.prefix(32))))
   }
 
-  private func rename(_ name: String, to newName: String) throws {
+  private func moveNotes(of name: String, to newName: String) throws {
     while let note = try notes.notes(of: name, limit: 1).first {
       try set(newName, note.subject, note.value)
       try set(name, note.subject, nil)
     }
+  }
+
+  private func rename(_ name: String, to newName: String) throws {
+    try moveNotes(of: name, to: newName)
     guard let old = try entry(name) else { return }
     try view.database().delete(Self.entries, old)
     try view.database().flush()
@@ -100,6 +162,8 @@ package struct ModelRule {
   // MARK: Notes and entries
 
   private static let entries = "@registry/entry"
+
+  private func collection() throws -> RecordCollection { try view.definition().collections[0] }
 
   private func entry(_ name: String) throws -> Value? {
     try view.database().get(Self.entries, .object([("name", .string(name))]))

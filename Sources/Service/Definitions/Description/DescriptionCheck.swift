@@ -94,7 +94,7 @@ struct DescriptionCheck {
       throw description.wrong("another operation gives the same program another sha256", item, at: ["program"])
     }
     guard NodeMethod(rawValue: item.name)?.wasLeftToDescriptions != false,
-      !DatabaseOperation.Common.allCases.contains(where: { $0 != .once && $0.name == item.name }),
+      !DatabaseOperation.Common.allCases.contains(where: { $0 != .once && $0 != .rewrite && $0.name == item.name }),
       !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
     else { throw description.wrong("the name belongs to the methods that every node has", item, at: ["name"]) }
   }

@@ -1,11 +1,13 @@
 package import ByteCoding
-import JSON
+package import JSON
 
 /// An operation of the registry about the versions of a model (docs/formats/models.md §3).
 package enum ModelOperation: Sendable, Hashable {
   package enum Kind: UInt64, CaseIterable, Sendable {
     case putVersion = 9
     case moveRefs, deleteVersion, renameModel, noteCopies
+    case asSeen = 16
+    case undelete, emptyTrash, showMain
 
     package var name: String {
       switch self {
@@ -14,6 +16,10 @@ package enum ModelOperation: Sendable, Hashable {
       case .deleteVersion: "delete-version"
       case .renameModel: "rename-model"
       case .noteCopies: "note-copies"
+      case .asSeen: "as-seen"
+      case .undelete: "undelete"
+      case .emptyTrash: "empty-trash"
+      case .showMain: "show-main"
       }
     }
   }
@@ -51,11 +57,12 @@ package enum ModelOperation: Sendable, Hashable {
   /// Why nodes refuse a text as the name of a new branch or tag; nil when they do not.
   package static func flaw(ofRef text: String) -> String? {
     let isPlain =
-      text.utf8.allSatisfy { $0 < 128 } && text.allSatisfy { $0.isLetter || $0.isNumber || "._-/".contains($0) }
+      text.utf8.allSatisfy { $0 < 128 } && text.allSatisfy { $0.isLetter || $0.isNumber || "._-/+".contains($0) }
     guard isPlain, (1...128).contains(text.utf8.count), text.first != "-" else {
-      return "name of a branch or tag has 1 to 128 letters, digits and . _ - /, and does not begin with -"
+      return "name of a branch or tag has 1 to 128 letters, digits and . _ - / +, and does not begin with -"
     }
-    return text.count >= 12 && text.allSatisfy(\.isHexDigit)
+    // Times such as 202612271530 are common.
+    return text.count >= (text.allSatisfy(\.isNumber) ? 21 : 12) && text.allSatisfy(\.isHexDigit)
       ? "name \(text) would be taken for the id of a version" : nil
   }
 
@@ -64,6 +71,12 @@ package enum ModelOperation: Sendable, Hashable {
   case deleteVersion(name: String, VersionID)
   case renameModel(name: String, newName: String)
   case noteCopies([Copy])
+  case asSeen(AsSeen)
+  /// The name and the time are those of a deletion.
+  case undelete(name: String, time: UInt64, newName: String)
+  case emptyTrash(name: String, time: UInt64)
+  /// Gives the entry a drive that has the files of this version, since the version's own has gone on.
+  case showMain(name: String, VersionID, drive: Fixed32)
 
   package var kind: Kind {
     switch self {
@@ -72,20 +85,27 @@ package enum ModelOperation: Sendable, Hashable {
     case .deleteVersion: .deleteVersion
     case .renameModel: .renameModel
     case .noteCopies: .noteCopies
+    case .asSeen: .asSeen
+    case .undelete: .undelete
+    case .emptyTrash: .emptyTrash
+    case .showMain: .showMain
     }
   }
 
   /// The models that it changes.
   package var names: [String] {
     switch self {
-    case .putVersion(let name, _), .moveRefs(let name, _), .deleteVersion(let name, _): [name]
-    case .renameModel(let name, let newName): [name, newName]
+    case .putVersion(let name, _), .moveRefs(let name, _), .deleteVersion(let name, _), .emptyTrash(let name, _),
+      .showMain(let name, _, _):
+      [name]
+    case .renameModel(let name, let newName), .undelete(let name, _, let newName): [name, newName]
+    case .asSeen(let seen): seen.sights.map(\.name)
     case .noteCopies(let copies): copies.map(\.name)
     }
   }
 
   /// The request, for people.
-  var json: JSON {
+  package var json: JSON {
     func text(_ id: VersionID?) -> JSON { id.map { .string("\($0)") } ?? .null }
     switch self {
     case .putVersion(let name, let version): return ["name": .string(name), "id": text(VersionID(of: version))]
@@ -98,6 +118,16 @@ package enum ModelOperation: Sendable, Hashable {
     case .renameModel(let name, let newName): return ["name": .string(name), "newName": .string(newName)]
     case .noteCopies(let copies):
       return ["copies": .array(copies.map { ["name": .string($0.name), "id": text($0.id), "held": .bool($0.isHeld)] })]
+    case .asSeen(let seen):
+      let models = seen.sights.map {
+        ["name": .string($0.name), "versions": .array(($0.finished + $0.unfinished).map(text))] as JSON
+      }
+      return ["time": .integer(Int64(seen.time)), "expiry": .integer(Int64(seen.expiry)), "seen": .array(models)]
+    case .undelete(let name, let time, let newName):
+      return ["name": .string(name), "time": .integer(Int64(time)), "newName": .string(newName)]
+    case .emptyTrash(let name, let time): return ["name": .string(name), "time": .integer(Int64(time))]
+    case .showMain(let name, let id, let drive):
+      return ["name": .string(name), "id": text(id), "driveKey": .string(Hex.encode(drive.bytes))]
     }
   }
 }
@@ -129,6 +159,18 @@ extension ModelOperation: CompactCodable {
         writer.bool(copy.isHeld)
         writer.uint(copy.least)
       }
+    case .asSeen(let seen): seen.encode(into: &writer)
+    case .undelete(let name, let time, let newName):
+      writer.string(name)
+      writer.uint(time)
+      writer.string(newName)
+    case .emptyTrash(let name, let time):
+      writer.string(name)
+      writer.uint(time)
+    case .showMain(let name, let id, let drive):
+      writer.string(name)
+      writer.buffer(id.bytes)
+      writer.fixed32(drive)
     }
   }
 
@@ -151,14 +193,18 @@ extension ModelOperation: CompactCodable {
       }
       guard Set(moves.map { ExactText($0.ref) }).count == moves.count else { throw .invalid("Two moves of one ref") }
       self = .moveRefs(name: name, moves)
-    case .deleteVersion: self = .deleteVersion(name: try reader.name(), try reader.id())
+    case .deleteVersion: self = .deleteVersion(name: try reader.name(), try reader.value())
     case .renameModel: self = .renameModel(name: try reader.name(), newName: try reader.name())
     case .noteCopies:
       var copies: [Copy] = []
       for _ in 0..<(try reader.count(minimumSize: 4)) {
-        copies.append(Copy(try reader.name(), try reader.id(), isHeld: try reader.bool(), least: try reader.uint()))
+        copies.append(Copy(try reader.name(), try reader.value(), isHeld: try reader.bool(), least: try reader.uint()))
       }
       self = .noteCopies(copies)
+    case .asSeen: self = .asSeen(try reader.value())
+    case .undelete: self = try .undelete(name: reader.name(), time: reader.uint(), newName: reader.name())
+    case .emptyTrash: self = try .emptyTrash(name: reader.name(), time: reader.uint())
+    case .showMain: self = try .showMain(name: reader.name(), reader.value(), drive: reader.fixed32())
     }
   }
 }
@@ -176,10 +222,5 @@ extension Reader {
     let bytes = try buffer()
     guard bytes.isEmpty || bytes.count == VersionID.byteCount else { throw .invalid("An id has \(bytes.count) bytes") }
     return VersionID(bytes)
-  }
-
-  fileprivate mutating func id() throws(DecodingError) -> VersionID {
-    guard let id = try optionalID() else { throw .invalid("An id is empty") }
-    return id
   }
 }

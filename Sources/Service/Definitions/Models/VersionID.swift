@@ -1,4 +1,4 @@
-import ByteCoding
+package import ByteCoding
 import HypercoreCrypto
 
 /// Names a version by its bytes, so that it is the same on all nodes and under any name of the model.
@@ -22,4 +22,13 @@ package struct VersionID: Sendable, Hashable, Comparable, CustomStringConvertibl
   package var short: String { String(description.prefix(12)) }
 
   package static func < (a: Self, b: Self) -> Bool { a.bytes.lexicographicallyPrecedes(b.bytes) }
+}
+
+extension VersionID: CompactCodable {
+  package func encode(into writer: inout Writer) { writer.buffer(bytes) }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    bytes = try reader.buffer()
+    guard bytes.count == Self.byteCount else { throw .invalid("An id has \(bytes.count) bytes") }
+  }
 }

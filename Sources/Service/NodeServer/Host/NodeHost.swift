@@ -49,6 +49,7 @@ package final class NodeHost: @unchecked Sendable {
   private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
   private var deputy: Deputy?
+  private var scrubber: LogScrubber?
   private var alarm: Alarm?
   private var callAlarm: Alarm?
   /// The calls of ``ask(_:_:)`` that have arrived at this moment.
@@ -58,7 +59,6 @@ package final class NodeHost: @unchecked Sendable {
   private let wasLastCommitOwn = Atomic(false)
   /// Whether the stage for peers has left the last question unanswered.
   private var arePeersSilent = false
-  package private(set) var signing = SigningClock()
   /// When to store the length of the node's log again.
   private var noteTime: UInt64 = 0
 
@@ -71,6 +71,7 @@ package final class NodeHost: @unchecked Sendable {
     (self.directory, self.stage, registryKey) = (directory, stage, key)
     (sharesDrives, rights, programs) = (settings.sharesDrives, configuration.rights, configuration.programs)
     lock = try stage == nil ? NodeLock(directory: directory) : nil
+    store.tendReserve()
     let notes = try stage.map { try StageNotes($0, directory: directory) }
     stageSurvey = notes.map { StageSurvey($0) }
     let orders = stage == nil || stage == .order
@@ -151,10 +152,16 @@ package final class NodeHost: @unchecked Sendable {
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }
+    guard hasPeers else { return }
+    scrubber = LogScrubber(directory: directory, registry: registryKey, reporter) { [weak self] report in
+      loop.execute { [self] in if self?.scrubber != nil { self?.turn { self?.driver.hear(report, at: loop.now) } } }
+    }
+    scrubber?.start()
   }
 
   /// Call this as the last thing on the event loop.
   func stop() {
+    scrubber.take()?.stop()
     deputy?.dismiss()
     calls.close()
   }
@@ -179,14 +186,13 @@ package final class NodeHost: @unchecked Sendable {
   /// Runs `body`, then sets the alarm for the next deadline.
   private func turn(_ body: () -> Void) {
     loop?.assertOnThread()
+    if driver.problem != nil { node.store.tendReserve() }
     node.store.context.turn {
       body()
       calls.look()
       onTurn?()
     }
-    if let now = loop?.now, let view = try? node.base.view(RegistryView.name) {
-      signing.note(length: view.length, signedLength: view.signedLength, now: now)
-    }
+    gate.followCards()
     deputy?.look()
     alarm?.set(driver.nextDeadline)
     topics?.follow(view: driver.offeredViewKey, of: node)
@@ -199,6 +205,7 @@ package final class NodeHost: @unchecked Sendable {
     guard let now = loop?.now, now >= noteTime else { return }
     noteTime = now + 1_000
     node.noteLength()
+    node.store.tendReserve()
   }
 
   /// Handles newly stored blocks of other writers after all sockets that are ready have been read.
@@ -275,9 +282,11 @@ package final class NodeHost: @unchecked Sendable {
     }
   }
 
+  package var freeByteCount: UInt64? { Room.free(directory) }
+
   package func status() throws -> NodeStatus {
     let now = loop?.now ?? 0
-    var others = Room.shortage(directory).map { [NodeWait(.diskFull, $0)] } ?? []
+    var others = NodeWait.ofStore(in: directory)
     if stage != nil { others += NodeStage.waits(directory: directory) }
     guard hasPeers else {
       let answer = askPeerStage()

@@ -11,7 +11,7 @@ extension NodeStatus {
     text += "; \(counted(live?.replicatingCount ?? 0, "peer replicates", "peers replicate"))"
     for log in live?.logs ?? [] where log.role == "writer" {
       text +=
-        "; \(log.contiguousLength) of \(counted(log.knownLength, "block")) of \(KeyIdentifier.encode(log.key))"
+        "; \(log.reachedLength) of \(counted(log.knownLength, "block")) of \(KeyIdentifier.encode(log.key))"
         + " (\(log.percent) %)"
     }
     for peer in live?.peers ?? [] { text += "; \(peer.name): \(peer.state)" }

@@ -38,6 +38,13 @@ final class FrontDesk: RPCService, @unchecked Sendable {
     guard let host else { return extra?.answer(call) ?? .failure(.unknownMethod(call.request.method)) }
     let method = NodeMethod(rawValue: call.request.method)
     guard isOfStore || call.isRelayed || host.gate.admits(call.peer.publicKey, calling: method) else {
+      if RegistryService.Call(call).writes {
+        AuditLine(
+          nil, key: call.peer.publicKey, String(call.request.method.prefix(200)),
+          result: FailureCode.notAuthorized.rawValue
+        )
+        .leave(in: host.directory)
+      }
       return RPCOutcome(.failure(.refused("Not authorized: the registry is private", .notAuthorized)))
     }
     guard let method, method.isAnsweredWithPeers, let copies = host.driver.copies else { return extra?.answer(call) }

@@ -24,7 +24,9 @@ public struct EntryCount: Sendable, Hashable {
     guard let bytes = try view.userData(Self.userDataKey(collection)), let stored = try? Self(decoding: bytes) else {
       return nil
     }
-    guard stored.length <= view.length, try view.treeHash(at: stored.length) == stored.treeHash else { return nil }
+    guard stored.length <= view.length, try !view.cut().lacks(stateAt: stored.length),
+      try view.treeHash(at: stored.length) == stored.treeHash
+    else { return nil }
     self = stored
   }
 

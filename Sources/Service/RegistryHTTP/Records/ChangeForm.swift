@@ -5,10 +5,13 @@ import Registry
 extension ChangeIterator.Change {
   /// The change as `hdb-view history --json` and `hdb-view watch --json` print it.
   func json(in definition: Definition) throws -> JSON {
-    let form = try definition.collection(named: .string(collection))
+    func record() throws -> JSON {
+      let form = try definition.collection(named: .string(collection))
+      return try kind == .insert ? form.json(value) : form.keyJSON(value)
+    }
     return [
       "seq": .integer(Int64(sequence)), "op": kind == .insert ? "put" : "del", "collection": .string(collection),
-      "value": try kind == .insert ? form.json(value) : form.keyJSON(value),
+      "value": try (definition.isRegistry ? ModelChanges.json(of: self) : nil) ?? record(),
     ]
   }
 }

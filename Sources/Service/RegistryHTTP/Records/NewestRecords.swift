@@ -1,5 +1,6 @@
 import CompactEncoding
 import HyperDB
+import Hyperbee
 import IndexEncoder
 import JSON
 import Registry
@@ -12,6 +13,8 @@ struct NewestRecords: ListScan {
   private let query: RecordQuery
   /// The block before which to go on.
   private var end: UInt64
+  /// Only the thread of the node uses it.
+  private nonisolated(unsafe) let past: HistoryIterator.Past
   private var records: [JSON] = []
   private var byteCount = 0
   private var blocksLeft = RecordList.maximumCheckCount
@@ -19,7 +22,9 @@ struct NewestRecords: ListScan {
   /// How many blocks it reads between two looks at its work.
   private static let stride: UInt64 = 16
 
-  init(_ query: RecordQuery, before end: UInt64) { (self.query, self.end) = (query, end) }
+  init(_ query: RecordQuery, before end: UInt64, _ past: HistoryIterator.Past) {
+    (self.query, self.end, self.past) = (query, end, past)
+  }
 
   mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
     let name = query.collection.fullName
@@ -29,6 +34,7 @@ struct NewestRecords: ListScan {
       guard work > 0 else { return nil }
       let start = max(end, Self.stride + 1) - Self.stride
       var changes = try database.changes(Bounds(gte: Int64(start), lt: Int64(end)), reverse: true)
+      changes.extras = .init(past: past)
       while let change = try changes.next() {
         work -= RecordScan.work(for: change.value)
         guard change.kind == .insert, change.collection == name, isWanted(change.value) else { continue }

@@ -1,6 +1,8 @@
+import Autobase
 import CompactEncoding
 import HTTP
 import HyperDB
+import Hypercore
 import JSON
 import Registry
 import RegistryNode
@@ -15,6 +17,7 @@ struct RecordHistory: Sendable {
   private let key: Value
   private let limit: Int
   private let consistency: Consistency
+  private let withVersions: Bool
   private var end: UInt64
   private var changes: [JSON] = []
   private var byteCount = 0
@@ -23,7 +26,7 @@ struct RecordHistory: Sendable {
 
   init(_ form: RecordForm, key: Value, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
     (self.form, self.key, self.consistency) = (form, key, consistency)
-    limit = try query.limit()
+    (limit, withVersions) = (try query.limit(), try query.flag("versions"))
     end = min(try query.number("before") ?? .max, UInt64(Int64.max))
   }
 
@@ -37,8 +40,11 @@ struct RecordHistory: Sendable {
     }
     guard blockCount > 0 else { return .more(step) }
     let records = try service.records(consistency)
+    let view = try service.node.base.view(RegistryView.name)
+    var extras = ChangeIterator.Extras(past: view.past)
+    if withVersions { extras.addVersions(in: records.bee, of: key["name"].string) }
     let (found, end) = try records.database().changes(
-      of: form.collection.fullName, key, before: end, limit: limit - changes.count, reading: blockCount)
+      of: form.collection.fullName, key, before: end, limit: limit - changes.count, reading: blockCount, extras)
     var history = self
     history.end = end
     history.blocksLeft -= blockCount
@@ -56,6 +62,7 @@ struct RecordHistory: Sendable {
     }
     var object = JSONObject([("changes", .array(history.changes))])
     if end > 0 { object["next"] = .integer(Int64(end)) }
+    if view.cut.start > 0 { object["historyStart"] = .integer(Int64(view.cut.start)) }
     return .done(.json(.object(object)))
   }
 }

@@ -1,3 +1,4 @@
+import Autobase
 import CompactEncoding
 import HTTP
 import HyperDB
@@ -70,7 +71,7 @@ struct RecordList: Sendable {
       let definition = try view.definition()
       return .more(.work({ try? answer(query, from: index, definition, state, tag) }, otherwise: list.step))
     }
-    var scan = scan ?? start(query, state)
+    var scan = try scan ?? start(query, state, at: service.node)
     let database = try view.database()
     let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.wants) }
     list.scan = scan
@@ -120,12 +121,14 @@ struct RecordList: Sendable {
     return response(body, next: next, state, tag)
   }
 
-  private func start(_ query: RecordQuery, _ state: ViewState) -> any ListScan {
+  private func start(_ query: RecordQuery, _ state: ViewState, at node: RegistryNode) throws -> any ListScan {
     switch selection.kind {
     case .records: RecordScan(query, maximumCheckCount: Self.maximumCheckCount)
     case .count: RecordCount(query, countsKeys: selection.isDecided(by: query))
     case .values: FieldValues(query)
-    case .newest: NewestRecords(query, before: min(selection.lastBlock ?? .max, state.length))
+    case .newest:
+      NewestRecords(
+        query, before: min(selection.lastBlock ?? .max, state.length), try node.base.view(RegistryView.name).past)
     }
   }
 

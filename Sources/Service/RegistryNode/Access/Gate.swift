@@ -1,3 +1,4 @@
+import Autobase
 package import ByteCoding
 import Corestore
 import HypercoreCrypto
@@ -24,6 +25,10 @@ package final class Gate {
   private var privacy: Privacy
   /// The nodes that count as members before their cards or the list of members have arrived.
   package var vouched: Set<Fixed32> = []
+  /// What the node knew of its registry before it may have lost its database.
+  private var remembered: Belonging
+  /// What ``followCards()`` has seen last.
+  private var heard = (privacy: Privacy(), memberCount: UInt64(0))
   private let driver: NodeDriver
   private let rights: Rights
   private let ownKeys: Set<Fixed32>
@@ -31,17 +36,22 @@ package final class Gate {
 
   package init(_ driver: NodeDriver, _ rights: Rights, ownKeys: Set<Fixed32>) throws {
     (self.driver, self.rights, self.ownKeys, privacy) = (driver, rights, ownKeys, try driver.node.privacy())
+    remembered = driver.node.belonging
     update()
   }
 
+  /// In doubt, the node lets no stranger in.
+  private var isClosed: Bool { privacy.isPrivate || remembered.privacy == nil }
+
   /// Whether a caller may use a method. For each call, and so without a look at the files.
   package func admits(_ key: Fixed32, calling method: NodeMethod?) -> Bool {
-    !privacy.isPrivate || method?.isOpenToStrangers == true || admits(key, rights.last.rights)
+    !isClosed || method?.isOpenToStrangers == true || admits(key, rights.last.rights)
   }
 
   private func admits(_ key: Fixed32, _ rights: RegistryRights) -> Bool {
-    !privacy.isPrivate || ownKeys.contains(key) || roster.has(key) || rights.names(key)
-      || vouched.contains(key) && !roster.removed.contains(key)
+    !isClosed || ownKeys.contains(key) || roster.has(key) || rights.names(key)
+      || (vouched.contains(key) || driver.node.base.isRecovering && remembered.members.contains(key))
+        && !roster.removed.contains(key)
   }
 
   /// Decides about a new connection.
@@ -49,8 +59,9 @@ package final class Gate {
   /// - Parameter close: ends the connection.
   package func open(to key: Fixed32, close: @escaping () -> Void) -> Pass {
     followStore()
-    if privacy.isPrivate, !admits(key, rights.current.rights) { update() }
-    let pass = Pass(key, isAdmitted: admits(key, rights.last.rights), close: close)
+    // The roster of the last round may lack a new member, or have one that was removed since.
+    if isClosed { update() }
+    let pass = Pass(key, isAdmitted: admits(key, isClosed ? rights.current.rights : rights.last.rights), close: close)
     watches.append(Watch(pass: pass))
     return pass
   }
@@ -66,13 +77,31 @@ package final class Gate {
   /// The same, if another process has changed whether the registry is private.
   package func followStore() { if (try? driver.node.privacy()) ?? privacy > privacy { review() } }
 
+  /// The same, if a card says so and may be a member's by now. A new node must be private before it has anything to show.
+  package func followCards() {
+    let highest = driver.cards.table.entries.values.lazy.compactMap(\.card.contact?.privacy).max() ?? privacy
+    guard highest > privacy, case let new = (highest, driver.node.base.info.members), exchange(&heard, with: new) != new
+    else { return }
+    review()
+  }
+
   /// While the store fails, the last decisions hold.
   private func update() {
     let node = driver.node
     try? roster.update(driver)
     privacy = max(privacy, roster.privacy, (try? node.privacy()) ?? privacy)
-    rights.setPrivate(privacy.isPrivate)
+    if remembered.privacy == nil { remembered = node.belonging }
+    // The list of members is whole only in a node that has its log, and has read the cards.
+    let isPartial = node.base.isRecovering || roster.cards.isEmpty && roster.removed.isEmpty
+    let members = isPartial ? remembered.members : roster.cards.map(\.server)
+    if remembered.privacy != nil || !roster.cards.isEmpty,
+      (privacy, members) != (remembered.privacy, remembered.members),
+      (try? node.noteBelonging(privacy, members: members)) != nil
+    {
+      (remembered.privacy, remembered.members) = (privacy, members)
+    }
+    rights.setPrivate(isClosed)
     driver.cards.contact.privacy = privacy
-    if privacy != Privacy(), !node.store.isWrittenByOthers { try? node.adopt(privacy) }
+    if (try? node.privacy()) != privacy, !node.store.isWrittenByOthers { try? node.adopt(privacy) }
   }
 }

@@ -33,6 +33,8 @@ extension RegistryNode {
 
   /// Stores it, unless the store knows of more changes.
   package func adopt(_ privacy: Privacy) throws {
+    // The secrets may be read-only, or the disk full. A running node tries again.
+    try? noteBelonging(privacy)
     guard try self.privacy() < privacy else { return }
     try store.write { try keep(max(self.privacy(), privacy), as: Self.privacyKey) }
   }

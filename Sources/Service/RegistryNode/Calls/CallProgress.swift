@@ -12,9 +12,13 @@ package final class CallProgress: @unchecked Sendable {
   private var writer: Fixed32?
   /// The ``MajorityQuestion`` that the call waits for.
   var question: UInt64?
+  /// Whether it has waited for that in vain, since signing depends on indexers that do not answer.
+  var hasGivenUpAsking = false
   /// For a call that writes: what it is about, and the operation if its method takes several.
   package internal(set) var names: [JSON] = []
   package internal(set) var operation: String?
+  /// For an operation about versions: which of them, and which branches and tags.
+  package internal(set) var request: JSON?
   /// Whether the caller has only asked whether it may write.
   package internal(set) var isTrial = false
 
@@ -69,6 +73,9 @@ extension RegistryFailure {
   package static let notSigned = RegistryFailure.refused(
     "The node has stored its writes, but a majority of the indexers has not signed them yet",
     .notSigned)
+
+  static let unjudged = RegistryFailure.refused(
+    "Nothing was stored: the write depends on records that a majority of the indexers has not signed yet", .noMajority)
 
   static let unconfirmed = RegistryFailure.refused(
     "A majority of the indexers has not confirmed that the node's state is current", .noMajority)

@@ -48,15 +48,13 @@ enum MethodHandler: Sendable {
       }
       entry.name = names.newName
       if try RecordCollection.entries.flaw(of: entry.value) == nil && batch.renamesAsModel(names.name) {
-        try batch.append(.renameModel(name: names.name, newName: names.newName))
-        batch.ticket = nil
-        return
+        return try batch.append(.renameModel(name: names.name, newName: names.newName), hasTicket: false)
       }
       try batch.appendEach([
         Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value),
       ])
     },
-    "delete-entry": writing { (batch, key: EntryName) in
+    "delete-entry": writing(looksAtRecords: true) { (batch, key: EntryName) in
       try batch.appendEach([Change(.delete, .entries, RegistryView.key(key.name))])
     },
     "get-entry": .read { service, call in
@@ -76,12 +74,18 @@ enum MethodHandler: Sendable {
   static let changeModel = writing(looksAtRecords: true) { (batch, operation: ModelOperation) in
     switch operation {
     case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", .badRequest)
+    case .showMain: throw RegistryFailure.refused("Only a node makes a drive for main", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
     case .moveRefs(_, let moves):
       for move in moves where move.expected == nil {
         try ModelOperation.flaw(ofRef: move.ref).map { throw RegistryFailure.refused("The \($0)", .badRequest) }
       }
-    case .deleteVersion, .renameModel: break
+    case .asSeen(let seen):
+      guard case .model(let inner)? = try? Definition.registry.carried(by: seen) else {
+        throw RegistryFailure.refused("A caller's as-seen has delete-version or rename-model in it", .badRequest)
+      }
+      return try batch.append(inner, as: seen)
+    case .deleteVersion, .renameModel, .undelete, .emptyTrash: break
     }
     try batch.append(operation)
   }

@@ -47,8 +47,10 @@ package final class NodeCalls {
   /// Calls that wait until the node may write, in the order in which they arrived.
   private var writing: [LateCall] = []
   private var fetching: [LateCall] = []
-  private var signing: [LateCall] = []
-  private var confirming: [LateCall] = []
+  /// Each with its answer if the signatures do not come.
+  private var signing: [(late: LateCall, failure: RegistryFailure)] = []
+  /// Each with the time at which it began to wait for a majority.
+  private var confirming: [(late: LateCall, since: UInt64)] = []
   private let majority: MajorityQuestion
   /// When to ask the majority again. An indexer may have had no connection, or no answer yet.
   private var questionTime: UInt64 = 0
@@ -70,8 +72,8 @@ package final class NodeCalls {
   package init(_ driver: NodeDriver, _ service: RegistryService, writeMilliseconds: UInt64, now: @escaping () -> UInt64)
   {
     (self.driver, self.service, self.writeMilliseconds, self.now) = (driver, service, writeMilliseconds, now)
-    majority = MajorityQuestion(driver, now: now())
-    service.majority = majority
+    majority = MajorityQuestion(driver, now: now)
+    (service.majority, service.trashMilliseconds) = (majority, driver.settings.trashMilliseconds)
     service.isShutOut = { [unowned driver] in driver.isShutOut }
     driver.onAnswer = { [weak self] in self?.setAlarm(after: 0) }
     service.membersInDoubt = { [unowned driver] in try driver.membersInDoubt(about: $0) }
@@ -193,7 +195,7 @@ package final class NodeCalls {
     if hasWritten || isCatchingUp { turn { driver.committed(at: now()) } }
   }
 
-  private func take(_ calls: inout [LateCall]) -> [LateCall] {
+  private func take<Call>(_ calls: inout [Call]) -> [Call] {
     defer { calls = [] }
     return calls
   }
@@ -235,9 +237,10 @@ package final class NodeCalls {
       setAlarm(after: Self.turnMilliseconds)
     case .failure(.repliesAreLarge): late.postpone()
     case .failure(.missingBlock) where hasTime(late): fetching.append(late)
-    case .failure(.notSigned) where hasTime(late) && !isStopping: signing.append(late)
+    case .failure(let failure) where (failure == .notSigned || failure == .unjudged) && hasTime(late) && !isStopping:
+      signing.append((late, failure))
     case .failure(.unconfirmed) where !isStopping:
-      confirming.append(late)
+      confirming.append((late, now()))
       setAlarm(after: 0)
     default: return false
     }
@@ -266,7 +269,7 @@ package final class NodeCalls {
     guard !confirming.isEmpty else { return }
     if majority.isDue || now() >= questionTime {
       questionTime = now() + Self.questionMilliseconds
-      majority.ask(at: now())
+      majority.ask()
     }
     answerConfirmed()
     if !confirming.isEmpty { setAlarm(after: questionTime - min(questionTime, now())) }
@@ -275,12 +278,16 @@ package final class NodeCalls {
   private func answerConfirmed() {
     guard !confirming.isEmpty else { return }
     majority.look()
+    let prospect = majority.prospect
     var confirmed: [LateCall] = []
-    for late in take(&confirming) {
+    for (late, since) in take(&confirming) {
       if late.call.progress?.question.map(majority.hasConfirmed) == true {
         confirmed.append(late)
-      } else if late.start + Self.majorityMilliseconds > now() {
-        confirming.append(late)
+      } else if prospect == .hopeless || prospect == .poor && since + Self.majorityMilliseconds / 2 <= now() {
+        late.call.progress?.hasGivenUpAsking = true
+        confirmed.append(late)
+      } else if since + Self.majorityMilliseconds > now() {
+        confirming.append((late, since))
       } else {
         reply(late, .failure(.unconfirmed))
       }
@@ -301,8 +308,8 @@ package final class NodeCalls {
   /// Sends those who wait for signatures to other nodes.
   package func stopWaiting() {
     isStopping = true
-    for late in take(&signing) { reply(late, .failure(.notSigned)) }
-    for late in take(&confirming) { reply(late, .failure(.stopping)) }
+    for (late, failure) in take(&signing) { reply(late, .failure(failure)) }
+    for (late, _) in take(&confirming) { reply(late, .failure(.stopping)) }
   }
 
   /// Fails the calls that still wait at the very end. None of them has written anything.
@@ -311,11 +318,11 @@ package final class NodeCalls {
   }
 
   private func answerSigned() {
-    for late in take(&signing) {
+    for (late, failure) in take(&signing) {
       switch try? node.base.reading({ try late.call.progress?.isSigned(by: node) }) {
       case true where late.call.method == RegistryMethod.waitSigned: reply(late, onDisk(.success([])))
-      case false where hasTime(late) && !late.call.isAbandoned(): signing.append(late)
-      case false: reply(late, .failure(.notSigned))
+      case false where hasTime(late) && !late.call.isAbandoned(): signing.append((late, failure))
+      case false: reply(late, .failure(failure))
       // The call itself finds out what is wrong, or what became of a write.
       default: late.postpone()
       }

@@ -88,6 +88,8 @@ public final class RegistryService {
   /// Name and version of the program, reported by `status`.
   public let software: String?
 
+  /// How long the trash keeps what callers delete. Nil when no ``NodeDriver`` runs the node, which knows what members can apply.
+  var trashMilliseconds: UInt64?
   /// Nil when no ``NodeDriver`` runs the node.
   var majority: MajorityQuestion?
   /// Whether the other members do not let the node in, and so would never see its writes.
@@ -144,7 +146,7 @@ public final class RegistryService {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
-          try write(calls[index], operations, grant, to: &batch)
+          try TermKeeper(service: self, call: calls[index]).write(operations, grant, to: &batch)
           if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
         } catch
           where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
@@ -180,7 +182,7 @@ public final class RegistryService {
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
         let reply = try attempt {
           try node.base.reading {
-            try requireState(for: calls[index])
+            try TermKeeper(service: self, call: calls[index]).requireState()
             return try answer(self, calls[index])
           }
         }
@@ -191,48 +193,7 @@ public final class RegistryService {
     return results
   }
 
-  // MARK: Terms
-
-  private func write(
-    _ call: Call, _ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch
-  ) throws {
-    /// - Returns: nil if the call has added an operation, or else its answer, which depends on the records.
-    func attempt(_ batch: inout WriteBatch) throws -> Result<Void, RegistryFailure>? {
-      batch.begin(grant, notes: notesNames ? call.progress : nil, id: call.terms.id)
-      do {
-        if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
-        try operations(&batch, call.value)
-        try batch.end()
-      } catch  where error is RegistryFailure || error is WriteRefusal {
-        let failure = RegistryFailure(error)
-        guard FailureCode(failure.code)?.dependsOnRecords == true else { throw error }
-        return .failure(failure)
-      }
-      return batch.hasAdded ? nil : .success(())
-    }
-    func awaitSignatures() -> RegistryFailure {
-      call.progress?.forgetGoal()
-      return .notSigned
-    }
-    if let id = call.terms.id, try batch.hasApplied(id) {
-      batch.ticket = nil
-      // Until the first one is signed, another order can give it another outcome.
-      var seen = SeenWrites(try records(.signed))
-      guard let outcome = try seen.outcome(of: id) else { throw awaitSignatures() }
-      guard case .refused(let refusal) = outcome else { return }
-      throw refusal
-    }
-    guard let answer = try attempt(&batch) else {
-      if batch.isLeftToOrder { throw awaitSignatures() }
-      return
-    }
-    guard call.terms.consistency == .settled else { return try answer.get() }
-    try requireFresh(call)
-    if batch.isSigned { return try answer.get() }
-    var trial = WriteBatch(self, isReadingOnly: false, trying: try records(.signed))
-    guard let final = try attempt(&trial) else { throw awaitSignatures() }
-    try final.get()
-  }
+  // MARK: Reading
 
   /// The records as a read shows them.
   package func records(_ consistency: Consistency) throws -> DatabaseView {
@@ -244,33 +205,6 @@ public final class RegistryService {
   package func entries(_ consistency: Consistency) throws -> RegistryView {
     consistency == .local ? node.view : RegistryView(try records(consistency))
   }
-
-  /// Lets a read wait until the signed state is one that it may show.
-  private func requireState(for call: Call) throws {
-    // Two methods wait for what their requests name.
-    guard call.terms.consistency == .fresh || call.terms.consistency == .settled, !RegistryMethod.waits(call.method)
-    else { return }
-    if call.terms.consistency == .settled, try !(call.progress ?? CallProgress()).isSigned(by: node) {
-      throw RegistryFailure.notSigned
-    }
-    try requireFresh(call)
-  }
-
-  private func requireFresh(_ call: Call) throws {
-    guard let majority, let progress = call.progress,
-      progress.question != nil || majority.canBeAsked(isSilent: isSilent)
-    else {
-      guard call.terms.consistency == .fresh else { return }
-      throw RegistryFailure.refused(
-        "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
-        .memberInDoubt)
-    }
-    let question = progress.question ?? majority.join()
-    progress.question = question
-    guard majority.hasConfirmed(question) else { throw RegistryFailure.unconfirmed }
-  }
-
-  // MARK: Reading
 
   /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
   /// Callers without a key share one amount.
@@ -330,25 +264,20 @@ public final class RegistryService {
     let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
     guard right.includes(need) || NodeMethod(rawValue: call.method)?.isOpenToStrangers == true else {
+      if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
+        // The audit log says what the caller has tried. A batch that only tries refuses it at its first name.
+        var trial = WriteBatch(self, isReadingOnly: false, trying: node.records)
+        trial.begin(Grant(.read), notes: call.progress, id: nil)
+        try? node.base.reading { try operations(&trial, call.value) }
+      }
       throw .refused("Not authorized", .notAuthorized)
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
       throw .refused(
         "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
     }
-    try check(call.terms, suit: need, call.method)
+    try TermKeeper(service: self, call: call).check(need)
     return handler
-  }
-
-  private func check(_ terms: CallTerms, suit need: RegistryRights.Need, _ method: String) throws(RegistryFailure) {
-    guard terms != CallTerms() else { return }
-    if need != .read, ![.local, .settled].contains(terms.consistency) {
-      throw .refused("\(method) writes, and only a read has a consistency", .badRequest)
-    }
-    let changesRecords = need == .write && NodeMethod(rawValue: method) != .useInvitation
-    guard changesRecords || need == .read && terms.id == nil else {
-      throw .refused("\(method) changes no records, so it can be repeated as it is", .badRequest)
-    }
   }
 
   func status() throws -> Status { try node.status(peers: peerCount, software: software) }

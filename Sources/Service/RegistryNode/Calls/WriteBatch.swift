@@ -17,10 +17,11 @@ package struct WriteBatch {
   private let isReadingOnly: Bool
   /// The operations that are not in the log yet.
   private var waiting: [OperationGate.Admitted] = []
-  /// The records that the first `seenCount` of them change.
+  /// The same as callers have asked for them, until the records that they change are in `targets`.
+  private var unread: [DatabaseOperation] = []
   private var targets: Set<[UInt8]> = []
-  private var seenCount = 0
   private let gate: OperationGate
+  private lazy var isShortOfRoom = node.store.tendReserve()
   /// Set by a write that another order of the log entries can still refuse.
   var ticket: Ticket?
   /// Of the call that has its turn.
@@ -73,8 +74,15 @@ package struct WriteBatch {
   /// Adds all operations of a call.
   ///
   /// - Parameter hasTicket: whether another order can refuse them. They then need a log entry of their own.
-  private mutating func add(_ operations: [DatabaseOperation], hasTicket: Bool = false) throws {
+  private mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
+    if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
+      throw RegistryFailure.store(
+        "no space left for the store: the rest of its disk stays for deleting and voting",
+        remedy: "delete or prune models, or give the node more space", isDamaged: false)
+    }
+    let operations = try asked.map { try asSeen($0, hasTicket: hasTicket) }
     let admitted = try operations.map(gate.admit)
+    unread += asked
     defer { if hasTicket, hasAdded { issueTicket() } }
     guard let id else {
       waiting += admitted
@@ -90,6 +98,23 @@ package struct WriteBatch {
     }
     waiting.append(try gate.admit(.once(once)))
     (hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+  }
+
+  /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members
+  /// that do not know how, gets the operation as it is.
+  private mutating func asSeen(_ operation: DatabaseOperation, hasTicket: Bool) throws -> DatabaseOperation {
+    guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty,
+      try records.definition().isRegistry
+    else { return operation }
+    // A renaming loses nothing, so it is refused only where its caller can learn of that.
+    if case .model(.renameModel) = operation, !hasTicket { return operation }
+    try applyOperations(on: [])
+    let notes = ModelNotes(records.bee)
+    guard try !notes.isEmpty(), try gate.allKnowTrash() else { return operation }
+    let version: VersionID? = if case .model(.deleteVersion(_, let id)) = operation { id } else { nil }
+    let (sights, time) = (try names.map { try notes.sight(of: $0, version: version) }, node.store.context.clock())
+    return .model(
+      .asSeen(AsSeen(try operation.encoded(), sights, time: time, expiry: lifetime > 0 ? time + lifetime : 0)))
   }
 
   /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
@@ -115,7 +140,7 @@ package struct WriteBatch {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
     guard trial == nil else { return }
     let operations = waiting
-    (waiting, targets, seenCount) = ([], [], 0)
+    (waiting, unread, targets) = ([], [], [])
     do {
       if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
     } catch {
@@ -138,15 +163,15 @@ package struct WriteBatch {
   /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
   private mutating func applyOperations(on changes: [Change]) throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
-    for admitted in waiting[seenCount...] {
-      switch admitted.operation {
+    for operation in unread {
+      switch operation {
       case .change(let change): targets.insert(try change.target())
       case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
-      case .program, .model, .once: return try flush()
+      case .program, .model: return try flush()
       default: break
       }
     }
-    seenCount = waiting.count
+    unread = []
     if try changes.contains(where: { try targets.contains($0.target()) }) { try flush() }
   }
 
@@ -206,18 +231,27 @@ package struct WriteBatch {
   }
 
   /// Adds an operation about versions, which must hold as the view is now.
-  mutating func append(_ operation: ModelOperation) throws {
+  ///
+  /// - Parameters:
+  ///   - seen: what the caller has seen, if it does not leave that to the node.
+  ///   - hasTicket: whether the caller can ask what has become of it.
+  mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil, hasTicket: Bool = true) throws {
     notes?.operation = operation.kind.name
+    notes?.request = operation.json
     for name in operation.names { try claim(.string(name)) }
-    _ = try gate.admit(.model(operation))
+    let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
+    _ = try gate.admit(whole)
     // A publisher asks like this whether it may write, before it reads its files.
     if case .moveRefs(_, []) = operation {
       notes?.isTrial = true
       return
     }
     try flush()
-    try check { try ModelRule($0.records).check(operation) }
-    try add([.model(operation)], hasTicket: true)
+    try check { batch in
+      let rule = ModelRule(batch.records)
+      try seen.map { try rule.check(operation, as: $0) } ?? rule.check(operation)
+    }
+    try add([whole], hasTicket: hasTicket)
   }
 
   /// Whether an entry must be renamed by the operation that takes its versions along. Another node may be adding the
@@ -286,4 +320,17 @@ package struct WriteBatch {
 
 extension RegistryFailure {
   static let writtenByOthers = RegistryFailure.busy("Another process is writing to the store")
+}
+
+extension DatabaseOperation {
+  /// Whether it gives space back, or is needed to move to a larger disk.
+  fileprivate var mayUseReserve: Bool {
+    switch self {
+    case .change(let change): change.kind == .delete
+    case .write(let changes): changes.allSatisfy { $0.kind == .delete }
+    case .model(let operation): operation.kind != .putVersion
+    case .program, .setSchema, .reindex, .once, .rewrite: false
+    case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
+    }
+  }
 }

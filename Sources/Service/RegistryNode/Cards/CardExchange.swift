@@ -247,6 +247,9 @@ public final class CardExchange {
 
   // MARK: Asking
 
+  /// The connections on which the channel has not been rejected.
+  var peerCount: Int { peers.count }
+
   /// Whether the peer with this server key has proved that it knows the registry's key.
   func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
 
@@ -255,7 +258,7 @@ public final class CardExchange {
 
   /// Whether a member does not let this node in, and no other peer does.
   var isShutOut: Bool {
-    guard case let doors = closedDoors, !doors.isEmpty, !peers.contains(where: { $0.isOpen && $0.standing == .equal })
+    guard case let doors = closedDoors, !doors.isEmpty, !peers.contains(where: { $0.hasLetIn && $0.standing == .equal })
     else { return false }
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }

@@ -19,6 +19,8 @@ public final class CardPeer {
   /// Whether the other side has opened the channel and proved that it knows the registry's key.
   public private(set) var isOpen = false
   private(set) var isClosed = false
+  /// Whether the other side has sent what a stranger does not get. An open channel alone may be barred a moment later.
+  private(set) var hasLetIn = false
   /// The public key that the other side has proved; nil when the caller did not supply it.
   let remotePublicKey: Fixed32?
 
@@ -89,6 +91,7 @@ public final class CardPeer {
 
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
+    hasLetIn = type != .barred
     switch type {
     case .remembered, .news: try receiveCards(payload, areNews: type == .news, now)
     case .barred:
@@ -101,7 +104,7 @@ public final class CardPeer {
       signatures = Array(payload)
       exchange.onCompany()
     case .offer:
-      guard var new = try? Offer(decoding: Array(payload)) else { return }
+      guard var new = try? Offer(message: Array(payload)) else { return }
       if new.links.isEmpty { new.links = offer?.links ?? [] }
       offer = new
       exchange.noteCompany(now)
@@ -135,10 +138,10 @@ public final class CardPeer {
     guard isOpen, !isClosed, standing == .equal, case let before = Swift.exchange(&sentOffer, with: offer),
       before != offer
     else { return }
-    var message = offer
-    if offer.links == before?.links { message.links = [] }
+    var new = offer
+    if offer.links == before?.links { new.links = [] }
     // Peers would not take a chain that does not fit into a frame either.
-    send(.offer) { $0.value(message) }
+    send(.offer) { $0.raw(new.message) }
   }
 
   /// Sends what only a peer gets that is let in.

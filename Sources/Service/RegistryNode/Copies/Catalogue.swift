@@ -10,31 +10,42 @@ struct Catalogue {
     let id: VersionID
 
     static func < (a: Key, b: Key) -> Bool { a.id != b.id ? a.id < b.id : a.name < b.name }
-    var text: String { "\(name.text)@\(id.short)" }
+    var text: String { ModelNotes.text(name.text, id) }
+    var isInTrash: Bool { TrashItem.isPlace(name.text) }
   }
 
-  struct Item {
+  final class Item {
     let key: Key
     /// Has no files.
     let version: ModelVersion
     /// The beginning of each file's hash, and its size. Only a node with a limit needs them.
     let sizes: [(hash: Int, byteCount: UInt64)]
-    var standing = ModelNotes.Standing()
+    fileprivate(set) var standing: ModelNotes.Standing
+
+    init(_ key: Key, _ version: ModelVersion, sizes: [(hash: Int, byteCount: UInt64)], standing: ModelNotes.Standing) {
+      (self.key, self.version, self.sizes, self.standing) = (key, version, sizes, standing)
+    }
   }
 
   private(set) var items: [Key: Item] = [:]
-  private(set) var byDrive: [Fixed32: Set<Key>] = [:]
-  /// How many versions pin each log, by its discovery key.
-  private var pinCounts: [Fixed32: Int] = [:]
+  private(set) var byDrive: [Fixed32: [Item]] = [:]
+  /// Several models can have one version, and so can the trash.
+  private(set) var byID: [VersionID: [Item]] = [:]
+  private(set) var unfinished: Set<Key> = []
+  /// By their places.
+  private(set) var trash: [ExactText: TrashItem] = [:]
+  /// How many versions pin each log, by its discovery key, and how many of them are in the trash.
+  private var pinCounts: [Fixed32: (all: Int, deleted: Int)] = [:]
   private(set) var cursor = ViewCursor(ModelNotes.range)
-  /// The drives whose versions have changed.
-  var changed: Set<Fixed32> = []
+  /// The versions that have changed, and their drives.
+  var changed = (ids: Set<VersionID>(), drives: Set<Fixed32>())
   private let keepsSizes: Bool
 
   init(keepsSizes: Bool) { self.keepsSizes = keepsSizes }
 
   func pins(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey] != nil }
-  func versions(of drive: Fixed32) -> [Item] { byDrive[drive, default: []].sorted().compactMap { items[$0] } }
+  func isOnlyInTrash(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey].map { $0.all == $0.deleted } == true }
+  func versions(of drive: Fixed32) -> [Item] { byDrive[drive] ?? [] }
 
   /// - Returns: whether it has reached `length`.
   mutating func advance(in signed: Hyperbee, to length: UInt64, work: inout Int) throws -> Bool {
@@ -46,9 +57,15 @@ struct Catalogue {
       case (let name, .standing(let id))?:
         // The version comes first in the order of the keys.
         let key = Key(name: ExactText(name), id: id)
-        guard let value, let drive = items[key]?.version.drive else { return }
-        items[key]?.standing = try ModelNotes.Standing(decoding: value)
-        changed.insert(drive)
+        guard let value, let item = items[key] else { return }
+        item.standing = try ModelNotes.Standing(decoding: value)
+        noteChange(of: item)
+      case (let name, .ref(ModelOperation.main))?:
+        let id = value.flatMap { VersionID($0.dropLast()) }
+        if let drive = id.flatMap({ items[Key(name: ExactText(name), id: $0)] })?.version.drive {
+          changed.drives.insert(drive)
+        }
+      case (let place, .deletion)?: trash[ExactText(place)] = try value.map { try TrashItem(decoding: $0) }
       default: break
       }
     }
@@ -62,19 +79,34 @@ struct Catalogue {
       (file.hash.bytes.prefix(8).reduce(0) { $0 &<< 8 | Int($1) }, file.byteCount)
     }
     (version.files, version.message) = ([], "")
-    let item = Item(key: key, version: version, sizes: sizes, standing: old?.standing ?? ModelNotes.Standing())
+    let item = Item(key, version, sizes: sizes, standing: old?.standing ?? ModelNotes.Standing())
     items[key] = item
     index(item, by: 1)
   }
 
+  private mutating func noteChange(of item: Item) {
+    changed.ids.insert(item.key.id)
+    changed.drives.insert(item.version.drive)
+    if items[item.key]?.standing.isFinished == false {
+      unfinished.insert(item.key)
+    } else {
+      unfinished.remove(item.key)
+    }
+  }
+
   private mutating func index(_ item: Item, by step: Int) {
+    func change(_ list: inout [Item]?) {
+      var items = list.take() ?? []
+      if step > 0 { items.append(item) } else { items.removeAll { $0 === item } }
+      list = items.isEmpty ? nil : items
+    }
     let drive = item.version.drive
-    changed.insert(drive)
-    if step > 0 { byDrive[drive, default: []].insert(item.key) } else { byDrive[drive]?.remove(item.key) }
-    if byDrive[drive]?.isEmpty == true { byDrive[drive] = nil }
+    noteChange(of: item)
+    change(&byDrive[drive])
+    change(&byID[item.key.id])
     for log in [drive, item.version.contents.key].map({ discoveryKey(of: $0) }) {
-      let count = pinCounts[log, default: 0] + step
-      pinCounts[log] = count > 0 ? count : nil
+      let (all, deleted) = pinCounts[log] ?? (0, 0)
+      pinCounts[log] = all + step > 0 ? (all + step, deleted + (item.key.isInTrash ? step : 0)) : nil
     }
   }
 }

@@ -22,6 +22,9 @@ final class ContentCopy {
     case hashing(ContentReader, SHA256)
   }
 
+  /// The proofs for a smaller twin cost more than its bytes.
+  private static let twinByteCount: UInt64 = 256 << 10
+
   let content: Content
   private let expected: ModelVersion.File?
   private let means: CopyJob.Means
@@ -55,7 +58,8 @@ final class ContentCopy {
   var restByteCount: UInt64 {
     switch state {
     case .fetching(let fetch): fetch.restByteCount
-    case .proving: 0
+    // The replicator looks at all open seeks after each proof.
+    case .proving: UInt64(FileFetch.windowByteCount) / 16
     case .undecided, .hashing: content.blob.byteLength
     }
   }
@@ -81,7 +85,9 @@ final class ContentCopy {
   }
 
   private func twin() throws -> Content? {
-    guard mayHaveTwin, let expected, content.fitsFiles, try needsFile() || !content.isStored() else { return nil }
+    guard mayHaveTwin, let expected, expected.byteCount >= Self.twinByteCount, content.fitsFiles,
+      try needsFile() || !content.isStored()
+    else { return nil }
     return try means.kept.twin(expected.hash).flatMap { $0.blob.blockLength == content.blob.blockLength ? $0 : nil }
   }
 
@@ -149,7 +155,7 @@ final class ContentCopy {
       return try step(&work, in: log, of: drive)
     }
     guard hash == expected.hash, try content.byteCount() == expected.byteCount else { throw expected.mismatch }
-    try means.kept.remember(content, in: log, as: hash)
+    if expected.byteCount >= Self.twinByteCount { try means.kept.remember(content, in: log, as: hash) }
     return .complete
   }
 

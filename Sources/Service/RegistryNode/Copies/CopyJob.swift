@@ -45,6 +45,10 @@ final class CopyJob {
   private var open: [ContentCopy] = []
   private var lock: LogLock?
   private var missingByteCount: UInt64 = 0
+  /// Of an earlier version of the drive that the store has: the length of its list, and its small files.
+  private var earlier = (length: UInt64(0), files: Set<ModelVersion.File>())
+  /// The blocks of those that this version has, too.
+  private var sharedBlocks: [Range<UInt64>] = []
 
   /// Of the list of files.
   private(set) var (fork, length): (UInt64, UInt64) = (0, 0)
@@ -59,12 +63,21 @@ final class CopyJob {
     drive = try Drive(key: key, in: means.store)
   }
 
+  /// Spares it the small files that have not changed since a version that the store has. Large ones can get lost outside the database.
+  func takeForGranted(_ old: ModelVersion) {
+    guard old.drive == drive.key, old.list.length <= version?.list.length ?? 0, old.list.fork == version?.list.fork,
+      old.contents.fork == version?.contents.fork
+    else { return }
+    earlier = (old.list.length, Set(old.files.filter { $0.byteCount < Content.ownFileByteCount }))
+  }
+
   func end() { for copy in open { copy.end() } }
 
   /// The blocks of contents that the state needs; nil as long as that is not known.
   var blocks: [Range<UInt64>]? {
     guard case .contents = phase else { return nil }
-    return try? copies.flatMap { try $0.content.blocks() }.sorted { $0.lowerBound < $1.lowerBound }.joiningNeighbours()
+    return try? (copies.flatMap { try $0.content.blocks() } + sharedBlocks).sorted { $0.lowerBound < $1.lowerBound }
+      .joiningNeighbours()
   }
 
   /// Fetches what proofs were to spare it, if peers are there and give none.
@@ -118,8 +131,17 @@ final class CopyJob {
         let expected = try version?.file(at: fileCount, for: file)
         // The size of a content in pieces is not known yet, and its hash proves it.
         if file.entry.blob?.isBlockMap != true { try expected?.check(file) }
-        if let content = try file.content { try add(content, expected) }
-        (fileCount, work, phase) = (fileCount + 1, work - 1, .listing(state, after: file.path))
+        if let blob = file.entry.blob, !blob.isBlockMap, file.sequence < earlier.length,
+          expected.map(earlier.files.contains) == true
+        {
+          sharedBlocks.append(blob.blocks)
+          byteCount += blob.byteLength
+          if sharedBlocks.count.isMultiple(of: 8) { work -= 1 }
+        } else {
+          if let content = try file.content { try add(content, expected) }
+          work -= 1
+        }
+        (fileCount, phase) = (fileCount + 1, .listing(state, after: file.path))
         if work <= 0 { return false }
       }
     } catch is BeeError where version == nil {

@@ -30,7 +30,7 @@ package final class CopyKeeper {
   /// Called when ``nextDeadline`` has come nearer.
   package var onWake: () -> Void = {}
 
-  /// After any commit, the keeper looks at the view at most this often.
+  /// After any commit, the keeper looks at the view at most this often, unless a caller waits.
   private static let lookMilliseconds: UInt64 = 20
   /// About 2 ms; see ``CopyJob/step(_:)``.
   private static let workPerTurn = 128
@@ -45,6 +45,8 @@ package final class CopyKeeper {
   private var stock: Stock?
   private var guests = Guests()
   private var held = HeldCalls()
+  private var expiry = Expiry()
+  private var standIns: StandIns
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
   /// What a plan depends on, beside the view.
@@ -59,13 +61,15 @@ package final class CopyKeeper {
   init(_ sharing: Sharing, _ replicator: StoreReplicator, _ cards: CardKeeper) {
     (self.sharing, self.replicator, self.cards) = (sharing, replicator, cards)
     (logs, models) = (DriveLogs(replicator), SignedModels(sharing))
+    standIns = StandIns(restMilliseconds: sharing.settings.copies.restMilliseconds)
     logs.onChange = { [weak self] drive in
       if self?.stock?.doubtIfLonger(drive) == true { self?.replan() }
       self?.wake(at: 0)
     }
     // An owner who truncates a drive must not take the blocks of its versions from the nodes.
     logs.forkLimit = { [unowned self] log, drive in
-      catalogue.versions(of: drive).map { log == drive ? $0.version.list.fork : $0.version.contents.fork }.min() ?? .max
+      catalogue.versions(of: drive).lazy.map { log == drive ? $0.version.list.fork : $0.version.contents.fork }.min()
+        ?? .max
     }
   }
 
@@ -88,7 +92,7 @@ package final class CopyKeeper {
   func look(at now: UInt64) {
     self.now = now
     if keepsFiles { models.plain.noteChange(at: now) }
-    wake(at: max(now, lastTurn + Self.lookMilliseconds))
+    wake(at: max(now, lastTurn + Self.lookMilliseconds / (held.nextDeadline == nil ? 1 : 4)))
   }
 
   /// A member has come or gone.
@@ -108,7 +112,11 @@ package final class CopyKeeper {
 
   func closed(_ stream: ReplicationStream) { if logs.closed(stream) { look(at: now) } }
 
-  func shares(_ log: Fixed32) -> Bool { keepsFiles && catalogue.pins(discoveryKey: log) }
+  /// What is in the trash goes only to the nodes that keep it, too.
+  func shares(_ log: Fixed32, on stream: ReplicationStream) -> Bool {
+    keepsFiles && catalogue.pins(discoveryKey: log)
+      && (!catalogue.isOnlyInTrash(discoveryKey: log) || logs.hasNode(at: stream))
+  }
 
   /// Looks again at all that the node has of a log's drive.
   package func damaged(_ log: Fixed32) {
@@ -154,22 +162,30 @@ package final class CopyKeeper {
     let isCurrent = try readView(&work)
     guard let stock = try openStock() else { return false }
     defer { logs.commit() }
-    let ended = guests.expire(at: now)
-    stock.unswept.formUnion(ended)
+    let ended = guests.expire(at: now) { [catalogue] in catalogue.isOnlyInTrash(discoveryKey: discoveryKey(of: $0)) }
+    stock.changedDrives.formUnion(ended)
     let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
+    if before != membership { stock.open.formUnion(catalogue.byID.keys) }
     if !ended.isEmpty || before != membership { replan() }
     var corrections: [ModelOperation.Copy] = []
     if isCurrent, planning.time ?? .max <= now {
       let holders = catalogue.items.isEmpty ? nil : try holders()
-      try stock.decide(models, guests, holders, at: now)
+      let count = try stock.decide(models, guests, holders, at: now)
       if let holders, node.base.isWritable { corrections = try stock.corrections(catalogue, holders) }
-      planning = (
-        corrections.isEmpty ? nil : now + 1_000, now + UInt64(catalogue.items.count + models.plain.drives.count) / 20
-      )
+      stock.settle(catalogue, guests)
+      expiry.nextDeadline = now
+      planning = (corrections.isEmpty ? nil : now + 1_000, now + UInt64(count) / 20)
     }
+    var operations = corrections.isEmpty ? [] : [ModelOperation.noteCopies(corrections)]
+    if isCurrent, expiry.nextDeadline ?? .max <= now {
+      let (notes, time) = (ModelNotes(node.records.bee), node.store.context.clock())
+      operations += try node.base.reading { try expiry.operations(catalogue, notes, time: time, at: now) }
+    }
+    if isCurrent, keepsFiles { operations += try standIns.step(catalogue, at: node, now: now) }
     try guests.step(logs, in: node.store, at: now)
     if keepsFiles { try stock.claim(guests.lentDrives, catalogue) }
     stock.queue.step(at: now, work: &work)
+    stock.collectChanges(at: now)
     if keepsFiles, isCurrent, planning.time == nil, models.plain.isSurveyed {
       wake(at: try stock.sweep(models, guests).map { now + $0 })
     }
@@ -178,16 +194,18 @@ package final class CopyKeeper {
       damaged(drive)
     }
     if stock.hasDeleted.take() != nil { try replicator.logsChanged() }
-    for time in [stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time] { wake(at: time) }
+    for time in [
+      stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
+      keepsFiles ? standIns.nextDeadline : nil,
+    ] { wake(at: time) }
     if stock.queue.isBusy || !isCurrent { wake(at: now) }
-    // While a member may not know the operation, the status names it, and the next plan tries again.
-    let operation = DatabaseOperation.model(.noteCopies(corrections))
-    guard !corrections.isEmpty, try gate.doubt(about: operation) == nil, !node.base.withholdsFirstNode else {
-      return false
-    }
+    // While a member may not know an operation, the next plan tries again.
+    guard !operations.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
+      case let known = try operations.filter({ try gate.doubt(about: .model($0)) == nil }), !known.isEmpty
+    else { return false }
     try node.store.write {
       try node.base.advance()
-      try node.append([gate.admit(operation)])
+      try node.append(known.map { try gate.admit(.model($0)) })
     }
     return true
   }
@@ -200,8 +218,10 @@ package final class CopyKeeper {
     let stock = try Stock(sharing, logs)
     stock.onChange = { [unowned self] task, state in
       if case .failed(let cause) = state { onNotice("I cannot keep \(task.text): \(cause)", "copy-failed") }
+      standIns.open.insert(task.drive)
       replan()
     }
+    stock.open = Set(catalogue.byID.keys)
     self.stock = stock
     return stock
   }
@@ -211,9 +231,11 @@ package final class CopyKeeper {
     let before = models.plain.drives
     defer {
       let changed = models.takeChanged()
-      stock?.unswept.formUnion(changed)
-      stock?.queue.retrySoon(changed.contains)
-      if !changed.isEmpty || models.plain.drives != before { replan() }
+      stock?.open.formUnion(changed.ids)
+      stock?.changedDrives.formUnion(changed.drives)
+      standIns.open.formUnion(changed.drives)
+      stock?.queue.retrySoon(changed.drives.contains)
+      if !changed.drives.isEmpty || models.plain.drives != before { replan() }
     }
     do {
       let done = try models.read(at: now, logs, work: &work)
@@ -298,17 +320,24 @@ package final class CopyKeeper {
   }
 
   private func hold(_ id: VersionID?) throws -> HoldReply {
-    guard let id, let item = catalogue.items.values.first(where: { $0.key.id == id }), let queue = stock?.queue else {
+    guard let id, let item = catalogue.byID[id]?.first(where: { !$0.key.isInTrash }),
+      let queue = stock?.queue
+    else {
       throw RegistryFailure.refused("The version is not signed yet", .notYet)
     }
     let holders = try holders()
     // Anybody may call, and must not be able to fill a small disk with versions that are safe elsewhere.
     if !item.standing.isFinished || holders.isShort(item.standing), guests.hold(id, of: item.version.drive, at: now) {
+      stock?.open.insert(id)
       queue.retrySoon { $0 == item.version.drive }
       replan()
     }
+    if !holders.isShort(item.standing) { guests.release(id, at: now) }
     let cores = [item.version.drive, item.version.contents.key].compactMap { replicator.core(discoveryKey(of: $0)) }
-    return HoldReply(item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.turnCount)
+    var reply = HoldReply(
+      item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.turnCount)
+    reply.isAlone = !catalogue.unfinished.contains { $0.name == item.key.name && $0.id != id }
+    return reply
   }
 
   private func lend(_ request: LoanRequest?, to reader: Fixed32, isWhole: Bool) throws -> LoanRequest.Answer {
@@ -316,7 +345,7 @@ package final class CopyKeeper {
     if let drive = guests.endLoan(of: reader) { stock?.unswept.insert(drive) }
     guard let request else { return .ready }
     let isNamed =
-      try catalogue.byDrive[request.drive] != nil
+      try catalogue.byDrive[request.drive]?.contains { !$0.key.isInTrash } == true
       || node.base.reading { try node.records.definition().isRegistry && node.view.get(driveKey: request.drive) != nil }
     guard isNamed, logs.hasPeer(for: request.drive, besides: reader) else { return .lacking }
     guard try guests.lend(request, to: reader, in: node.store, isWhole: isWhole, at: now) else { return .notYet }

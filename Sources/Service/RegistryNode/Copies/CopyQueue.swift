@@ -23,7 +23,8 @@ final class CopyQueue {
     let text: String
     /// Whether a publisher waits for it.
     var isUrgent = false
-    var version: () throws -> ModelVersion? = { nil }
+    /// Reads a version of the same model.
+    var version: (VersionID) throws -> ModelVersion? = { _ in nil }
   }
 
   struct Holding {
@@ -83,10 +84,12 @@ final class CopyQueue {
   func isWorking(on drive: Fixed32) -> Bool { running.contains { $0.task.drive == drive } }
   var unfinished: [Task] { running.map(\.task) + waiting }
 
-  /// Replaces the goals. What the node knows of the others is forgotten, since their blocks may go.
+  /// What the node knows of a goal that it gives up is forgotten, since its blocks may go.
+  func forget(_ goal: Goal) { holdings[goal] = nil }
+
+  /// Replaces the goals that are not reached.
   func want(_ tasks: [Task]) {
     let goals = Set(tasks.map(\.goal))
-    holdings = holdings.filter { goals.contains($0.key) }
     for item in running where !goals.contains(item.task.goal) { item.job.end() }
     running.removeAll { !goals.contains($0.task.goal) }
     var seen = Set(running.map(\.task.goal))
@@ -132,8 +135,16 @@ final class CopyQueue {
         return crew
       }
       do {
-        let version = try task.version()
-        let job = try CopyJob(task.drive, version, means) { [unowned self] in version != nil || admits(task.drive, $0) }
+        var version: ModelVersion?
+        if case .version(let id) = task.goal { version = try task.version(id) }
+        let job = try CopyJob(task.drive, version, means) { [unowned self, version] in
+          version != nil || admits(task.drive, $0)
+        }
+        if let parent = version?.parent, case let known = self[.version(parent)], known.state == .complete,
+          let old = try? task.version(parent)
+        {
+          job.takeForGranted(old)
+        }
         return Running(task: task, job: job, progress: (now, 0))
       } catch {
         postpone(task, nil, .failed("\(error)"), at: now)

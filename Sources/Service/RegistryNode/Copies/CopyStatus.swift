@@ -61,6 +61,8 @@ package struct HoldReply: Sendable, Equatable {
   package let holders: [String]
   package let lacking: [String]
   package let obstacle: String?
+  /// Whether the model has no other unfinished version. Earlier releases do not say.
+  var isAlone = false
 
   package var isEnough: Bool { holders.count >= needed }
 
@@ -76,7 +78,7 @@ package struct HoldReply: Sendable, Equatable {
     [
       "moved": .integer(Int64(clamping: moved)), "needed": .integer(Int64(needed)),
       "holders": .array(holders.map { .string($0) }), "lacking": .array(lacking.map { .string($0) }),
-      "obstacle": obstacle.map { .string($0) } ?? .null,
+      "obstacle": obstacle.map { .string($0) } ?? .null, "alone": .bool(isAlone),
     ]
   }
 }
@@ -94,6 +96,6 @@ extension HoldReply {
     self.init(
       moved: json["moved"]?.unsigned ?? 0, needed: Int(clamping: json["needed"]?.unsigned ?? .max),
       holders: names("holders"),
-      lacking: names("lacking"), obstacle: json["obstacle"]?.string)
+      lacking: names("lacking"), obstacle: json["obstacle"]?.string, isAlone: json["alone"] == true)
   }
 }

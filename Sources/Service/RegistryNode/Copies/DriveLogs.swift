@@ -108,9 +108,11 @@ final class DriveLogs {
     return peers[id]?.named.insert(log).inserted == true
   }
 
+  func hasNode(at stream: ReplicationStream) -> Bool { peers[ObjectIdentifier(stream)]?.isNode == true }
+
   /// - Returns: whether that is news.
   func isNode(at stream: ReplicationStream) -> Bool {
-    guard peers[ObjectIdentifier(stream)]?.isNode != true else { return false }
+    guard !hasNode(at: stream) else { return false }
     peers[ObjectIdentifier(stream), default: Peer(stream)].isNode = true
     for log in active.keys.sorted(by: <) { replicator.offer(log, on: stream) }
     return true

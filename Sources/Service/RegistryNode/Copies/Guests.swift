@@ -13,6 +13,8 @@ struct Guests {
   private(set) var holds: [VersionID: (drive: Fixed32, endTime: UInt64)] = [:]
   /// By the connection of the reader.
   private var loans: [Fixed32: Loan] = [:]
+  /// The logs of the drives of holds.
+  private var offered: [Fixed32: [Hypercore]] = [:]
 
   var hasLoans: Bool { !loans.isEmpty }
   var nextDeadline: UInt64? { (holds.values.map(\.endTime) + loans.values.map(\.nextDeadline)).min() }
@@ -27,6 +29,11 @@ struct Guests {
   /// - Returns: whether the hold is new.
   mutating func hold(_ id: VersionID, of drive: Fixed32, at now: UInt64) -> Bool {
     holds.updateValue((drive, now + Self.holdMilliseconds), forKey: id) == nil
+  }
+
+  /// The version has its copies. Its logs stay in use for a moment, for the next commit and for the other nodes.
+  mutating func release(_ id: VersionID, at now: UInt64) {
+    if let hold = holds[id] { holds[id]?.endTime = min(hold.endTime, now + Self.holdMilliseconds / 10) }
   }
 
   /// The answer to a reader that asks again.
@@ -50,8 +57,10 @@ struct Guests {
   /// - Returns: the drive of the loan.
   mutating func endLoan(of reader: Fixed32) -> Fixed32? { loans.removeValue(forKey: reader)?.request.drive }
 
+  /// - Parameter isDeleted: whether a drive has only versions in the trash, and so must not be offered any more.
   /// - Returns: the drives of those that have ended.
-  mutating func expire(at now: UInt64) -> [Fixed32] {
+  mutating func expire(at now: UInt64, isDeleted: (Fixed32) -> Bool) -> [Fixed32] {
+    for (id, hold) in holds where isDeleted(hold.drive) { holds[id]?.endTime = now }
     let ended =
       holds.values.filter { $0.endTime <= now }.map(\.drive)
       + loans.values.filter { $0.endTime <= now }.map(\.request.drive)
@@ -60,12 +69,15 @@ struct Guests {
   }
 
   /// Asks for what readers wait for, and offers what publishers have brought.
-  func step(_ logs: DriveLogs, in store: Corestore, at now: UInt64) throws {
+  mutating func step(_ logs: DriveLogs, in store: Corestore, at now: UInt64) throws {
     for (_, loan) in loans.sorted(by: { $0.key < $1.key }) { try loan.step(logs, at: now) }
-    for key in holds.values.map(\.drive).sorted(by: <) {
-      let drive = try Drive(key: key, in: store)
-      logs.want(drive.log, of: key, blocks: nil)
-      if try drive.log.has(0) { logs.want(try drive.contents(), of: key, blocks: nil) }
+    let drives = Set(holds.values.map(\.drive))
+    offered = offered.filter { drives.contains($0.key) }
+    for key in drives.sorted(by: <) {
+      if offered[key]?.count != 2, case let drive = try Drive(key: key, in: store) {
+        offered[key] = try [drive.log] + (drive.log.has(0) ? [drive.contents()] : [])
+      }
+      for log in offered[key] ?? [] { logs.want(log, of: key, blocks: nil) }
     }
   }
 }

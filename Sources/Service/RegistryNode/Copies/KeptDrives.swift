@@ -1,7 +1,7 @@
 import Autobase
 import ByteCoding
 import Corestore
-import Hypercore
+package import Hypercore
 package import Hyperdrive
 import Registry
 
@@ -22,13 +22,15 @@ package struct KeptDrives {
 
   /// Says that a drive of this store exists only for versions. A node never deletes from the other drives of its user.
   package static func dedicate(_ drive: Drive) throws { try drive.log.setUserData(publishedKey, [1]) }
+  package static func isDedicated(_ list: Hypercore) throws -> Bool { try list.userData(publishedKey) != nil }
 
   /// Takes a drive over, unless the user has made it, or has fetched it by hand and no version pins it.
   func claim(_ drive: Drive, isPinned: Bool) throws {
-    guard try !isKept(drive.key) else { return }
+    // The contents of a ``FixedList`` belong to another drive.
+    guard try !isKept(drive.key), drive.log.manifest?.signers.isEmpty != true else { return }
     let isOurs =
       try drive.isOwn || store.cores().contains { $0.key == drive.key && $0.publicKey != nil }
-      ? drive.log.userData(Self.publishedKey) != nil
+      ? Self.isDedicated(drive.log)
       : isPinned || drive.contents().storedBlockIndexes(in: 0..<drive.contents().length, limit: 1).isEmpty
     if isOurs { try set(Self.keptPrefix + drive.key.bytes, []) }
   }
@@ -54,7 +56,7 @@ package struct KeptDrives {
     }
     if !unneeded.isEmpty {
       guard try !isWanted() else { return false }
-      try store.free(unneeded, of: log)
+      try store.free(unneeded, of: log, erases: true)
     }
     if needed.isEmpty { try store.removeUnusedFiles { $0.hasPrefix(FileFolder.partPrefix(log)) } }
     return true

@@ -1,5 +1,5 @@
 package import ByteCoding
-import Corestore
+package import Corestore
 package import Definitions
 package import Hypercore
 import HypercoreCrypto
@@ -57,6 +57,17 @@ extension ModelVersion {
       throw VersionMismatch(description: "the drive has \(found.path), which the version does not")
     }
     return files[position]
+  }
+
+  /// Whether a store has all its files.
+  package func isStored(in store: Corestore) throws -> Bool {
+    guard try store.has(key: drive), case let whole = try Drive(key: drive, in: store), whole.log.length >= list.length
+    else { return false }
+    do {
+      return try whole.checkout(list.length).files().collect().allSatisfy { file in
+        try file.content == nil || store.has(key: contents.key) && file.content?.isStored() == true
+      }
+    } catch is LogError { return false } catch is StoreError { return false }
   }
 
   package func check(fileCount: Int) throws { if fileCount < files.count { throw files[fileCount].mismatch } }

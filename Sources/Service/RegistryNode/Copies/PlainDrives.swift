@@ -34,6 +34,8 @@ struct PlainDrives {
     if unknown.insert(log).inserted { searchTime = searchTime ?? now + Self.delayMilliseconds }
   }
 
+  mutating func follow(_ cut: Cut) { if cursor.isBehind(cut) { cursor = ViewCursor(Self.entries) } }
+
   /// The store or the view may have changed.
   mutating func noteChange(at now: UInt64) { surveyTime = surveyTime ?? max(now, earliestSurvey) }
 

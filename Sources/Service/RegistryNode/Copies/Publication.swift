@@ -14,6 +14,10 @@ package struct Publication {
   package struct Options {
     package var (message, author, branch) = ("", "", ModelOperation.main)
     package var tags: [String] = []
+    /// False to begin a history.
+    package var hasParent = true
+    /// Of a ``Mirror``: the upstream's names for the commit. They move to the version, like all that named the one before.
+    package var upstreamNames: [String]?
 
     package init() {}
   }
@@ -32,6 +36,7 @@ package struct Publication {
 
   package enum Failure: Error {
     case fixedTag(String, model: String)
+    case mirror(String), noMirror(String)
     case tooLarge(fileCount: Int)
     case noVersion(VersionID, model: String)
     case unreadable(VersionID, model: String, reason: String)
@@ -39,13 +44,14 @@ package struct Publication {
 
   package let name: String
   package private(set) var step = Step.read
-  private let options: Options
+  package let options: Options
   private var plan: (outcome: Outcome, moves: [ModelOperation.Move])?
   private var tried: [Named] = []
   private var drive: Fixed32?
+  private var isAlone = false
 
   /// After this time, the publisher of an unfinished version is taken to have given up.
-  private static let abandonedMilliseconds: UInt64 = 24 * 3_600_000
+  static let abandonedMilliseconds: UInt64 = 24 * 3_600_000
 
   package init(_ name: String, _ options: Options) { (self.name, self.options) = (name, options) }
 
@@ -54,9 +60,17 @@ package struct Publication {
 
   /// The version that the branch names.
   package func head(in notes: ModelNotes) throws -> VersionID? {
+    try Self.check(name, isMirror: options.upstreamNames != nil, in: notes)
     let head = try notes.ref(name, options.branch)
     if head?.isTag == true { throw Failure.fixedTag(options.branch, model: name) }
     return head?.id
+  }
+
+  /// Neither an own version nor an upstream's may pass for the other.
+  package static func check(_ name: String, isMirror: Bool, in notes: ModelNotes) throws {
+    guard try notes.isMirror(name) != isMirror else { return }
+    guard isMirror else { throw Failure.mirror(name) }
+    if try !notes.refs(of: name).isEmpty { throw Failure.noMirror(name) }
   }
 
   package static func checkSize(_ byteCount: Int, fileCount: Int) throws {
@@ -77,7 +91,9 @@ package struct Publication {
       return step = .done((done.id, done.version, true))
     }
     let head = try head(in: notes)
-    let parent = try (head ?? notes.ref(name, ModelOperation.main)?.id).map { ($0, try notes.requireVersion(name, $0)) }
+    let parent = try (options.hasParent ? head ?? notes.ref(name, ModelOperation.main)?.id : nil).map {
+      ($0, try notes.requireVersion(name, $0))
+    }
     var version = try make(parent)
     drive = version.drive
     if let (id, old) = parent, old.hasSameFiles(as: version),
@@ -86,7 +102,8 @@ package struct Publication {
     {
       plan = ((id, old, false), try moves(to: id, from: head, notes))
     } else {
-      (version.message, version.author) = (options.message, options.author)
+      // Those of a mirror depend on the version that it replaces.
+      if options.upstreamNames == nil { (version.message, version.author) = (options.message, options.author) }
       (version.parent, version.time) = (parent?.0, max(time(), (parent?.1.time ?? 0) + 1))
       let bytes = version.encoded()
       let id = VersionID(of: bytes)
@@ -108,6 +125,7 @@ package struct Publication {
 
   package mutating func heard(_ reply: HoldReply) {
     guard reply.isEnough, let (outcome, moves) = plan else { return }
+    isAlone = reply.isAlone
     step = moves.isEmpty ? .done(outcome) : .move(.moveRefs(name: name, moves), outcome.id)
   }
 
@@ -118,8 +136,20 @@ package struct Publication {
 
   private func moves(to id: VersionID, from head: VersionID?, _ notes: ModelNotes) throws -> [ModelOperation.Move] {
     var moves = head == id ? [] : [ModelOperation.Move(options.branch, from: head, to: id)]
+    if let names = options.upstreamNames {
+      let followers = try notes.refs(of: name).filter { $0.id == head }.map(\.name)
+      for branch in Set(names + followers).subtracting([options.branch] + options.tags).sorted() {
+        let present = try notes.ref(name, branch)
+        if present?.isTag != true, present?.id != id {
+          moves.append(ModelOperation.Move(branch, from: present?.id, to: id))
+        }
+      }
+    }
     for tag in Set(options.tags).sorted() {
       let present = try notes.ref(name, tag)
+      if let present, present.isTag, options.upstreamNames != nil, try notes.fullest(name, present.id) == head {
+        continue
+      }
       guard present == nil || present?.id == id && present?.isTag == true else {
         throw Failure.fixedTag(tag, model: name)
       }
@@ -130,7 +160,7 @@ package struct Publication {
 
   /// Deletions of what this drive's earlier attempts have left, and of what other publishers have given up.
   package func leftovers(in notes: ModelNotes, at time: UInt64) throws -> [ModelOperation] {
-    try notes.standings(of: name).filter { !$0.standing.isFinished }.compactMap { id, _ in
+    try (isAlone ? [] : notes.standings(of: name)).filter { !$0.standing.isFinished }.compactMap { id, _ in
       let version = try notes.requireVersion(name, id)
       let isOwn = version.drive == drive && version.source == ModelVersion.published
       return isOwn || version.time + Self.abandonedMilliseconds < time ? .deleteVersion(name: name, id) : nil

@@ -25,21 +25,25 @@ struct SignedModels {
   /// The state that the catalogue has.
   var notes: ModelNotes? { signed.map { ModelNotes($0.at(catalogue.cursor.length)) } }
 
-  /// The drives whose versions have changed since the last call.
-  mutating func takeChanged() -> Set<Fixed32> { exchange(&catalogue.changed, with: []) }
+  /// The versions that have changed since the last call, and their drives.
+  mutating func takeChanged() -> (ids: Set<VersionID>, drives: Set<Fixed32>) {
+    exchange(&catalogue.changed, with: ([], []))
+  }
 
   /// - Returns: whether the catalogue has all that is signed, and whether all offers have been looked up.
   mutating func read(at now: UInt64, _ logs: DriveLogs, work: inout Int) throws -> (versions: Bool, offers: Bool) {
     let node = sharing.node
     let view = try node.base.reading { try node.base.view(RegistryView.name) }
     guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
-    if viewKey != view.key {
+    if viewKey != view.key || catalogue.cursor.isBehind(view.cut) {
       // Indexers that were replaced by force take back what only they had signed.
       signed = Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256))
       viewKey = view.key
-      let drives = catalogue.changed.union(catalogue.byDrive.keys)
+      let changed = (
+        catalogue.changed.ids.union(catalogue.byID.keys), catalogue.changed.drives.union(catalogue.byDrive.keys)
+      )
       catalogue = Catalogue(keepsSizes: sharing.settings.copies.limit != nil)
-      catalogue.changed = drives
+      catalogue.changed = changed
     }
     guard let bee = signed else { return (true, true) }
     return try bee.log.reading {
@@ -49,6 +53,7 @@ struct SignedModels {
         plain = PlainDrives()
         return (true, true)
       }
+      plain.follow(view.cut)
       let isOpen = { [catalogue] (log: Fixed32) in
         try logs.isNamed(log) && !catalogue.pins(discoveryKey: log)
           && (node.store.log(discoveryKey: log)?.length ?? 0) == 0
@@ -70,7 +75,7 @@ struct SignedModels {
         guard case .standing(let id)? = ModelNotes.subject(of: key)?.subject, try listsThisNode(value),
           try change.right?.value.map(listsThisNode) != true
         else { continue }
-        if catalogue.byDrive[drive]?.contains(where: { $0.id == id }) == true { return true }
+        if catalogue.byID[id]?.first?.version.drive == drive { return true }
       }
       return false
     }

@@ -11,6 +11,11 @@ final class Stock {
   let queue: CopyQueue
   /// The drives that may have contents which nobody needs.
   var unswept: Set<Fixed32>
+  /// The same after changes that seldom free anything. A sweep looks at all versions of a drive, so these wait for each other.
+  var changedDrives: Set<Fixed32> = []
+  private var changesTime: UInt64?
+  /// The versions with which something may have to be done. Only these cost time when the node decides again.
+  var open: Set<VersionID> = []
   /// Set when peers must hear that blocks are gone.
   var hasDeleted: Void?
   var onChange: (CopyQueue.Task, CopyQueue.Holding.State) -> Void = { _, _ in }
@@ -18,9 +23,12 @@ final class Stock {
   private let sharing: Sharing
   private let logs: DriveLogs
   private let kept: KeptDrives
-  private var plan = CopyPlan()
+  /// The versions that the node wants, with their drives, and their size if it has a limit.
+  private var wanted: [VersionID: Fixed32] = [:]
+  private var wantedByteCount: UInt64 = 0
   /// The lists of the drives whose newest state the node keeps.
   private var followed: [Fixed32: Hypercore] = [:]
+  private var surveyed: Set<Fixed32> = []
   private var scrubber: Scrubber
 
   private var node: RegistryNode { sharing.node }
@@ -32,40 +40,61 @@ final class Stock {
     scrubber = Scrubber(restMilliseconds: sharing.settings.copies.restMilliseconds)
     queue.admits = { [unowned self] in admits($0, $1) }
     queue.onChange = { [unowned self] task, state in
-      unswept.insert(task.drive)
+      if case .version(let id) = task.goal {
+        open.insert(id)
+        changedDrives.insert(task.drive)
+      } else {
+        unswept.insert(task.drive)
+      }
       _ = doubtIfLonger(task.drive)
       onChange(task, state)
     }
   }
 
-  var nextDeadline: UInt64? { [queue.nextDeadline, scrubber.time].compactMap(\.self).min() }
+  var nextDeadline: UInt64? { [queue.nextDeadline, scrubber.time, changesTime].compactMap(\.self).min() }
 
   private typealias Copy = (goal: CopyQueue.Goal, drive: Fixed32)
-  private var versions: [Copy] { plan.order.map { (.version($0.key.id), $0.drive) } }
+  private var versions: [Copy] { wanted.map { (.version($0), $1) } }
   private var all: [Copy] { versions + followed.keys.sorted(by: <).map { (.head($0), $0) } }
   var keptVersions: [(goal: CopyQueue.Goal, drive: Fixed32)] { versions.filter { queue[$0.goal].state == .complete } }
 
   // MARK: What to keep
 
   /// - Parameter holders: nil when there are no versions.
-  func decide(_ models: SignedModels, _ guests: Guests, _ holders: Holders?, at now: UInt64) throws {
-    let (catalogue, before) = (models.catalogue, all)
-    plan = CopyPlan()
+  /// - Returns: how many versions and drives it has looked at.
+  func decide(_ models: SignedModels, _ guests: Guests, _ holders: Holders?, at now: UInt64) throws -> Int {
+    let catalogue = models.catalogue
+    // Under a limit, each version depends on all others.
+    if limit != nil { open.formUnion(catalogue.byID.keys) }
+    var plan = CopyPlan()
     if sharing.settings.sharesDrives, let holders {
-      plan = CopyPlan(catalogue.items.values, own: node.localKey, holders, limit: limit)
+      plan = CopyPlan(items(catalogue), own: node.localKey, holders, limit: limit)
     }
-    // The drive of `publish` changes only to make the next version.
-    try follow(
-      models.plain.drives.filter { drive in
-        !catalogue.versions(of: drive).contains { $0.version.source.isExactly(ModelVersion.published) }
-      })
-    let held = guests.holds.isEmpty ? [] : catalogue.items.keys.filter { guests.holds[$0.id] != nil }.sorted()
+    for id in open.subtracting(plan.ids) {
+      if let drive = wanted.removeValue(forKey: id) { unswept.insert(drive) }
+      if guests.holds[id] == nil || catalogue.byID[id] == nil { queue.forget(.version(id)) }
+    }
+    for (key, drive) in plan.order { wanted[key.id] = drive }
+    wantedByteCount = plan.byteCount
+    // Without a deletion, a drive that needed no following needs none now.
+    if models.plain.drives != surveyed || !followed.isEmpty || open.contains(where: { catalogue.byID[$0] == nil }) {
+      // The drive of `publish` changes only to make the next version.
+      try follow(
+        models.plain.drives.filter { drive in
+          try !catalogue.versions(of: drive).contains { $0.version.source.isExactly(ModelVersion.published) }
+            && models.notes?.isStandIn(drive) != true
+        })
+      surveyed = models.plain.drives
+    }
+    let held = items(catalogue).map(\.key).filter { guests.holds[$0.id] != nil }.sorted()
     var tasks = (held + plan.order.map(\.key)).compactMap { key -> CopyQueue.Task? in
-      guard let drive = catalogue.items[key]?.version.drive else { return nil }
+      guard queue[.version(key.id)].state != .complete, let drive = catalogue.items[key]?.version.drive else {
+        return nil
+      }
       return CopyQueue.Task(goal: .version(key.id), drive: drive, text: key.text, isUrgent: guests.holds[key.id] != nil)
       {
-        [notes = models.notes] in
-        guard let version = try notes?.version(key.name.text, key.id) else {
+        [notes = models.notes] id in
+        guard let version = try notes?.version(key.name.text, id) else {
           throw CopyJob.Obstacle("the view lacks it")
         }
         return version
@@ -80,15 +109,27 @@ final class Stock {
       tasks.append(CopyQueue.Task(goal: .head(drive), drive: drive, text: "the drive \(KeyIdentifier.encode(drive))"))
     }
     queue.want(tasks)
-    let goals = Set(tasks.map(\.goal))
-    unswept.formUnion(before.filter { !goals.contains($0.goal) }.map(\.drive))
-    if !tasks.isEmpty { scrubber.wake(at: now) }
+    if !wanted.isEmpty || !tasks.isEmpty { scrubber.wake(at: now) }
+    return open.count + followed.count
+  }
+
+  private func items(_ catalogue: Catalogue) -> [Catalogue.Item] { open.flatMap { catalogue.byID[$0] ?? [] } }
+
+  /// Leaves only those ``open`` that the node lacks, or about which the view is wrong.
+  func settle(_ catalogue: Catalogue, _ guests: Guests) {
+    open = open.filter { id in
+      guard wanted[id] != nil ? queue[.version(id)].state == .complete : guests.holds[id] == nil else { return true }
+      guard node.base.isWritable, let own = node.localKey else { return false }
+      return catalogue.byID[id]?.contains { $0.standing.holders.contains(own) != (wanted[id] != nil) } == true
+    }
   }
 
   private func follow(_ drives: Set<Fixed32>) throws {
     for drive in Set(followed.keys).subtracting(drives).sorted(by: <) {
       followed[drive] = nil
       logs.unfollow(drive)
+      queue.forget(.head(drive))
+      unswept.insert(drive)
     }
     for drive in drives.subtracting(followed.keys).sorted(by: <) {
       followed[drive] = try node.store.get(key: drive)
@@ -100,7 +141,7 @@ final class Stock {
   private func admits(_ drive: Fixed32, _ byteCount: UInt64) -> Bool {
     guard let limit else { return true }
     let others = followed.keys.filter { $0 != drive }.map { queue[.head($0)] }.filter { $0.state == .complete }
-    return others.reduce(plan.byteCount + byteCount) { $0 + $1.byteCount } <= limit
+    return others.reduce(wantedByteCount + byteCount) { $0 + $1.byteCount } <= limit
   }
 
   /// - Returns: whether a drive that the node follows has a state that it has not looked at.
@@ -113,7 +154,10 @@ final class Stock {
   }
 
   func doubt(_ log: Fixed32) {
-    for (goal, drive) in all where drive == log || queue[goal].contents == log { queue.doubt(goal) }
+    for (goal, drive) in all where drive == log || queue[goal].contents == log {
+      queue.doubt(goal)
+      if case .version(let id) = goal { open.insert(id) }
+    }
   }
 
   /// Notes that what is fetched for readers may be deleted after them.
@@ -127,8 +171,9 @@ final class Stock {
   func corrections(_ catalogue: Catalogue, _ holders: Holders) throws -> [ModelOperation.Copy] {
     guard let own = node.localKey else { return [] }
     var copies: [ModelOperation.Copy] = []
-    for (key, item) in catalogue.items.sorted(by: { $0.key < $1.key }) where copies.count < 256 {
-      let (state, isWanted) = (queue[.version(key.id)].state, plan.ids.contains(key.id))
+    for item in items(catalogue).sorted(by: { $0.key < $1.key }) where copies.count < 256 {
+      let key = item.key
+      let (state, isWanted) = (queue[.version(key.id)].state, wanted[key.id] != nil)
       let isHeld = isWanted && state == .complete
       guard state != .unchecked || !isWanted, isHeld != item.standing.holders.contains(own),
         // What is said already may only wait for its signatures.
@@ -145,6 +190,11 @@ final class Stock {
   }
 
   // MARK: Deleting
+
+  func collectChanges(at now: UInt64) {
+    if changesTime ?? .max <= now { unswept.formUnion(exchange(&changedDrives, with: [])) }
+    changesTime = changedDrives.isEmpty ? nil : changesTime ?? now + 500
+  }
 
   /// Deletes the contents that nobody needs, of one drive.
   ///
@@ -172,7 +222,7 @@ final class Stock {
   private func needed(of drive: Fixed32, _ models: SignedModels, _ guests: Guests) throws -> [Range<UInt64>]? {
     guard try kept.isKept(drive) else { return nil }
     let versions = models.catalogue.versions(of: drive).filter { item in
-      plan.ids.contains(item.key.id) || guests.holds[item.key.id] != nil
+      wanted[item.key.id] != nil || guests.holds[item.key.id] != nil
         || item.standing.holders.contains { $0 == node.localKey }
     }
     let blocks =

@@ -1,4 +1,5 @@
 import Hyperbee
+import Hypercore
 import IndexEncoder
 
 /// Reads what has changed in a range of the signed view, a little at a time. It holds nothing of the view in between.
@@ -13,6 +14,9 @@ struct ViewCursor {
 
   /// Whether all that was read belongs to one state of the view.
   var isSettled: Bool { pass == nil }
+
+  /// Whether it would need a state that a compaction has given up.
+  func isBehind(_ cut: Cut) -> Bool { cut.lacks(stateAt: length) || cut.lacks(stateAt: pass?.length ?? 0) }
 
   /// - Parameter take: gets each key that has changed, and its value; nil for one that is gone.
   /// - Returns: whether it has reached the end of `signed`.

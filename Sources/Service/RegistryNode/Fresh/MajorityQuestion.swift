@@ -5,24 +5,32 @@ import Registry
 
 /// Asks the indexers how far they have got, on behalf of all calls that want a fresh state at one moment.
 final class MajorityQuestion {
+  /// What asking promises, where JavaScript nodes or earlier releases are among the indexers: they sign, and do not answer.
+  enum Prospect: UInt64 {
+    /// Those that answer are no majority.
+    case hopeless
+    /// Whatever majority can sign now can answer, too.
+    case good
+    /// The majority that is up needs one that does not answer, unless the node has just not heard of the others yet.
+    case poor
+  }
+
   /// Whether a call waits for a question that has not gone out yet.
   private(set) var isDue = false
   private unowned let driver: NodeDriver
+  private let now: () -> UInt64
   private var freshness = Freshness()
   private var asked: UInt64
   private var own: Freshness.Answer?
 
   /// The stage for peers outlasts that for calls, so the numbers begin above all that an earlier process can have used.
-  init(_ driver: NodeDriver, now: UInt64) { (self.driver, asked) = (driver, now << 10) }
+  init(_ driver: NodeDriver, now: @escaping () -> UInt64) {
+    (self.driver, self.now, asked) = (driver, now, now() << 10)
+  }
 
   private var node: RegistryNode { driver.node }
 
-  /// False while signing depends on indexers whose programs do not answer. Answering came with the operation `once`.
-  func canBeAsked(isSilent: (Fixed32) -> Bool) -> Bool {
-    let (indexers, once) = (node.base.activeIndexers, DatabaseOperation.Common.once.rawValue)
-    let able = indexers.filter { $0 == node.localKey || driver.card(of: $0)?.operations.contains(once) == true }
-    return able.count == indexers.count || able.count { !isSilent($0) } > indexers.count / 2
-  }
+  var prospect: Prospect { driver.prospect(at: now()) }
 
   /// The number of the next question. One that is on its way may have been answered before the call came.
   func join() -> UInt64 {
@@ -32,10 +40,10 @@ final class MajorityQuestion {
 
   func hasConfirmed(_ question: UInt64) -> Bool { freshness.confirmed >= question }
 
-  func ask(at now: UInt64) {
+  func ask() {
     (asked, isDue) = (asked + 1, false)
     own = node.mark.map { Freshness.Answer(question: asked, mark: $0) }
-    driver.ask(asked, at: now)
+    driver.ask(asked, at: now())
   }
 
   /// Takes in the answers, and new signatures.

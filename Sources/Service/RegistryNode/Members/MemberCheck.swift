@@ -86,7 +86,7 @@ package struct MemberCheck {
     let last = held.filter { item in
       item.standing.isFinished && !others.contains { item.standing.holders.contains($0.key) }
     }
-    return last.first.map { MemberRefusal(.lastCopy(of: "\($0.name)@\($0.id.short)", more: last.count - 1), key) }
+    return last.first.map { MemberRefusal(.lastCopy(of: ModelNotes.text($0.name, $0.id), more: last.count - 1), key) }
   }
 
   private func requireDispensable(_ key: Fixed32, _ change: Change) throws {

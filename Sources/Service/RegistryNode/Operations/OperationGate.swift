@@ -59,8 +59,13 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: .once(OnceOperation(WriteID(series: [], number: 0), messages: [])))
+    try doubt(about: isRegistry ? Self.trash : .rewrite([]))
   }
+
+  /// Whether deletions can spare later work, and go to the trash.
+  func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
+
+  private static let trash = DatabaseOperation.model(.emptyTrash(name: "", time: 0))
 
   /// The members because of which writes are refused whose callers have asked for nothing special.
   func doubtAboutPlainCalls() throws -> MembersInDoubt? {
@@ -83,8 +88,12 @@ package final class OperationGate {
     case .setSchema: return common(.setSchema)
     case .reindex: return common(.reindex)
     case .once: return common(.once)
-    // The operations about versions came together.
-    case .model(let operation): return (ModelOperation.Kind.noteCopies.rawValue, operation.kind.name)
+    case .rewrite: return common(.rewrite)
+    // The operations about versions came together, and so did those after them.
+    case .model(let operation):
+      let last: ModelOperation.Kind =
+        operation.kind.rawValue < ModelOperation.Kind.asSeen.rawValue ? .noteCopies : .showMain
+      return (last.rawValue, operation.kind.name)
     }
   }
 

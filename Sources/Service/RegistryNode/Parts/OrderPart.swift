@@ -21,6 +21,7 @@ final class OrderPart {
   /// The indexed length, and until when its last change shows that the node keeps up.
   private var progress: (length: UInt64, end: UInt64)
   private var countTime: UInt64?
+  private var adoption = CutAdoption()
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
   private var changeCount: UInt64 = 0
@@ -100,8 +101,9 @@ final class OrderPart {
   func settle(at now: UInt64) throws {
     try watch.follow(at: now)
     try voter.update(at: now)
+    let isAdopting = try adoption.step(node.base)
     try counter.step(node)
-    countTime = counter.isCounting ? now + settings.turnMilliseconds : nil
+    countTime = counter.isCounting || isAdopting ? now + settings.turnMilliseconds : nil
   }
 
   /// Orders and applies new log entries. The commit waits for the disk only if it contains entries of this node.

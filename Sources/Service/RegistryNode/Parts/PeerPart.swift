@@ -17,6 +17,7 @@ final class PeerPart {
 
   let cards: CardKeeper
   let copies: CopyKeeper
+  var scrub = ScrubReport()
   private(set) var wanted: [WantedCore] = []
   private(set) var fetching: Set<FetchedBlock> = []
 
@@ -99,6 +100,26 @@ final class PeerPart {
     return news
   }
 
+  /// Answering came with the operation `once`. A card that is missing may just not have arrived, unless a node that sends none is
+  /// connected.
+  func prospect(at now: UInt64) -> MajorityQuestion.Prospect {
+    // A node that has nothing yet takes the founder for the only indexer, and one that catches up may not read them.
+    guard node.base.info.members > 0, let indexers = try? node.base.reading({ node.base.activeIndexers }),
+      !indexers.isEmpty
+    else { return .good }
+    let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
+    // Readers open the logs of writers, too, but only nodes ask for announcements.
+    let allSendCards = topic.peers.count(where: \.isOpen) <= exchange.peerCount
+    let able = indexers.filter { key in
+      key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? allSendCards
+    }
+    func areMajority(_ keys: [Fixed32]) -> Bool {
+      keys.count { exchange.presence(of: $0, now: now) != .silent } > indexers.count / 2
+    }
+    guard able.count > indexers.count / 2 else { return .hopeless }
+    return areMajority(able) || !areMajority(indexers) ? .good : .poor
+  }
+
   /// Forgets the announcements, which the base has processed.
   func dropHints() { hints = [] }
 
@@ -108,7 +129,7 @@ final class PeerPart {
   ///
   /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
   func serve(_ needs: Needs) throws -> Bool {
-    let isDone = replicate(needs.cores)
+    let isDone = replicate(needs.cores.preferring(scrub.wanted))
     fetch(needs.blocks)
     let before = exchange(&served, with: needs)
     if needs.lookupCount != before.lookupCount { topic.lookup() }
@@ -153,12 +174,15 @@ final class PeerPart {
     let log = try known?.log ?? node.store.get(key: core.key)
     let replication = replicator.activate(log, policy: core.download.policy)
     if replication.onChange == nil {
+      replication.respectsCut = true
       replication.onChange = { [unowned self] in onNews() }
     }
   }
 
   /// Requests blocks of views before all other blocks.
   private func fetch(_ blocks: [FetchedBlock]) {
+    // No peer may have a block that was given up meanwhile.
+    if !fetching.isEmpty { fetching.formIntersection(blocks) }
     for block in blocks {
       guard let core = replicator.core(discoveryKey(of: block.core)), (try? core.log.has(block.index)) == false,
         fetching.insert(block).inserted
@@ -178,7 +202,7 @@ final class PeerPart {
     defer { log?.close() }
     if let log, isOfRegistry(log) { return true }
     copies.heard(of: discoveryKey, on: stream, isStored: log?.length ?? 0 > 0)
-    if sharing.settings.sharedLogs.contains(discoveryKey) || copies.shares(discoveryKey) { return true }
+    if sharing.settings.sharedLogs.contains(discoveryKey) || copies.shares(discoveryKey, on: stream) { return true }
     guard let log else { return false }
     if sharing.sharesAsDrive(log) { return true }
     if refused.insert(log.key).inserted { onEvent(.refusedLog(log.key)) }
@@ -230,13 +254,13 @@ final class PeerPart {
         }
       return NodeStatus.Log(
         key: key, role: role, isOfRegistry: isOfRegistry(core.log), length: status.length,
-        contiguousLength: status.contiguousLength, reachedLength: status.contiguousLength,
+        contiguousLength: status.contiguousLength, reachedLength: core.log.wholeLength,
         remoteLength: status.remoteLength, peerCount: status.peers.count { $0.isOpen }, isFrozen: status.isFrozen,
         waits: status.waits.map { "\($0)" })
     }
     live.nodes = cards.nodes(at: now)
     (live.addresses, live.closedDoors) = (cards.exchange.contact.addresses, cards.exchange.closedDoors)
-    live.copies = copies.status(at: now)
+    (live.copies, live.scrub) = (copies.status(at: now), scrub)
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
     }

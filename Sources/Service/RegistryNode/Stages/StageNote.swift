@@ -17,6 +17,7 @@ struct StageNote: Equatable {
   /// Of the stage for peers, for that for calls.
   var answers: [Fixed32: Freshness.Answer] = [:]
   var isShutOut = false
+  var prospect = MajorityQuestion.Prospect.good
 }
 
 extension StageNote: CompactCodable {
@@ -38,6 +39,7 @@ extension StageNote: CompactCodable {
     writer.uint(needs?.permit?.delayMilliseconds ?? 0)
     writer.uint(question)
     writer.bool(isShutOut)
+    writer.uint(prospect.rawValue)
     writer.uint(UInt64(answers.count))
     for (key, answer) in answers {
       writer.fixed32(key)
@@ -54,12 +56,14 @@ extension StageNote: CompactCodable {
       waits.append(NodeWait(reason, text))
     }
     survey = StageNotes.Survey(time: try reader.uint64(), answer: try reader.buffer())
+    prospect = .hopeless
     guard let holdsWrites = try? reader.bool(), let length = try? reader.uint() else { return }
     self.holdsWrites = holdsWrites
     let permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
     if permit.delayMilliseconds > 0 { needs?.permit = permit }
     guard let question = try? reader.uint() else { return }
     (self.question, isShutOut) = (question, try reader.bool())
+    prospect = MajorityQuestion.Prospect(rawValue: try reader.uint()) ?? .good
     for _ in 0..<(try reader.count()) {
       let key = try reader.fixed32()
       answers[key] = try reader.value(Freshness.Answer.self)

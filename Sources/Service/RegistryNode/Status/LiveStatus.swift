@@ -101,10 +101,13 @@ public struct LiveStatus: Sendable {
   public var storeProblem: StoreProblem?
   /// For how many milliseconds changes have waited while none was signed; nil unless that is longer than votes take.
   var standstill: UInt64?
+  /// See ``CardExchange/isShutOut``. Only the node itself needs it, so it is in no answer.
+  var isShutOut = false
   /// Why the node cannot apply the next operation.
   var programProblem: String?
   /// Nil while the registry has no versions, and the node follows no drives.
   package var copies: CopyStatus?
+  package var scrub: ScrubReport?
   /// The addresses `HOST:PORT` at which the node takes peers and callers. The paths of sockets are nobody's business.
   package var listening: [String] = []
   /// The addresses that the node tells other members, and its `--dht`, which is empty without one.

@@ -30,8 +30,9 @@ extension NodeDriver {
       var live = live
       // The stage for peers follows the view only when it is asked.
       if notes != nil { noteView(at: now) }
-      let waited = standstill.milliseconds(at: now)
+      let waited = signing.standstill(at: now)
       if waited >= settings.cards.voteMilliseconds { live?.standstill = waited }
+      live?.isShutOut = isShutOut
       return try NodeStatus(node, live: live, others: others)
     }
     do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }

@@ -33,6 +33,7 @@ extension NodeStatus {
       object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
       object["reachable"] = live.reach?.json
       object["copies"] = live.copies?.json
+      object["scrub"] = live.scrub?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
     }
     object["private"] = .bool(isPrivate)
@@ -61,7 +62,7 @@ extension LiveStatus {
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
     reach = ReachStatus(json["reachable"])
-    copies = CopyStatus(json["copies"])
+    (copies, scrub) = (CopyStatus(json["copies"]), json["scrub"].map { ScrubReport($0) })
     if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
       search = NodeWait(reason, text)
     }

@@ -17,6 +17,8 @@ extension NodeStatus {
     public var contiguousLength: UInt64
     /// All blocks below this index are stored here or not needed any more, for example after a fast-forward.
     public var reachedLength: UInt64
+    /// The blocks below this index were given up by a compaction.
+    package var historyStart: UInt64 = 0
     /// Number of signed blocks; nil when the source does not tell.
     public var signedLength: UInt64?
     /// The greatest length that a peer announced; nil when no node is running.
@@ -47,6 +49,7 @@ extension NodeStatus.Log {
       ("key", .string(name(key))), ("role", role.map { .string($0) } ?? .null), ("length", .integer(Int64(length))),
       ("contiguousLength", .integer(Int64(contiguousLength))),
     ])
+    if historyStart > 0 { object["historyStart"] = .integer(Int64(historyStart)) }
     if let signedLength { object["signedLength"] = .integer(Int64(signedLength)) }
     object["remoteLength"] = remoteLength.map { .integer(Int64($0)) } ?? .null
     object["percent"] = .integer(Int64(percent))
@@ -77,10 +80,10 @@ extension NodeStatus.Log {
       defer { log.close() }
       let length = length ?? log.length
       // This node computed the end of a view that is not in the view's core yet.
-      let isWhole = signed != nil && log.contiguousLength >= min(log.length, length)
-      let contiguous = isWhole ? length : log.contiguousLength
+      func end(_ stored: UInt64) -> UInt64 { signed != nil && stored >= min(log.length, length) ? length : stored }
       return NodeStatus.Log(
-        key: key, role: role, length: length, contiguousLength: contiguous, reachedLength: max(contiguous, ordered),
+        key: key, role: role, length: length, contiguousLength: end(log.contiguousLength),
+        reachedLength: max(end(log.wholeLength), ordered), historyStart: try log.cut().start,
         signedLength: signed ?? log.length, remoteLength: known.map { $0[key]?.remoteLength ?? 0 },
         peerCount: known.map { $0[key]?.peerCount ?? 0 }, isFrozen: log.isFrozen, waits: known?[key]?.waits ?? [])
     }

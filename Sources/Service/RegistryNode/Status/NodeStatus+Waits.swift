@@ -6,7 +6,7 @@ import Registry
 extension NodeStatus {
   /// Private nodes may not know yet that this one is a member, so they count only while no other lets it in.
   func doorWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
-    guard let live, live.replicatingCount == 0, !live.closedDoors.isEmpty else { return [] }
+    guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
     let command = admission.map { "run `\($0)` on a member, or " } ?? ""
     return [
       NodeWait(
@@ -79,9 +79,9 @@ extension NodeStatus {
 
   func replicationWaits(_ name: (Fixed32) -> String) -> [NodeWait] {
     var waits = base.views.compactMap { view in
-      logs.first { $0.key == view.key && $0.contiguousLength < $0.length }.map { log in
+      logs.first { $0.key == view.key && $0.reachedLength < $0.length }.map { log in
         NodeWait(
-          .viewBlocks, "blocks of the view \(view.name): \(log.contiguousLength) of \(log.length) are here",
+          .viewBlocks, "blocks of the view \(view.name): \(log.reachedLength) of \(log.length) are here",
           from: [log.key])
       }
     }
@@ -108,7 +108,10 @@ extension NodeStatus {
   /// a peer can say anything.
   var lagWait: NodeWait? {
     guard let live, let view else { return nil }
-    if live.replicatingCount == 0, logs.contains(where: { $0.key == view.key && $0.contiguousLength < $0.length }) {
+    // A damaged block keeps only few reads from their answers.
+    if live.replicatingCount == 0, let log = logs.first(where: { $0.key == view.key }), log.reachedLength < log.length,
+      live.scrub?.losses.contains(where: { $0.log == log.key && $0.blocks.contains(log.reachedLength) }) != true
+    {
       return NodeWait(.behind, "a peer with the rest of the view, without which it cannot answer reads")
     }
     let (log, far) = (live.logs.first { $0.key == view.key }, view.length + Self.lagCount)

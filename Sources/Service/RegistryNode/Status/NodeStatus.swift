@@ -49,7 +49,7 @@ public struct NodeStatus: Sendable {
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
-    waits += live?.copies?.waits ?? []
+    waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])
     waits += try doubtWaits(node, name)
     memberProblems = Attendance(self).problems(name)
   }
@@ -59,11 +59,9 @@ public struct NodeStatus: Sendable {
 
   /// The reasons for which callers should ask another node. Empty when the node is ready.
   package var obstacles: [NodeWait] {
-    let servers = otherMembers.compactMap(\.server)
-    return (memberProblems + waits).filter { wait in
-      // Anybody can claim to be private.
-      let isShutOut = wait.knownReason == .notAdmitted && wait.keys.contains(where: servers.contains)
-      return wait.gravity == .stopsService || wait.knownReason == .behind || isShutOut
+    (memberProblems + waits).filter { wait in
+      wait.gravity == .stopsService || wait.knownReason == .behind
+        || wait.knownReason == .notAdmitted && live?.isShutOut == true
     }
   }
 

@@ -1,5 +1,6 @@
 import Autobase
 public import ByteCoding
+import Corestore
 public import JSON
 
 /// Something that a node waits for, and what to do about it.
@@ -70,5 +71,16 @@ extension NodeWait {
     case .obstacle(.fastForwarding): self.init(.fastForward, text)
     case .obstacle(.missingBlocks): self.init(.viewBlocks, text)
     }
+  }
+}
+
+extension NodeWait {
+  /// What the folder of a store tells: that its disk is short of space, and that the upstream has failed.
+  package static func ofStore(in directory: String) -> [NodeWait] {
+    [
+      Room.shortage(directory).map { NodeWait(.diskFull, $0) }
+        ?? Room.warning(directory).map { NodeWait(.diskLow, $0) },
+      UpstreamNote.wait(in: directory),
+    ].compactMap(\.self)
   }
 }

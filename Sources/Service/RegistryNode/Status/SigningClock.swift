@@ -11,12 +11,19 @@ public struct SigningClock: Sendable {
   private var open: [(length: UInt64, time: UInt64)] = []
   /// The length at the last call; nil before the first one, which cannot tell how long its blocks have been there.
   private var seen: UInt64?
+  /// Since when the view has had unsigned blocks while no more of it was signed.
+  private var stop: (signedLength: UInt64, time: UInt64)?
 
   public init() {}
 
   /// Notes the state of the view after each change.
   public mutating func note(length: UInt64, signedLength: UInt64, now: UInt64) {
     defer { seen = length }
+    if length <= signedLength {
+      stop = nil
+    } else if stop?.signedLength != signedLength {
+      stop = (signedLength, now)
+    }
     guard let seen else { return }
     // Entries that are not final can be ordered again. Then the view has other blocks from there on.
     while let last = open.last, last.length > length { open.removeLast() }
@@ -28,4 +35,7 @@ public struct SigningClock: Sendable {
     }
     open.removeFirst(signed.count)
   }
+
+  /// For how many milliseconds blocks have waited while none was signed.
+  func standstill(at now: UInt64) -> UInt64 { stop.map { now - min($0.time, now) } ?? 0 }
 }

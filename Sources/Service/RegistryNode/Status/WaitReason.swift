@@ -3,6 +3,7 @@ extension NodeStatus {
   package enum Reason: String, CaseIterable, Sendable {
     case bootstrap, membership, recovery, interrupted, store, program, node, stage
     case diskFull = "disk-full"
+    case diskLow = "disk-low"
     case firstNode = "first-node"
     case missingNode = "missing-node"
     case indexerNode = "indexer-node"
@@ -11,7 +12,7 @@ extension NodeStatus {
     case viewBlocks = "view-blocks"
     case fastForward = "fast-forward"
     case behind
-    case copies, files
+    case copies, files, damaged, upstream
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
     case indirect
@@ -40,10 +41,10 @@ extension NodeStatus {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
-        .stalled, .noAgreement, .oddMember, .absentMember:
+        .stalled, .noAgreement, .oddMember, .absentMember, .diskLow, .damaged:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind:
+        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream:
         .harmless
       }
     }

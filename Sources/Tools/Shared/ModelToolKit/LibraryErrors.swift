@@ -42,6 +42,12 @@ extension Publication.Failure: ToolErrorConvertible {
       ToolError(
         .refused, "\(name) has \(tag) already, and a tag never moves",
         hint: "choose another name, or delete it first: `hc-drive tag --delete \(SafeText.word(name)) \(tag)`")
+    case .mirror(let name):
+      ToolError(
+        .refused, "\(name) is a mirror of another hub, and takes no changes", hint: "publish under another name")
+    case .noMirror(let name):
+      ToolError(
+        .refused, "\(name) is one of the registry's own, and cannot become a mirror", hint: "rename or delete it first")
     case .tooLarge(let count):
       ToolError(
         .usage,
@@ -70,6 +76,12 @@ extension ModelFailure: ToolErrorConvertible {
         hint: "it may be another registry; --base takes the key of the registry, which never changes")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
+    case .inTrash(let text):
+      ToolError(
+        .negative, "\(text) is in the trash",
+        hint:
+          "`hc-drive undelete \(SafeText.word(text))` brings it back; `hc-drive trash --empty \(SafeText.word(text))` frees its space"
+      )
     case .noVersions(let name): ToolError(.negative, "\(name) has no versions", hint: SignedRegistry.pinning(name))
     case .noRevision(let revision, let name):
       ToolError(.negative, "\(name) has no branch, tag or version \(revision)", hint: listing(name))

@@ -6,8 +6,10 @@ package enum Descriptors {
   /// Opens descriptors 0, 1 and 2 if they are closed, so that no other file gets these numbers. Raises the limit of
   /// open files, as far as the system allows, if it is too low for the connections.
   ///
+  /// - Returns: the limit.
   /// - Throws: when the limit is too low even for a node without connections.
-  package static func prepare(connections: Int, withStore: Bool) throws(ToolError) {
+  @discardableResult
+  package static func prepare(connections: Int, withStore: Bool) throws(ToolError) -> Int {
     for descriptor in 0...2 as ClosedRange<Int32> where fcntl(descriptor, F_GETFD) < 0 {
       _ = open("/dev/null", O_RDWR)
     }
@@ -21,6 +23,7 @@ package enum Descriptors {
     do { try OpenFiles.check(withStore ? 20 : 10) } catch {
       throw ToolError(.localIO, "\(error)", hint: OpenFiles.hint)
     }
+    return Int(clamping: limit.rlim_cur)
   }
 
   package static func drain(_ descriptor: Int32) {

@@ -56,7 +56,7 @@ package struct Pins {
   package func check(deleting range: Range<UInt64>) throws {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
-        .refused, "the version \(name)@\(id.short) needs these blocks",
+        .refused, "the version \(ModelNotes.text(name, id)) needs these blocks",
         hint: "`hc-drive delete` deletes the version, and then they can go")
     }
   }

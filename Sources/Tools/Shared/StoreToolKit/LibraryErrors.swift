@@ -74,6 +74,10 @@ extension SessionError: ToolErrorConvertible {
 extension LogError: ToolErrorConvertible {
   public var toolError: ToolError {
     switch self {
+    case .blockNotAvailable(let index, _) where DamagedBlock.last?.index == index:
+      ToolError(
+        .integrity, "block \(index) is damaged: it does not match its hash",
+        hint: "the store's node fetches it again; without one, `hc-log clear --damaged` lets peers send it")
     case .blockNotAvailable(let index, let length):
       index < length
         ? ToolError(.negative, "block \(index) is not stored here")

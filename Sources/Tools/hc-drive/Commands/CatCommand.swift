@@ -22,11 +22,10 @@ struct CatCommand: ParsableCommand {
 
   func run() throws {
     let open = try OpenDrive(reading: drive, peers, at: version.version)
-    open.model?.warnIfUnpinned()
+    open.model?.warn()
     let file = try open.file(open.path(path, drive.drive))
     guard let content = try file.content else { return }
-    func fetch() throws { if let failure = try LargeFiles([file], of: open).fetch().failure { throw failure } }
-    var part = UInt64(0)..<UInt64.max
+    var part: Range<UInt64>?
     if let range {
       if file.entry.blob?.isBlockMap == true { try open.fetch(0..<1, of: file) }
       let byteCount = try content.byteCount()
@@ -35,26 +34,10 @@ struct CatCommand: ParsableCommand {
           .negative, "\(file.path) has \(counted(byteCount, "byte")), and no byte \(range.defaultValueDescription)")
       }
       part = bytes
-      try open.fetch(part, of: file)
-      try open.version?.checkTree(of: open)
-    } else {
-      if try open.hasPeers && !content.isStored() { try fetch() }
-      try open.version?.check([file], of: open)
     }
     let output = Output.standard()
-    do {
-      var reader = try open.reader(of: content, part)
-      func write() throws { while let block = try reader.next() { try output.writeData(block) } }
-      do { try write() } catch is LogError where open.hasPeers && (try? content.isStored()) == true {
-        try open.forgetDamage(in: file)
-        try fetch()
-        try write()
-      }
-    } catch is LogError {
-      try output.flush()
-      try open.warnOfLostFiles()
-      throw DriveError.contentMissing(file.path)
-    }
+    defer { try? output.flush() }
+    try open.stream(file, part) { try output.writeData($0) }
     try output.flush()
   }
 }

@@ -1,5 +1,4 @@
 import ArgumentParser
-import ByteCoding
 import JSON
 import Models
 import Registry
@@ -27,14 +26,22 @@ struct DeleteCommand: ParsableCommand {
     guard try signed.has(name) else { throw try signed.noVersions(name) }
     let chosen = try revision.map { try signed.id(of: name, $0) }
     if let chosen { try refuseBranch(of: chosen, name, signed) }
-    let (count, byteCount) = try measure(name, chosen, signed)
+    let ids = try Set(chosen.map { [$0] } ?? signed.notes.standings(of: name).map(\.id))
+    let (count, byteCount) = (ids.count, try signed.byteCount(onlyOf: ids, name))
     let tags = try signed.notes.refs(of: name).filter { $0.id == chosen }.map(\.name)
     let subject =
       chosen.map { "\(name)@\($0.short)" + (tags.isEmpty ? "" : " (\(tags.joined(separator: ", ")))") }
       ?? "\(name) with \(counted(count, "version"))"
     if !dryRun {
       try confirmation.ask("delete \(subject) from all nodes")
+      let before = Set(try signed.notes.trash(of: name))
       try delete(name, chosen, access)
+      // So a deletion that fails here, and takes effect later, can still be undone.
+      let after = try access.read()
+      try access.empty(after.trash(of: name, chosen?.description).filter { !before.contains($0) })
+      if chosen == nil, try after.entries.get(name) != nil {
+        throw ToolError(.temporary, "\(name) is still there: another change has come in between", hint: "run it again")
+      }
     }
     let output = Output.standard()
     if options.json {
@@ -56,28 +63,8 @@ struct DeleteCommand: ParsableCommand {
       hint: "move it first: `hc-drive tag \(SafeText.word(name)) VERSION \(SafeText.word(branch.name))`")
   }
 
-  /// The versions that go, and the size of their files that no other version of the model has.
-  private func measure(_ name: String, _ chosen: VersionID?, _ signed: SignedRegistry) throws -> (Int, UInt64) {
-    var (going, staying, count) = ([Fixed32: UInt64](), Set<Fixed32>(), 0)
-    for (id, _) in try signed.notes.standings(of: name) {
-      // One that cannot be read can still be deleted.
-      let files = (try? signed.version(name, id))?.files ?? []
-      guard chosen ?? id == id else {
-        staying.formUnion(files.map(\.hash))
-        continue
-      }
-      for file in files { going[file.hash] = file.byteCount }
-      count += 1
-    }
-    return (count, going.reduce(0) { staying.contains($1.key) ? $0 : min($0 + $1.value, 1 << 62) })
-  }
-
   private func delete(_ name: String, _ id: VersionID?, _ access: RegistryAccess) throws {
-    guard let id else {
-      try access.deleteModel(name)
-      guard try access.read().has(name) else { return }
-      throw ToolError(.temporary, "\(name) is still there: another change may have made it again", hint: "run it again")
-    }
+    guard let id else { return try access.deleteModel(name) }
     try access.retrying { signed -> Void? in
       try refuseBranch(of: id, name, signed)
       return try access.carryOut(.deleteVersion(name: name, id), "the deletion") ? () : nil

@@ -45,14 +45,14 @@ struct GetCommand: ParsableCommand {
 
   func run() throws {
     let open = try openDrive()
-    open.model?.warnIfUnpinned()
+    open.model?.warn()
     let place = try open.path(path, drive.drive)
     var files = try open.drive.files(in: place).collect()
     if place != .root, let file = try open.drive.file(place) { files.append(file) }
     guard !files.isEmpty || place == .root else {
       throw ToolError(.negative, "the drive has no file or folder \(place)")
     }
-    let target = try FolderTarget(folder, isChanging: !dryRun)
+    let target = try FolderTarget(folder, isChanging: !dryRun, deletes: deletes)
     let exclusions = Exclusions(choice, in: folder)
     let known = Set(files.map(\.path))
     files.removeAll(where: exclusions.excludes)
@@ -67,6 +67,7 @@ struct GetCommand: ParsableCommand {
         if !dryRun { try target.remove(path) }
         try data.write(.init(kind: .remove, path: path, removedByteCount: 0, addedByteCount: 0), options)
       }
+      if !dryRun { for file in files { try target.removeEmptyFolders(at: file.path) } }
     }
     if dryRun {
       try delete()

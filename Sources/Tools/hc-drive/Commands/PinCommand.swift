@@ -32,8 +32,11 @@ struct PinCommand: ParsableCommand {
     }
     let name = try signed.has(name) ? name : ModelName.plain(name)
     let publisher = try version.publisher(of: name, access)
-    let entry = try signed.entries.get(name) ?? signed.unsignedEntry(name)
-    guard let reference = drive ?? entry.flatMap({ DriveReference(argument: KeyIdentifier.encode($0.driveKey)) }) else {
+    var key = try (signed.entries.get(name) ?? signed.unsignedEntry(name))?.driveKey
+    if try key.map(signed.notes.isStandIn) == true, let main = try signed.notes.ref(name, ModelOperation.main) {
+      key = try signed.version(name, main.id).drive
+    }
+    guard let reference = drive ?? key.flatMap({ DriveReference(argument: KeyIdentifier.encode($0)) }) else {
       throw ToolError(
         .negative, "the registry has no entry \(name)", hint: "name the drive, too: `hc-drive pin NAME DRIVE`")
     }

@@ -36,22 +36,19 @@ struct PublishCommand: ParsableCommand {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
     let publisher = try version.publisher(of: name, access)
-    let (isMember, former) = (try isMember(access), try formerDrive(access.read()))
-    let (open, published) = try importFolder(inPlace: !isMember)
-    defer { withExtendedLifetime(published) {} }
-    let result = try publisher.run(open, source: ModelVersion.published, registry.location, access)
+    let former = try formerDrive(access.read())
+    let exclusions = Exclusions(choice, in: folder)
+    let draft = try FolderDraft(
+      folder, exclusions, followsLinks: followsLinks, of: name, branch: version.branch, registry.location, access
+    ) {
+      exclusions.tell("leaving out")
+      try check($0)
+    }
+    try Suspects(in: draft.open.drive, exclusions).warn()
+    let result = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access)
     if let former { Messages.note("the entry no longer names the drive \(KeyIdentifier.encode(former))") }
     try version.report(result, of: name, options)
-    guard !isMember else { return }
-    // The nodes have it now. Hashes are enough to know a large file again.
-    let log = try open.drive.contents()
-    try open.store.free(open.drive.unusedBlocks() + log.filedBlocks().map(\.blocks), of: log)
-  }
-
-  /// Whether the store is that of a node of this registry, which then keeps what is published from it.
-  private func isMember(_ access: RegistryAccess) throws -> Bool {
-    guard case .remote(let client, _, _) = access.place else { return true }
-    return try StoreMember(registry.location).map { try $0.node.base.key == client.status().baseKey } ?? false
+    try draft.finish()
   }
 
   /// The drive of an entry without versions, which the first one replaces.
@@ -61,32 +58,10 @@ struct PublishCommand: ParsableCommand {
       ? registry.entries.get(name)?.driveKey : nil
   }
 
-  /// - Parameter inPlace: whether large files are sent from where they are.
-  private func importFolder(inPlace: Bool) throws -> (OpenDrive, PublishedDrive) {
-    let (store, directory) = (try registry.location.open(create: true), try registry.location.resolve().path)
-    let published = try PublishedDrive(of: name, branch: version.branch, in: store, onWait: Waiting.forDrive)
-    let turn = try StoreLock(writing: directory, onWait: Waiting.forStore)
-    defer { withExtendedLifetime(turn) {} }
-    let open = OpenDrive(published.drive, in: store, text: name)
-    let exclusions = Exclusions(choice, in: folder)
-    let source = try FolderSource(folder, exclusions, StampTable(open.drive), followsLinks: followsLinks)
-    exclusions.tell("leaving out")
-    try check(source)
-    var mirror = FolderImport(source: source, open: open, contents: try open.contentStore(), inPlace: inPlace)
-    mirror.notesHashes = true
-    _ = try mirror.run(deletes: true)
-    try mirror.finish()
-    if let first = source.vanished.min() {
-      throw ToolError(.temporary, "\(folder)\(first) vanished meanwhile, so nothing is published", hint: "run it again")
-    }
-    return (open, published)
-  }
-
   private func check(_ source: FolderSource) throws {
     guard !source.files.isEmpty else {
       throw ToolError(.refused, "\(folder) has no files to publish", hint: "check that its disk is mounted")
     }
-    try Publication.checkSize(source.files.keys.reduce(0) { $0 + $1.bytes.count + 34 }, fileCount: source.files.count)
     guard let link = source.outwardLinks.min() else { return }
     throw ToolError(
       .refused, "the link \(folder)\(link) leads out of the folder, so readers would not get its content",

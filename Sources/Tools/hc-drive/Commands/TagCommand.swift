@@ -53,6 +53,10 @@ struct TagCommand: ParsableCommand {
       }
       // It is the version that the user has seen, also if its branch moves meanwhile.
       target = try deletes ? nil : signed.id(of: name, target?.description ?? first)
+      if try present?.isTag == true && signed.ref(name, ref) == target { return () }
+      if try !isFixed && present?.isTag != true && signed.notes.isMirror(name) {
+        try checkBranch(ofMirror: name, present, signed)
+      }
       if let target { try check(target, present, name, signed, access) }
       // A change that still waits for its signatures could move it elsewhere.
       if present?.id == target, !signed.isBehind || present?.isTag == true { return () }
@@ -61,6 +65,18 @@ struct TagCommand: ParsableCommand {
       return try access.carryOut(.moveRefs(name: name, [move]), "the change of \(ref)") ? () : nil
     }
     Messages.note(target.map { "\(name)@\(ref) is \($0.short)" } ?? "\(name)@\(ref) is deleted")
+  }
+
+  /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
+  private func checkBranch(ofMirror name: String, _ present: ModelNotes.Ref?, _ signed: SignedRegistry) throws {
+    guard
+      try Mirror.commit(ofBranch: ref) == nil
+        ? present == nil && !deletes : !deletes || signed.notes.commits(of: name).count == 1
+    else { return }
+    throw ToolError(
+      .refused, "\(name) is a mirror, whose branches are those of its upstream",
+      hint: deletes ? "`hc-drive delete \(SafeText.word(name))` deletes it with its last commit" : "--fixed makes a tag"
+    )
   }
 
   private func check(

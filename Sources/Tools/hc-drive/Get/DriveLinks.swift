@@ -13,6 +13,18 @@ struct DriveLinks {
     for file in files { planned[file.path] = .some(file.entry.link.map { Self.relative($0, at: file.path) }) }
   }
 
+  /// What a link of a folder is in a drive. An absolute path into the folder would lead nowhere at its readers.
+  ///
+  /// - Parameter folder: absolute, with links resolved.
+  static func portable(_ link: String, at path: DrivePath, in folder: String) -> String {
+    let (bytes, slash) = (Array(link.utf8), UInt8(ascii: "/"))
+    guard bytes.first == slash, let last = bytes.lastIndex(of: slash),
+      let parent = FullPath.resolve(bytes[...last].text),
+      case let whole = Array(parent.utf8) + bytes[last...], (whole + [slash]).starts(with: (folder + "/").utf8)
+    else { return link }
+    return relative("/" + whole.dropFirst(folder.utf8.count).text, at: path)
+  }
+
   private static func relative(_ link: String, at path: DrivePath) -> String {
     guard link.utf8.first == UInt8(ascii: "/") else { return link }
     let text =

@@ -9,8 +9,8 @@ import ToolKit
 
 /// Writes files that differ from those on the disk. Each is on disk before it gets its name.
 final class FileWriter {
-  /// Files wait for the disk together, which takes little longer than for one.
-  private static let (batchCount, batchByteCount): (Int, UInt64) = (128, 64 << 20)
+  /// Files wait for the disk together, which takes little longer than for one. Each is open meanwhile.
+  private static let (batchCount, batchByteCount): (Int, UInt64) = (min(128, Int(getdtablesize()) / 4), 64 << 20)
 
   private let open: OpenDrive
   private let target: FolderTarget
@@ -65,7 +65,9 @@ final class FileWriter {
   static func folderError(_ file: DrivePath, _ target: FolderTarget) -> ToolError {
     ToolError(
       .refused, "\(file) cannot be written: it is a folder in \(target.path)",
-      hint: "remove it, or use --delete if the drive does not have its files")
+      hint: target.deletes
+        ? "remove it: it has files that are excluded, or that the drive has too"
+        : "remove it, or use --delete if the drive does not have its files")
   }
 
   // MARK: Comparing

@@ -18,6 +18,8 @@ final class FolderTarget {
   let path: String
   /// The absolute path, with links resolved.
   let fullPath: String
+  /// Whether the run removes what the drive does not have, so that this is no advice any more.
+  let deletes: Bool
   /// The folder that was opened last. Files come in the order of their paths, so the next one is probably in it.
   private var last: (path: DrivePath, folder: OpenFolder)?
   /// The folders whose names must be on disk in the end.
@@ -26,10 +28,10 @@ final class FolderTarget {
   /// Opens the folder.
   ///
   /// - Parameter isChanging: whether to make it if it is missing, and to wait for other runs that write into it.
-  init(_ path: String, isChanging: Bool) throws {
+  init(_ path: String, isChanging: Bool, deletes: Bool = false) throws {
     if isChanging { try SQLiteStorage.makeDirectory(path, mode: 0o777) }
     root = isChanging || access(path, F_OK) == 0 || errno != ENOENT ? try OpenFolder(path) : nil
-    self.path = path
+    (self.path, self.deletes) = (path, deletes)
     fullPath = FullPath.resolve(path) ?? path
     if isChanging, let root { try root.descriptor.lock(root.path, onWait: Waiting.forFolder) }
   }
@@ -54,7 +56,8 @@ final class FolderTarget {
     guard try found.folder.status(next) != nil else { return nil }
     throw ToolError(
       .refused, "\(file) cannot be written: \(next) is not a folder in \(path)",
-      hint: "a link or a file has that name; remove it, or use --delete if the drive does not have it")
+      hint: "a link or a file has that name; remove it"
+        + (deletes ? "" : ", or use --delete if the drive does not have it"))
   }
 
   /// Opens a folder, or else the nearest one above it that is there.
@@ -159,6 +162,14 @@ final class FolderTarget {
       empty = empty.folder
       last = nil
     }
+  }
+
+  /// Removes a folder that has the name of a file, as far as there are only folders in it.
+  func removeEmptyFolders(at file: DrivePath) throws {
+    guard try status(of: file)?.isFolder == true, let root else { return }
+    for name in try root.names(in: file) ?? [] { try removeEmptyFolders(at: file.appending(name)) }
+    guard let folder = try folder(of: file, creating: false) else { return }
+    if unlinkat(folder.descriptor.rawValue, file.nameText, AT_REMOVEDIR) == 0 { willSync(file) }
   }
 
   /// Notes that the name of a file has to be on disk, with those of its folders.

@@ -31,7 +31,27 @@ struct FolderImport: ContentKeeper {
     // Nothing has changed until the version is signed.
     var steps: [MirrorStep] = []
     try open.drive.mirror(source, mirror, keeper: self) { steps.append($0) }
+    try findRenamed()
     return steps.filter { $0.kind == .remove || !source.vanished.contains($0.path) }
+  }
+
+  /// Looks in the folder for contents that were left in place under another name. Earlier versions need them.
+  private func findRenamed() throws {
+    guard let log = contents?.log else { return }
+    let lost = try log.filedBlocks().filter { !$0.file.isOwned && $0.file.condition != .sound }
+    guard !lost.isEmpty else { return }
+    let files = Dictionary(grouping: source.files.values, by: \.byteCount)
+    for place in lost {
+      guard let size = place.file.stamp?.byteCount, let candidates = files[size] else { continue }
+      let blob = Blob(
+        blockOffset: place.blocks.lowerBound, byteOffset: try log.byteOffset(of: place.blocks.lowerBound),
+        blockLength: UInt64(place.blocks.count), byteLength: size)
+      _ = try candidates.contains { file in
+        do { return try holds(file, Content(blob, in: log), isKnown: false) == true } catch is VanishedFile {
+          return false
+        }
+      }
+    }
   }
 
   /// Notes what spares the next import its work, and deletes what killed ones have left.

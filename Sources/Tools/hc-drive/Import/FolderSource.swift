@@ -141,7 +141,9 @@ final class FolderSource: MirrorSource {
       try scan(path, FileIdentity(status))
     } else if status.isLink {
       guard let link = try root.link(path.relative) else { return _ = vanished.insert(path) }
-      files[path] = SourceFile(path: path, link: link, byteCount: nil) { { nil } }
+      files[path] = SourceFile(path: path, link: DriveLinks.portable(link, at: path, in: fullPath), byteCount: nil) {
+        { nil }
+      }
     } else if status.isRegular {
       let stamp = FileStamp(status)
       stamps[path] = stamp

@@ -57,7 +57,7 @@ struct FolderCheck {
     let hash = SHA256()
     if file.kind == .link {
       guard let text = try root.link(path.relative) else { return false }
-      hash.update(Array(text.utf8)[...])
+      hash.update(Array(DriveLinks.portable(text, at: path, in: target.fullPath).utf8)[...])
     } else {
       // Caches of model hubs keep each file as a link to its content.
       var status = stat()

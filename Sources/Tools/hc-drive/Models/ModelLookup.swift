@@ -16,6 +16,8 @@ struct FoundModel {
     let version: ModelVersion
     /// `NAME@ID`.
     let text: String
+    /// Whether members have said that they have all its files.
+    let hasCopies: Bool
   }
 
   let name: String
@@ -25,7 +27,11 @@ struct FoundModel {
   /// The nodes that were found by the key of the registry, and may have its drive.
   var nodes: [ServerArgument]?
 
-  func warnIfUnpinned() {
+  /// Says what a reader would not expect: that files are missing, or that nothing pins them.
+  func warn() {
+    if let version = pinned?.version, Mirror.isPart(version) {
+      Messages.warning("not all files were fetched from the upstream. \(version.message)")
+    }
     guard pinned == nil else { return }
     Messages.warning("nothing pins these files: \(name) has no version, so the owner of its drive can change them")
   }
@@ -130,13 +136,19 @@ struct ModelLookup {
         let id = try registry.id(of: name, revision ?? ModelOperation.main)
         let version = try registry.version(name, id)
         if revision ?? ModelOperation.main == ModelOperation.main { try registry.warnIfApart(name) }
-        let pinned = FoundModel.Pinned(id: id, version: version, text: "\(name)@\(id.short)")
+        let pinned = FoundModel.Pinned(
+          id: id, version: version, text: "\(name)@\(id.short)",
+          hasCopies: try registry.notes.standing(name, id)?.holders.isEmpty == false)
         return FoundModel(name: name, drive: version.drive, pinned: pinned)
       }
     }
     let signed = try registry.entries.get(name)
     let unsigned = try registry.isBehind || signed == nil ? registry.unsignedEntry(name) : signed
-    guard let entry = signed ?? unsigned else { return nil }
+    guard let entry = signed ?? unsigned else {
+      // A proof has no blocks of the trash.
+      if (try? registry.trash(naming: text))?.isEmpty == false { throw ModelFailure.inTrash(text) }
+      return nil
+    }
     guard revision == nil else { throw try registry.noVersions(name) }
     if signed == nil {
       Messages.warning("no majority has signed the entry \(name) yet: this is the word of one node")

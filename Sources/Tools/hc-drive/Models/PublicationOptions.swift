@@ -37,15 +37,8 @@ struct PublicationOptions: ParsableArguments {
   func publisher(of name: String, _ access: RegistryAccess) throws -> Publisher {
     var options = Publication.Options()
     (options.message, options.tags, options.branch) = (message, tags, branch)
-    options.author = author ?? getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())"
-    var publisher = try Publisher(name, options, access)
-    publisher.onRefusal = { Messages.warning("\($0) cannot keep it: \($1)") }
-    var progress: Progress?
-    publisher.onWait = { count in
-      if progress == nil { progress = Progress("copied", unit: .bytes) }
-      progress?.advance(by: count)
-    }
-    return publisher
+    options.author = author ?? Publisher.user
+    return try Publisher(reporting: name, options, access)
   }
 
   func report(_ result: Publication.Outcome, of name: String, _ output: OutputOptions) throws {
@@ -68,9 +61,23 @@ struct PublicationOptions: ParsableArguments {
 }
 
 extension Publisher {
+  static var user: String { getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())" }
+
+  /// One that shows its progress.
+  init(reporting name: String, _ options: Publication.Options, _ access: RegistryAccess) throws {
+    try self.init(name, options, access)
+    onRefusal = { Messages.warning("\($0) cannot keep it: \($1)") }
+    var progress: Progress?
+    onWait = { count in
+      if progress == nil { progress = Progress("copied", unit: .bytes) }
+      progress?.advance(by: count)
+    }
+  }
+
   /// Publishes the state of a drive, and serves that to the node unless it has the same store.
   func run(
-    _ open: OpenDrive, source: String, _ location: StoreLocation, _ access: RegistryAccess
+    _ open: OpenDrive, source: String, _ location: StoreLocation, _ access: RegistryAccess,
+    amend: (inout ModelVersion, SignedRegistry) throws -> Void = { _, _ in }
   ) throws -> Publication.Outcome {
     var version = try Self.describe(open)
     version.source = source
@@ -81,7 +88,10 @@ extension Publisher {
       for log in [drive.log, try drive.contents()] { replicator.activate(log, policy: .none) }
       client.serve(replicator)
     }
-    return try run { _, _ in version }
+    return try run { _, registry in
+      try amend(&version, registry)
+      return version
+    }
   }
 
   private static func describe(_ open: OpenDrive) throws -> ModelVersion {

@@ -69,6 +69,9 @@ final class Exclusions {
     return true
   }
 
+  /// Whether an option asks for this very file.
+  func includes(_ file: DrivePath) -> Bool { verdict(file, isFolder: false) == false }
+
   /// Whether to leave out a file of a drive.
   func excludes(_ file: DriveFile) -> Bool { excludes(file.path, isLink: file.entry.link != nil) }
 

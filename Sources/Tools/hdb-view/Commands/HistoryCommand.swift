@@ -2,6 +2,7 @@ import ArgumentParser
 import CompactEncoding
 import HyperDB
 import IndexEncoder
+import Registry
 import ToolKit
 
 struct HistoryCommand: ParsableCommand {
@@ -13,6 +14,7 @@ struct HistoryCommand: ParsableCommand {
   @OptionGroup var peers: PeerOptions
   @OptionGroup var version: VersionOptions
   @OptionGroup var order: OrderOptions
+  @OptionGroup var versions: VersionChanges
   @OptionGroup var options: OutputOptions
 
   @Option(
@@ -51,13 +53,15 @@ struct HistoryCommand: ParsableCommand {
       from start: UInt64, reverse: Bool, limit: Int, _ body: (AuthoredChange) throws -> Void
     ) throws {
       var changes = try opened.read {
-        try database.changes(Bounds(gte: Int64(start), lt: Int64(blocks.upperBound)), reverse: reverse)
+        try reading.state.changes(
+          in: database, Bounds(gte: Int64(start), lt: Int64(blocks.upperBound)), reverse: reverse,
+          withVersions: versions.areShown, of: key?.name)
       }
       var left = limit
       func next() throws -> AuthoredChange? {
         while left > 0, let change = try changes.next() {
           if let entry, !change.collection.isExactly(entry.name) { continue }
-          if let key, !key.matches(change) { continue }
+          if let key, !key.matches(change), ModelChanges.json(of: change) == nil { continue }
           left -= 1
           return try AuthoredChange(change, in: reading.state)
         }
@@ -65,15 +69,21 @@ struct HistoryCommand: ParsableCommand {
       }
       try opened.forEach(next, body)
     }
-    var start = blocks.lowerBound
+    var (start, missingCount) = (blocks.lowerBound, tail ?? 0)
     if let tail {
       start = blocks.upperBound
       try forEachChange(from: blocks.lowerBound, reverse: true, limit: Int(clamping: tail)) {
-        start = $0.change.sequence
+        (start, missingCount) = ($0.change.sequence, missingCount - 1)
       }
     }
-    try forEachChange(from: start, reverse: order.reverse, limit: order.limit ?? .max) { try writer.write($0) }
+    var (left, oldest) = (order.limit ?? .max, blocks.lowerBound)
+    try forEachChange(from: start, reverse: order.reverse, limit: left) {
+      left -= 1
+      if order.reverse, left == 0 { oldest = $0.change.sequence }
+      try writer.write($0)
+    }
     try writer.flush()
+    reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
     opened.end()
   }
 }
@@ -83,6 +93,9 @@ struct PrimaryKey {
   /// The possible meanings of the text, the most likely one first.
   private var queries: [Value]
   private var query: Value { queries[queries.count - 1] }
+
+  /// That of a model.
+  var name: String? { query["name"].string }
 
   init(_ text: String, _ entry: SpecificationEntry) throws {
     self.entry = entry

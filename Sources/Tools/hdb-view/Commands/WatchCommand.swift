@@ -1,6 +1,7 @@
 import ArgumentParser
 import Corestore
 import HyperDB
+import Hypercore
 import IndexEncoder
 import ToolKit
 
@@ -12,6 +13,7 @@ struct WatchCommand: ParsableCommand {
   @OptionGroup var view: ViewOptions
   @OptionGroup var nodes: NodeOptions
   @OptionGroup var version: VersionOptions
+  @OptionGroup var versions: VersionChanges
   @OptionGroup var options: OutputOptions
 
   @Option(name: .customLong("count"), help: ArgumentHelp("End after this many changes.", valueName: "n"))
@@ -30,8 +32,16 @@ struct WatchCommand: ParsableCommand {
     let opened = try OpenView(location, view, Fetching(nodes: nodes), version, follows: true)
     // Made before the first read, so that no commit in between is missed.
     let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
-    let first = try opened.reading(at: version.at)
-    var known = try opened.read { try KnownLengths(first.state, from: first.length) }
+    // A compaction can keep changes whose states it gives up.
+    var start: UInt64?
+    if case .number(let length)? = version.at, case let cut = try opened.current().cut,
+      (cut.start..<cut.state).contains(length)
+    {
+      start = length
+    }
+    let first = try opened.reading(at: start == nil ? version.at : nil)
+    var known = try opened.read { try KnownLengths(first.state, from: start ?? first.length) }
+    first.state.warnOfCut(from: start ?? first.length)
     var left = count ?? Int.max
     // How far the changes are printed, for another attempt after a connection has ended among them.
     var printed: (start: UInt64, count: Int)?
@@ -43,7 +53,10 @@ struct WatchCommand: ParsableCommand {
         let change = try next.take(state)
         // Any new block may hold another definition.
         let specification = change.start < state.length ? try opened.specification(of: state) : first.specification
-        var changes = try state.database(specification, at: state.length).changes(Bounds(gte: Int64(change.start)))
+        if change.start > 1, change.start < state.cut.start { throw state.givenUp(change.start) }
+        var changes = try state.changes(
+          in: state.database(specification, at: state.length), Bounds(gte: Int64(change.start)),
+          withVersions: versions.areShown)
         let head = Portion(limit: 500) { try changes.next().map { try AuthoredChange($0, in: state) } }
         return (state, change, specification, changes, head)
       }

@@ -158,7 +158,10 @@ final class OpenView {
   }
 
   private func explaining<R>(_ body: () throws -> R) throws -> R {
-    do { return try body() } catch LogError.blockNotAvailable(let index, let length) where index < length {
+    do { return try body() } catch LogError.blockNotAvailable(let index, let length)
+      where index < length
+      && DamagedBlock.last?.index != index
+    {
       throw missing("block \(index) of the view")
     } catch MerkleError.missingNode(let index) {
       throw missing("tree node \(index) of the view")

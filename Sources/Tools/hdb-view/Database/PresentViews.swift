@@ -24,10 +24,8 @@ final class PresentViews {
   /// Several namespaces may keep the same base.
   private func keys(_ name: [UInt8], of base: [UInt8]) throws -> [Fixed32] {
     // `ab-linearize follow` gives the present views their names.
-    var keys = try store.aliases().filter { $0.alias.name == name }.map(\.core.key).filter { key in
-      let log = try store.get(key: key, isReadOnly: true)
-      defer { log.close() }
-      return try log.userData(UserDataKey.referrer) == base && log.userData(UserDataKey.view) == name
+    var keys = try store.aliases().filter { $0.alias.name == name }.map(\.core.key).filter {
+      try FormerViews.isView($0, named: name, of: base, in: store)
     }
     if name == Array(RegistryView.name.utf8), try RegistryNode.baseKey(in: store)?.bytes == base {
       let node = try node ?? RegistryNode(store)

@@ -3,6 +3,7 @@ import CompactEncoding
 import HyperDB
 import Hyperbee
 import Hypercore
+import IndexEncoder
 import Registry
 import ToolKit
 
@@ -14,13 +15,15 @@ struct ViewState {
   let signedLength: UInt64
   /// Nil where nothing tells who has made the changes.
   var writers: (any ChangeWriters)?
+  /// Nil for a view that is not in the store.
+  private var past: HistoryIterator.Past?
   private let hash: (UInt64) throws -> Fixed32
-  /// The number of entries of a registry that its node has stored with the view.
-  private let counted: EntryCount?
+  /// The number of records of a collection that a node has stored with the view.
+  private let counted: (String) throws -> EntryCount?
 
   /// A state that does not come from the store.
   init(_ key: Fixed32, signed log: any ReadableLog, hash: @escaping (UInt64) throws -> Fixed32) throws {
-    (name, self.key, self.log, signedLength, self.hash, counted) = (nil, key, log, log.length, hash, nil)
+    (name, self.key, self.log, signedLength, self.hash, counted) = (nil, key, log, log.length, hash, { _ in nil })
     try checkFormat()
   }
 
@@ -34,7 +37,9 @@ struct ViewState {
     let tip = try core.tip()
     self.log = log ?? (cipher == nil ? tip : DecryptedLog(tip, cipher))
     hash = { try tip.treeHash(at: $0) }
-    counted = try EntryCount(storedWith: core)
+    counted = { try EntryCount(of: $0, storedWith: core) }
+    core.checkReads()
+    past = .init(try core.cut(), has: core.has)
     try checkFormat()
   }
 
@@ -49,6 +54,31 @@ struct ViewState {
   }
 
   var length: UInt64 { log.length }
+  var cut: Cut { past?.cut ?? .none }
+
+  /// The refusal of what lies before a compaction.
+  func givenUp(_ length: UInt64) -> ToolError {
+    ToolError(
+      .negative,
+      "length \(length) was compacted: changes are kept from block \(cut.start) on, and states from length \(cut.state) on",
+      hint: "another node, or an earlier backup, may still have it")
+  }
+
+  /// Says when changes from a block on are not all there.
+  func warnOfCut(from start: UInt64) {
+    guard start < cut.start else { return }
+    Messages.warning("history begins at block \(cut.start): before that, only the last change of each record is kept")
+  }
+
+  /// - Parameter model: whose versions to show, if not those of all.
+  func changes(
+    in database: HyperDB, _ blocks: Bounds<Int64>, reverse: Bool = false, withVersions: Bool, of model: String? = nil
+  ) throws -> ChangeIterator {
+    var changes = try database.changes(blocks, reverse: reverse)
+    changes.extras = .init(past: past)
+    if withVersions { changes.extras.addVersions(in: database.bee, of: model) }
+    return changes
+  }
 
   /// The hash of the roots of the Merkle tree over the first `length` blocks.
   func treeHash(at length: UInt64) throws -> Fixed32 { try hash(length) }
@@ -64,6 +94,7 @@ struct ViewState {
       guard number <= length else {
         throw ToolError(.negative, "the view has \(ToolKit.counted(length, "block")), not \(number)")
       }
+      if cut.lacks(stateAt: number) { throw givenUp(number) }
       guard let specification, try !isBoundary(number, specification) else { return number }
       throw ToolError(
         .usage, "length \(number) lies inside a transaction", hint: try boundaryHint(number, specification))
@@ -76,14 +107,13 @@ struct ViewState {
 
   /// The number of records of a collection, or of keys of an index.
   func count(_ name: String, of database: HyperDB) throws -> Int {
-    try name.isExactly(EntryCount.collection)
-      ? EntryCount.count(database, from: counted) : database.count(name)
+    try EntryCount.count(name, in: database, from: counted(name))
   }
 
   /// Whether a transaction ended at this length. Index keys are written before their record, so the last block of a
   /// transaction never belongs to an index. But it may have several records.
   private func isBoundary(_ length: UInt64, _ specification: Specification) throws -> Bool {
-    if length <= 1 || length == self.length { return true }
+    if length <= max(1, cut.state) || length == self.length { return true }
     let bee = Hyperbee(log)
     guard try specification.isRecord(bee.get(sequence: length - 1).key) else { return false }
     // A copy may have only the blocks that an earlier state needs.

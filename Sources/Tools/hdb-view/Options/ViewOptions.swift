@@ -34,20 +34,13 @@ struct VersionOptions: ParsableArguments {
   @Option(
     name: .customLong("consistency"),
     help: ArgumentHelp("The state to read: local (default in a store), signed or fresh.", valueName: "kind"),
-    completion: .list(Consistency.all.map(\.description)), transform: Consistency.parse)
+    completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
   var at: LengthArgument? { consistency ?? .local == .local ? length : .signed }
 
   func validate() throws {
     if length != nil, consistency != nil { throw ValidationError("--at names a state, so leave out --consistency") }
-  }
-}
-
-extension Consistency {
-  fileprivate static func parse(_ name: String) throws -> Consistency {
-    guard let named = Consistency(named: name) else { throw ValidationError("expected local, signed or fresh") }
-    return named
   }
 }
 

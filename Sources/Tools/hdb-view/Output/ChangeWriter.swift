@@ -1,6 +1,7 @@
 import CompactEncoding
 import HyperDB
 import JSON
+import Registry
 import ToolKit
 
 /// A change, with its writer as far as that is known.
@@ -33,8 +34,11 @@ final class ChangeWriter {
   func write(_ authored: AuthoredChange) throws {
     let change = authored.change
     let kind = change.kind == .insert ? "put" : "del"
-    guard let entry = entries[change.collection] else { return }
-    let value = specification.types.json(change.value, entry.structure, options)
+    let entry = entries[change.collection]
+    guard
+      let value = entry.map({ specification.types.json(change.value, $0.structure, options) })
+        ?? ModelChanges.json(of: change)
+    else { return }
     if options.json {
       var object = JSONObject([
         ("seq", .integer(Int64(change.sequence))), ("op", .string(kind)), ("collection", .string(change.collection)),
@@ -45,7 +49,8 @@ final class ChangeWriter {
       return try output.line(.object(object))
     }
     let by = authored.writer.map { " (by \(authored.nodeName.map(SafeText.line) ?? options.text($0)))" } ?? ""
-    try output.line("\(change.sequence) \(kind) \(prefix(change.collection))\(text(value, entry))\(by)", hangingBy: 4)
+    let name = entry == nil ? change.collection + " " : prefix(change.collection)
+    try output.line("\(change.sequence) \(kind) \(name)\(text(value, entry))\(by)", hangingBy: 4)
   }
 
   /// Reports that the changes after `length` are no longer valid, because the order of the newest operations has
@@ -78,10 +83,13 @@ final class ChangeWriter {
   private func prefix(_ collection: String) -> String { entries.count > 1 ? collection + " " : "" }
 
   /// The values of the key fields, followed by the other fields with their names.
-  private func text(_ value: JSON, _ entry: SpecificationEntry) -> String {
-    let keys = Set(exactly: entry.key.compactMap(\.path))
+  ///
+  /// - Parameter entry: nil for a version, a branch or a tag.
+  private func text(_ value: JSON, _ entry: SpecificationEntry?) -> String {
+    let paths = entry?.key.compactMap(\.path) ?? ["name"]
+    let keys = Set(exactly: paths)
     var words: [String] = []
-    for path in entry.key.compactMap(\.path) {
+    for path in paths {
       words.append(path.split(separator: ".").reduce(Optional(value)) { $0?[String($1)] }.map(RecordWriter.cell) ?? "-")
     }
     for (name, value) in value.object ?? JSONObject() where !keys.contains(name) && !value.isNull {

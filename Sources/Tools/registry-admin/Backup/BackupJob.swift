@@ -34,12 +34,16 @@ extension BackupCommand {
       salvages: allowsDamage)
     // The copy lacks the secrets from which the server's key is derived.
     let server = try? RegistryNode.serverKey(in: store)
-    var size: UInt64 = 0
+    var (size, completeness) = (UInt64(0), Completeness?.none)
     func write(to output: Output) throws -> BackupManifest {
       do {
         return try writer.write(
           created: SystemClock.milliseconds(), software: "registry-admin \(Version.current)",
-          labels: { try Self.labels($0, server: server) }, checksFirst: isStandardOutput, verdict: inspector.judge
+          labels: { copy in
+            // A damaged store may not tell, and its backup is needed all the more.
+            completeness = try? Completeness(copy)
+            return try Self.labels(copy, server: server)
+          }, checksFirst: isStandardOutput, verdict: inspector.judge
         ) { bytes in
           try output.write(bytes)
           size += UInt64(bytes.count)
@@ -62,13 +66,12 @@ extension BackupCommand {
       if let path = target.temporaryPath { try Self.verify(path, manifest) }
       try target.commit()
     }
-    // A damaged store may not tell its schema, and its backup is needed all the more.
     let programs = (try? store.read { try KnownSchema(RegistryNode(store)) })?.own?.programFiles ?? []
-    try report(manifest, size, inspector.damage, programs)
-    if !programs.isEmpty {
-      Messages.warning(
-        "the programs that the database needs are not in the backup: \(programs.joined(separator: ", "))")
-      Messages.hint("save \(directory)/programs, too, or copy it from another member after a restore")
+    try report(manifest, size, inspector.damage, programs, completeness)
+    completeness?.warnOfBackup()
+    if case let missing = programs.filter({ !manifest.programs.contains($0) }), !missing.isEmpty {
+      Messages.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
+      Messages.hint("it takes the regular files of \(directory)/programs, and no links")
     }
     try Self.warnOfOutsideFiles(store)
     // A damaged store may not tell its logs.
@@ -138,7 +141,10 @@ extension BackupCommand {
     try reader.read()
   }
 
-  private func report(_ manifest: BackupManifest, _ size: UInt64, _ damage: [String], _ programs: [String]) throws {
+  private func report(
+    _ manifest: BackupManifest, _ size: UInt64, _ damage: [String], _ programs: [String], _ completeness: Completeness?
+  ) throws {
+    let newCluster = completeness?.newCluster(hasSecrets: manifest.hasSecrets)
     if options.json, !isStandardOutput {
       let output = Output.standard()
       try output.line([
@@ -150,6 +156,8 @@ extension BackupCommand {
         "localLength": manifest.localLog.map { .integer(Int64($0.length)) } ?? .null,
         "secrets": .bool(manifest.hasSecrets), "verified": .bool(damage.isEmpty),
         "damage": .array(damage.map { .string($0) }), "programs": .array(programs.map { .string($0) }),
+        "complete": .bool(completeness?.isComplete != false), "newCluster": newCluster.map { .string($0) } ?? .null,
+        "lackingVersions": .array((completeness?.lacking ?? []).map { .string($0) }),
       ])
       return try output.flush()
     }
@@ -158,7 +166,15 @@ extension BackupCommand {
       + (manifest.hasSecrets ? ", with secrets" : "")
     if isStandardOutput { return Messages.note("wrote \(text)") }
     let output = Output.standard()
-    try output.line("\(file): \(text), \(damage.isEmpty ? "verified" : "damaged: see above")")
+    let verdict =
+      !damage.isEmpty
+      ? "damaged: see above" : completeness?.isComplete == false ? "verified, but incomplete" : "verified"
+    try output.line("\(file): \(text), \(verdict)")
+    if let newCluster {
+      let key = newCluster == "same-key" ? "the same key" : "a new key"
+      try output.line(
+        "if all nodes are lost, `registry-admin restore --new-cluster` makes a registry of it, with \(key)")
+    }
     try output.flush()
   }
 }

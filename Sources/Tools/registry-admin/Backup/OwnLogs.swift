@@ -2,6 +2,7 @@ import Corestore
 import Hypercore
 import HypercoreCrypto
 import Hyperdrive
+import RegistryNode
 import StoreToolKit
 import ToolKit
 
@@ -16,7 +17,8 @@ struct OwnLogs {
   init?(_ store: Corestore) throws {
     let (all, names) = (try WriteGuard(store).ownLogs(), try LogNames(store))
     let contents = Set(try all.compactMap { try Drive.contentKey(of: $0, in: store) })
-    let logs = all.filter { !contents.contains($0.key) }
+    // Any store can publish the next version of a model.
+    let logs = try all.filter { try !contents.contains($0.key) && !KeptDrives.isDedicated($0) }
     guard !logs.isEmpty else { return nil }
     let isDrive = try logs.map { try Drive.isDrive($0, in: store) }
     let texts = zip(logs, isDrive).prefix(3).map { log, isDrive in

@@ -17,10 +17,13 @@ extension RestoreCommand {
     case writer
     /// The old node itself.
     case resurrect(beyond: UInt64?, isForced: Bool)
+    /// A new node that is the only member.
+    case newCluster
   }
 
   private var mode: Mode {
-    resurrect ? .resurrect(beyond: beyond, isForced: isForced) : asWriter ? .writer : .reader
+    resurrect
+      ? .resurrect(beyond: beyond, isForced: isForced) : asWriter ? .writer : isNewCluster ? .newCluster : .reader
   }
 
   func run() throws {
@@ -63,6 +66,12 @@ extension RestoreCommand {
         if case .writer = mode { try node.follow(writers.old) }
         return (try Restored(node, follows: writers.old, options), ownLogs)
       }
+    case .newCluster:
+      try NewCluster.make(restoration, isRehearsal: isDryRun) { node, ownLogs, findings in
+        var restored = try Restored(node, follows: nil, options)
+        restored.newCluster = findings
+        return (restored, ownLogs)
+      }
     case .resurrect:
       try restoration.asItWas(isRehearsal: isDryRun) { store in
         let ownLogs = try? OwnLogs(store)
@@ -84,6 +93,16 @@ extension RestoreCommand {
       if manifest.base == nil {
         throw ToolError(
           .refused, "the backup holds no registry, so there is no writer to replace", hint: WriteGuard.keepingKeys)
+      }
+    case .newCluster:
+      guard manifest.base != nil else {
+        throw ToolError(.refused, "the backup holds no registry", hint: WriteGuard.keepingKeys)
+      }
+      guard isForced || isDryRun else {
+        throw ToolError(
+          .refused,
+          "a new cluster needs --force: it gives up all that was written after the backup, \(Age.text(since: manifest.created))",
+          hint: "if any node is left, `registry-admin recover-quorum` there loses less")
       }
     case .resurrect(let beyond, let isForced): try checkResurrection(manifest, beyond, isForced)
     }
@@ -134,6 +153,13 @@ extension RestoreCommand {
     let output = Output.standard()
     if options.json {
       var object = Setup.members(restored?.keys, restored?.standing, storage: Setup.absolute(path), options)
+      if let findings = restored?.newCluster {
+        object["oldBaseKey"] = manifest.base.map { .string(options.text($0)) } ?? .null
+        object["lackingVersions"] = .array(findings.completeness.lacking.map { .string($0) })
+        if isDryRun {
+          for name in ["viewKey", "systemKey"] + (findings.keepsKey ? [] : ["baseKey"]) { object[name] = .null }
+        }
+      }
       if isDryRun, !isResurrection {
         // A new node gets new keys each time, so no node will ever have these.
         for name in ["localKey", "rpcKey"] { object[name] = .null }
@@ -155,6 +181,7 @@ extension RestoreCommand {
     }
     try output.flush()
     restored?.standing.schema.own?.warnOfMissingPrograms(in: path)
+    restored?.newCluster?.warn()
     if !isDryRun, let restored { advise(manifest, restored) }
   }
 
@@ -172,7 +199,8 @@ extension RestoreCommand {
       if let command = restored.admission { Messages.hint("run this on an indexer: `\(command)`") }
       guard restored.isAlone else { return }
       Messages.warning("\(options.text(old)) was the only indexer: if it never runs again, no other node can do that")
-      Messages.hint("--resurrect brings it back from a backup with secrets")
+      Messages.hint("if it is lost, restore with --new-cluster instead")
+    case .newCluster: restored.newCluster?.advise(restored.keys, options)
     case .resurrect: Messages.hint("the old node must never run again, and this backup must not be restored again")
     }
   }
@@ -185,6 +213,7 @@ private struct Restored {
   let admission: String?
   /// Whether the replaced node was the only indexer.
   let isAlone: Bool
+  var newCluster: NewCluster?
 
   init(_ node: RegistryNode, follows old: Fixed32?, _ options: OutputOptions) throws {
     keys = try Keys(node)

@@ -32,6 +32,14 @@ extension NodeReport {
       table.add(
         "system", "\(counted(system.length, "block")), \(system.indexedLength) indexed, \(system.signedLength) signed")
     }
+    if let start = status.logs.first(where: { $0.key == view.key })?.historyStart, start > 0 {
+      table.add("history", "from block \(start) of the view")
+    }
+    if let scrub = status.live?.scrub, scrub.time != nil || scrub.damageCount > 0 {
+      let findings =
+        scrub.damageCount == 0 ? "no damage" : "\(scrub.damageCount) damaged, \(scrub.lostCount) not mended yet"
+      table.add("scrubbed", "\(Age.text(since: scrub.time)): \(findings)")
+    }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
     if let reach = status.live?.reach { table.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {

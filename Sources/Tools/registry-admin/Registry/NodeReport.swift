@@ -41,9 +41,9 @@ struct NodeReport {
     storeSize = ["", "-wal"].reduce(0) { $0 + Self.size(directory + "/store.db" + $1) }
     keys = try Keys(node)
     schema = try KnownSchema(node)
-    let shortage = Room.shortage(directory).map { NodeWait(.diskFull, $0) }
     let others =
-      [shortage, answer.silence(processID: holder)].compactMap(\.self) + NodeStage.waits(directory: directory)
+      NodeWait.ofStore(in: directory) + [answer.silence(processID: holder)].compactMap(\.self)
+      + NodeStage.waits(directory: directory)
     status = try NodeStatus(node, live: answer.status, others: others) { options.text($0) }
     guard let view = status.view else { throw AutobaseError.unknownView(RegistryView.name) }
     self.view = view
@@ -86,6 +86,7 @@ struct NodeReport {
     object["isIndexer"] = .bool(base.isIndexer)
     object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
     object["copies"] = status.live?.copies?.counts ?? .null
+    object["scrub"] = status.live?.scrub?.json ?? .null
     object["schema"] = schema.json
     object["viewLength"] = .integer(Int64(view.length))
     object["indexedLength"] = .integer(Int64(view.indexedLength))

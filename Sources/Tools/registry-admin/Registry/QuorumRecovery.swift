@@ -28,7 +28,7 @@ extension RecoverQuorumCommand {
     var refusal: ToolError?
   }
 
-  func run() throws {
+  func perform() throws {
     let store = try location.openNode(isReadOnly: isDryRun)
     let directory = try location.resolve().path
     let live = LiveStatus.listen(directory: directory)

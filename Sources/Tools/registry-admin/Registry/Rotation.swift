@@ -33,7 +33,7 @@ extension RotateCommand {
     var operations: [OperationGate.Admitted] = []
   }
 
-  func run() throws {
+  func perform() throws {
     let store = try location.openNode(isReadOnly: isDryRun)
     let directory = try location.resolve().path
     let live = LiveStatus.listen(directory: directory)

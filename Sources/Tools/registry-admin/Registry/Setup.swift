@@ -58,6 +58,17 @@ struct Setup {
     }
     try output.flush()
     schema.own?.warnOfMissingPrograms(in: path)
+    if node.doubtsPrivacy {
+      Messages.warning(
+        "the secrets do not say which registry this is, or whether it is private, so the node lets no stranger in")
+      if keys.local == keys.base {
+        Messages.hint(
+          "if it has not founded the registry, delete store.db again, and run `registry-admin init --bootstrap KEY`")
+      }
+      Messages.hint(
+        "start it with --peer, and a member tells it; if none does, run `registry-admin privacy public` once it writes again"
+      )
+    }
     guard !options.json else { return }
     if node.base.isRecovering {
       Messages.hint("start the node, and let its peers connect; `registry-admin status` shows what it waits for")

@@ -39,6 +39,10 @@ extension CallFailure {
   private static func status(of error: RPCError) -> ExitStatus {
     switch error.code {
     case .timeoutExceeded, .channelClosed, .channelDestroyed: return .temporary
+    case .unknownMethod:
+      // A node that knows the terms takes them off the name.
+      var name = error.message.split(separator: "'").dropFirst().joined()
+      if CallTerms(takenFrom: &name) != CallTerms() { return .incompatible }
     default: break
     }
     guard let cause = error.cause else { return .integrity }
@@ -70,7 +74,7 @@ extension CallFailure {
     if code != "ERROR" { text += " (\(code))" }
     if let context { text += ", \(context)" }
     var hints = code == PendingWrite.unknown ? [PendingWrite.lookFirst] : []
-    if code == RPCError.Code.unknownMethod.rawValue, settings.once != nil || settings.consistency != .local {
+    if code == RPCError.Code.unknownMethod.rawValue, status == .incompatible {
       hints = ["JavaScript nodes, earlier releases and commands know neither --consistency nor --once"]
     }
     if status == .refused, FailureCode(code) == .notAuthorized || message == "Not authorized" {
@@ -93,11 +97,8 @@ extension CallFailure {
 }
 
 extension ExitStatus {
-  /// The worse of two statuses, which becomes the exit status: the first of 2, 3, 4, 5, 1 that is among them.
+  /// The worse of two statuses, which becomes the exit status: the first of 2, 3, 4, 5, 6, 1 that is among them.
   static func worse(_ a: ExitStatus, _ b: ExitStatus) -> ExitStatus {
-    for status in [ExitStatus.usage, .temporary, .integrity, .refused, .negative] where a == status || b == status {
-      return status
-    }
-    return .success
+    [.usage, .temporary, .integrity, .refused, .incompatible, .negative].first { $0 == a || $0 == b } ?? .success
   }
 }

@@ -31,13 +31,7 @@ final class CallRunner {
   /// How the input has ended; nil while more may come.
   private var inputEnd: Result<Void, ToolError>?
   private var kind = CallKind("")
-  private var waitsUntilSigned = false
-  private var consistency = Consistency.local
-  /// The connection up to which the servers were asked for ``Consistency/settled``, which one of them did not know.
-  private var outdatedConnection: Int?
-  private var once: OnceKey?
-  private var nextID: WriteID?
-  private var hasUnrepeatable = false
+  private var terms = RunTerms()
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
@@ -76,9 +70,7 @@ final class CallRunner {
     _ kind: CallKind, isQuestion: Bool = false, onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
     take: ([Answered]) throws -> Void
   ) throws {
-    (self.kind, inputEnd) = (kind, nil)
-    (consistency, once, nextID) = isQuestion ? (.local, nil, nil) : (settings.consistency(of: kind), settings.once, nil)
-    waitsUntilSigned = settings.waitsUntilSigned && !isQuestion && !(kind.effect == .reads && consistency == .settled)
+    (self.kind, inputEnd, terms) = (kind, nil, isQuestion ? RunTerms() : RunTerms(settings, kind))
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
     while true {
@@ -137,7 +129,7 @@ final class CallRunner {
     case .none where window.hasUnanswered: connect(now)
     case .waiting(let until) where window.hasUnanswered && now >= until: connect(now)
     case .open(let client):
-      if hasUnrepeatable { once?.isAtStake = true }
+      terms.sending()
       let batch = window.unsent
       window.sent(batch)
       sender.send(batch, on: client, link.number)
@@ -148,29 +140,17 @@ final class CallRunner {
 
   private var sender: CallSender {
     CallSender(
-      method: kind.method, consistency: consistency, attemptMilliseconds: settings.attemptMilliseconds,
-      asksForStatus: waitsUntilSigned,
-      mailbox: mailbox, loop: loop)
+      method: kind.method, consistency: terms.consistency, attemptMilliseconds: settings.attemptMilliseconds,
+      asksForStatus: terms.asksForSignatures, mailbox: mailbox, loop: loop)
   }
 
   private func admit(_ now: UInt64) {
     var released = 0
     while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
-      window.admit(withID(next.request), deadline: now + settings.timeoutMilliseconds)
+      window.admit(terms.identify(next.request, of: kind.method), deadline: now + settings.timeoutMilliseconds)
       released += next.weight
     }
     mailbox.release(released)
-  }
-
-  private func withID(_ request: CallRequest) -> CallRequest {
-    guard let once, request.problem == nil || nextID != nil else { return request }
-    var request = request
-    request.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
-    nextID = request.id
-    nextID?.number += 1
-    hasUnrepeatable = hasUnrepeatable || !request.isRepeatable
-    request.isRepeatable = true
-    return request
   }
 
   private func connect(_ now: UInt64) {
@@ -195,7 +175,7 @@ final class CallRunner {
       if input.isEmpty { mailbox.release(weight) } else { input[input.count - 1].weight += weight }
     case .inputEnded(let end): inputEnd = end
     case .connected(let number, let client, let batch):
-      if hasUnrepeatable { once?.isAtStake = true }
+      terms.sending()
       if link.opened(number, client) { window.sent(batch) } else { client.abort() }
     case .finished(let number, let connection, let result):
       guard try isReply(number, connection, result) else { return }
@@ -221,13 +201,11 @@ final class CallRunner {
     if case .failure(let error) = result {
       // The end of the connection is a separate event.
       if error.isLostConnection { return false }
-      if error.code == .unknownMethod, consistency == .settled {
-        // An earlier release, which has done nothing.
-        (consistency, waitsUntilSigned, outdatedConnection) = (.local, true, link.number)
+      if terms.fallBack(after: error, on: link.number) {
         closeLink()
         window.rewind()
       }
-      if error.code == .unknownMethod, let outdatedConnection, connection <= outdatedConnection { return false }
+      if terms.isOutdated(error, on: connection) { return false }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
         if !window.isRepeatable(number) { throw timeOut() }
@@ -236,7 +214,7 @@ final class CallRunner {
       }
     }
     // A late reply: the call has its answer, or is on its way again.
-    if waitsUntilSigned, connection != link.number, case .success = result { return false }
+    if terms.asksForSignatures, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
   }
 
@@ -248,7 +226,7 @@ final class CallRunner {
       window[number].ticket = reply
       (question, reply) = (.outcome(ticket: reply), [])
     }
-    guard waitsUntilSigned else { return _ = window.answer(number, .success(reply)) }
+    guard terms.asksForSignatures else { return _ = window.answer(number, .success(reply)) }
     window.store(number)
     stored.add(StoredWrites.Write(number: number, reply: reply, server: link.server, question: question))
   }
@@ -266,7 +244,7 @@ final class CallRunner {
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
     leaveUnknown()
     let doubtCount = window.inDoubt.count
-    let mayUndo = kind.effect != .reads && doubtCount > 0 && once == nil
+    let mayUndo = kind.effect != .reads && doubtCount > 0 && !terms.countsOnce
     if mayUndo {
       Messages.warning(
         "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
@@ -313,7 +291,7 @@ final class CallRunner {
         hint: "it counts once a majority of the indexers votes; "
           + "at that server, `rpc-call node-status` tells what the node waits for")
     } else if doubtCount > 0, error.code == .timeoutExceeded,
-      RegistryMethod.waits(kind.method) || consistency == .settled && kind.effect == .reads
+      RegistryMethod.waits(kind.method) || terms.consistency == .settled && kind.effect == .reads
     {
       problem.hints = [
         "a node answers once a majority of the indexers has signed; `rpc-call node-status` tells what it waits for"

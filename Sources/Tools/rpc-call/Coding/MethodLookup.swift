@@ -16,6 +16,7 @@ final class MethodLookup {
   private let isOfRegistry: Bool
   /// What a server has described; nil when none has.
   private var definition: Definition?
+  private var hasNoAnswer = false
   private var connected: CallRunner?
 
   /// - Parameter hasRequest: whether there is a request for certain, which will show if the method is no command.
@@ -80,7 +81,7 @@ final class MethodLookup {
     do {
       result = try runner.call(CallKind("describe"), CallRequest(body: []), isQuestion: true).result
     } catch var error as ToolError {
-      if isQuiet { return }
+      if isQuiet { return hasNoAnswer = true }
       if !isOfRegistry, suggestion != nil { error.hints.append(missing(.usage).message) }
       throw error
     }
@@ -132,8 +133,9 @@ final class MethodLookup {
     definition.flatMap { $0.isRegistry ? nil : "the database \($0.name)" } ?? "the registry"
   }
 
-  /// What may help when the method may not exist.
+  /// What may help when the method may not exist, or may have other types.
   var hints: [String] {
+    if hasNoAnswer, isOfRegistry { return ["no server answered, so the request was read as one to a registry"] }
     guard !isPresumed, !isOfRegistry || isMissing, (coding as? BinaryCoding)?.hasNamedTypes == false else { return [] }
     let near = suggestion.map { ["did you mean \($0)?"] } ?? []
     if settings.servers.isEmpty {

@@ -9,11 +9,7 @@ struct TermOptions: ParsableArguments {
   @Option(
     name: .customLong("consistency"),
     help: ArgumentHelp("The state that a read shows: local (default), signed or fresh.", valueName: "kind"),
-    completion: .list(Consistency.all.map(\.description)),
-    transform: { name in
-      guard let named = Consistency(named: name) else { throw ValidationError("expected local, signed or fresh") }
-      return named
-    })
+    completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
   @Flag(name: .customLong("once"), help: "Let a write count once, also when it is repeated at another server.")

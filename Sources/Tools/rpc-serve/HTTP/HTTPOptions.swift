@@ -49,6 +49,16 @@ struct HTTPOptions: ParsableArguments {
   var uploadSize: SizeArgument?
 
   @Option(
+    name: .customLong("http-connections"),
+    help: ArgumentHelp("The most HTTP connections at a time (default: 4096).", valueName: "n"))
+  var connectionCount: Int?
+
+  @Option(
+    name: .customLong("http-origin"),
+    help: ArgumentHelp("Let the pages of https://HOST read models. Can be repeated.", valueName: "url"))
+  var origins: [String] = []
+
+  @Option(
     name: .customLong("http-group"),
     help: ArgumentHelp("Let this group use the Unix socket of --http.", valueName: "group"))
   var group: SocketPermissions.Group?
@@ -62,10 +72,18 @@ struct HTTPOptions: ParsableArguments {
     let ofSocket = [("--http-group", group != nil), ("--http-mode", mode != nil)]
     let others = [
       ("--http-tokens", tokenFile != nil), ("--http-read", readers != nil), ("--http-url", url != nil),
-      ("--http-uploads", uploadSize != nil),
+      ("--http-uploads", uploadSize != nil), ("--http-connections", connectionCount != nil),
+      ("--http-origin", !origins.isEmpty),
     ]
     for (name, isGiven) in ofSocket where isGiven && !isUnix { throw ValidationError("\(name) needs --http unix:PATH") }
     for (name, isGiven) in others where isGiven && listen == nil { throw ValidationError("\(name) needs --http") }
+    if let connectionCount, !(1...1_000_000).contains(connectionCount) {
+      throw ValidationError("--http-connections takes 1 to 1000000")
+    }
+    if let text = origins.first(where: { Origin(typed: $0) == nil }) {
+      throw ValidationError(
+        "--http-origin takes the scheme, host and port of a page, as in https://app.example.org, not \(text)")
+    }
     if let group, group.number == nil { throw ValidationError("this machine has no group \(group.name)") }
   }
 
@@ -84,6 +102,7 @@ struct HTTPOptions: ParsableArguments {
     try address.checkPlace()
     var access = try access(at: address, hasRights)
     (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
+    access.guests = origins.compactMap(Origin.init(typed:))
     return HTTPSetup(
       address: address, access: access,
       permissions: SocketPermissions(group: group, mode: mode))

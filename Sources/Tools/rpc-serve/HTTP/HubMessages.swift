@@ -5,8 +5,9 @@ import ToolKit
 
 extension Hub {
   /// A hub that explains errors in the words of the tools, and prints its warnings.
-  convenience init(directory: String, uploadByteCount: UInt64, access: Access) {
+  convenience init(directory: String, uploadByteCount: UInt64, upstream: UpstreamSettings?, access: Access) {
     var settings = Settings(directory: directory, uploadByteCount: uploadByteCount)
+    settings.upstream = upstream
     settings.warn = { Messages.warning("hub: \($0)") }
     settings.explain = { error in
       let problem = (error as? any ToolErrorConvertible)?.toolError ?? ToolError(.integrity, "\(error)")

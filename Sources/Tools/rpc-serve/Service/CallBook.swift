@@ -25,7 +25,8 @@ final class CallBook {
     guard let log, call.writes, let notes = call.progress else { return }
     switch result {
     case .success where notes.isTrial, .failure(.unknownMethod): break
-    default: log.add(call.caller, notes.operation ?? call.method, names: notes.names, result: code)
+    default:
+      log.add(call.caller, notes.operation ?? call.method, names: notes.names, request: notes.request, result: code)
     }
   }
 }

@@ -1,6 +1,7 @@
 import ByteCoding
-import HypercoreCrypto
+import Glibc
 import JSON
+import Pipelines
 import RegistryCalls
 import RegistryNode
 import SystemPackage
@@ -17,19 +18,30 @@ final class WriteLog {
   init(_ path: String, _ rights: Rights, _ reporter: Reporter) throws(ToolError) {
     (self.path, self.rights, self.reporter) = (path, rights, reporter)
     try OutputGuard.check(path)
-    do { try append([]) } catch { throw .system("cannot write \(path)", error.rawValue) }
+    do { try Self.append([], to: path) } catch { throw .system("cannot write \(path)", error.rawValue) }
   }
 
   /// - Parameter result: `OK`, or the code of the failure.
-  func add(_ caller: Fixed32, _ method: String, names: [JSON] = [], result: String) {
-    let grant = rights.last.rights.grants[caller]
-    var seen: Set<[UInt8]> = []
-    let line: JSON = [
-      "time": .string(LogTime.now()), "caller": grant.flatMap { $0.name.isEmpty ? nil : .string($0.name) } ?? .null,
-      "key": grant?.isOfToken == true ? .null : .string(KeyIdentifier.encode(caller)), "method": .string(method),
-      "names": .array(names.filter { seen.insert($0.utf8()).inserted }), "result": .string(result),
-    ]
-    lines += line.utf8() + [10]
+  func add(_ caller: Fixed32, _ method: String, names: [JSON] = [], request: JSON? = nil, result: String) {
+    var line = AuditLine(rights.last.rights.grants[caller], key: caller, method, names: names, result: result)
+    line.object["request"] = request
+    lines += line.bytes
+  }
+
+  /// Takes the lines that other doors leave in a store, from now on and on a thread of its own.
+  func collect(from directory: String) throws {
+    AuditLine.invite(in: directory)
+    try WorkerThread.detach { [path] in
+      while true {
+        Self.collect(from: directory, to: path)
+        usleep(500_000)
+      }
+    }
+  }
+
+  /// What cannot be written stays in the store.
+  static func collect(from directory: String, to path: String) {
+    try? AuditLine.collect(in: directory) { try append($0, to: path) }
   }
 
   /// A full disk here does not stop the registry.
@@ -37,7 +49,7 @@ final class WriteLog {
     guard case let bytes = exchange(&lines, with: []), !bytes.isEmpty else { return }
     do {
       // The last attempt may have left a part of a line.
-      try append((lostCount > 0 ? [10] : []) + bytes)
+      try Self.append((lostCount > 0 ? [10] : []) + bytes, to: path)
       if lostCount > 0 { reporter.problem("\(path) lacks up to \(counted(lostCount, "write"))") }
       lostCount = 0
     } catch {
@@ -47,7 +59,7 @@ final class WriteLog {
   }
 
   /// The file is opened each time, so that it can be rotated without a signal.
-  private func append(_ bytes: [UInt8]) throws(Errno) {
+  private static func append(_ bytes: [UInt8], to path: String) throws(Errno) {
     do {
       let file = try FileDescriptor.open(
         path, .writeOnly, options: [.create, .append, .closeOnExec, .nonBlocking], permissions: .ownerReadWrite)

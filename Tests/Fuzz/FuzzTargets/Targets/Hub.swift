@@ -65,11 +65,7 @@ extension FuzzTarget {
         return .accepted
       },
       Shape("card") { bytes in
-        for tag in ModelCard.html(bytes).utf8.split(separator: 0x3c, omittingEmptySubsequences: false).dropFirst() {
-          for name in ["script", "img", "style", "iframe", "svg", "link", "object"] {
-            try require(!tag.starts(with: name.utf8), "the card has the element \(name)")
-          }
-        }
+        try checkCard(Array(ModelCard.html(bytes).utf8))
         return .accepted
       },
     ], vectors: [])

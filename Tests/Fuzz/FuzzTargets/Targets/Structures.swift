@@ -75,5 +75,5 @@ extension FuzzTarget {
       },
       Shape(ModelVersion.self), Shape(ModelNotes.Standing.self),
     ],
-    vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb", "07-models"])
+    vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb", "07-models", "09-trash"])
 }

@@ -43,7 +43,7 @@ final class NodeProcess {
     settings.name = NodeName(nearest: owner.name)
     settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)
-    settings.copies.restMilliseconds = 10_000
+    (settings.copies.restMilliseconds, settings.trashMilliseconds) = (10_000, 20_000)
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
     generator = SeededGenerator(seed: owner.generator.next())

@@ -13,4 +13,11 @@ import ToolKit
   func statusFollowsFromTheCode(_ code: String, _ status: ToolKit.ExitStatus) {
     #expect(CallFailure(RPCError.requestFailed(RPCError.Cause("why", code: code))).status == status)
   }
+
+  @Test func aNodeThatDoesNotKnowTheTermsIsIncompatible() {
+    let once = "once/\(String(repeating: "0", count: 32))/0/put-entry"
+    let statuses = ["fresh/get-entry", once, "nothing", "a/b"].map { CallFailure(RPCError.unknownMethod($0)).status }
+    #expect(statuses == [.incompatible, .incompatible, .integrity, .integrity])
+    #expect(ToolKit.ExitStatus.worse(.success, .incompatible) == .incompatible)
+  }
 }

@@ -30,6 +30,23 @@ import Testing
     #expect(result.messages.contains("is too full: 40 MiB are needed"))
   }
 
+  @Test func aNodeWarnsInTimeAndDeletesOnAFullDisk() throws {
+    let result = try run(
+      """
+      . "\(checkout)/Tests/Tools/functions"
+      member a --drives; ln -s disk/store b; member b --drives --http unix:web --bootstrap $_base; indexers a b
+      problems() { registry-admin status --store b --json | jq -r '[.problems[].reason] | join(" ")'; }
+      head -c 16M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null; problems
+      curl -s --unix-socket web localhost/metrics | grep -c '^hypertools_disk_free_bytes [0-9]'
+      fill; rpc-call --server $(at b) put-entry "$(entries 1 1)" 2>&1 | grep -c 'stays for deleting'; problems
+      for n in $(seq 50); do rpc-call --server $(at a) --wait-signed put-entry "$(entries $n $n)" || echo failed; done
+      hc-drive delete --server $(at b) --yes me/m >/dev/null; echo $?
+      await rpc-call --server $(at b) --wait-signed put-entry "$(entries 1 1)"; await test -e b/reserve
+      kill $(jobs -p); wait
+      """)
+    #expect(result.lines == ["disk-low", "1", "1", "disk-full", "0"], "\(result.messages)")
+  }
+
   @Test func getChecksForRoomFirst() throws {
     let result = try run(
       """

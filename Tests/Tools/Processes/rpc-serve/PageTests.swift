@@ -2,32 +2,9 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The page in a real browser, where one is installed. On Debian, `scripts/setup` installs one.
-@Suite(.timeLimit(.minutes(5))) struct PageTests {
-  private static let browser = ["chromium-headless-shell", "chromium", "google-chrome"].first { name in
-    (try? Command("which", [name]).run().status) == 0
-  }
-
-  /// The page as it is after its scripts have run, and what the browser has to say about it.
-  private func load(_ address: String, _ browser: String) throws -> (page: String, messages: String) {
-    let profile = TemporaryDirectory()
-    let result = try Command(
-      browser,
-      [
-        "--headless", "--no-sandbox", "--disable-gpu", "--user-data-dir=\(profile.path)", "--enable-logging=stderr",
-        // The browser would call its maker.
-        "--disable-background-networking",
-        "--host-resolver-rules=MAP models.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-        "--virtual-time-budget=3000", "--dump-dom", address,
-      ]
-    ).run()
-    let console = result.messages.split(separator: "\n").filter { $0.contains("CONSOLE") }.joined(separator: "\n")
-    return (result.text, console)
-  }
-
-  @Test(.enabled("no browser is installed") { browser != nil })
-  func modelsAndNodesAreShown() throws {
-    let browser = try #require(Self.browser)
+/// The page in a real browser.
+@Suite(.timeLimit(.minutes(5)), .enabled("no browser is installed") { Browser.program != nil }) struct PageTests {
+  @Test func modelsAndNodesAreShown() throws {
     let store = try Store.withRegistry()
     let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north", "--drives"])
     let drive = try #require(store.drive("create", "drive").lines.first)
@@ -35,12 +12,12 @@ import Testing
     let entry =
       "{\"name\":\"<img src=x onerror=alert(1)>\",\"driveKey\":\"\(drive)\",\"type\":\"text\"}"
     #expect(try rpcCall(["--server", server.name, "put-entry", entry]).status == 0)
-    let models = try load("http://\(server.web())/#entry=%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E", browser)
-    #expect(models.page.contains("1 model"))
+    let models = try Browser.load("http://\(server.web())/#entry=%3Cimg%20src%3Dx%20onerror%3Dalert(1)%3E")
+    #expect(models.page.contains(">1 entry"))
     #expect(models.page.contains("<h2 dir=\"auto\">&lt;img src=x onerror=alert(1)&gt;</h2>"))
     #expect(models.page.contains(" 'model:&lt;img src=x onerror=alert(1)&gt;' -o img-src-x-onerror-alert-1-<"))
     #expect(models.page.contains("&lt;b&gt;</bdi><span class=\"soft\" title=\"\">3 B"))
-    let nodes = try load("http://\(server.web())/#view=nodes", browser)
+    let nodes = try Browser.load("http://\(server.web())/#view=nodes")
     #expect(nodes.page.contains("<h2>north</h2>"))
     #expect(nodes.page.contains("This node waits for nothing"))
     #expect(nodes.page.contains("src=\"blob:http://127.0.0.1:"))
@@ -49,9 +26,7 @@ import Testing
     try server.stop()
   }
 
-  @Test(.enabled("no browser is installed") { browser != nil })
-  func versionHasCardFilesAndLines() throws {
-    let browser = try #require(Self.browser)
+  @Test func versionHasCardFilesAndLines() throws {
     let store = try Store.withRegistry()
     let server = try Server(store, ["--http", "127.0.0.1:0", "--drives"])
     #expect(try store.drive("create", "drive").status == 0)
@@ -62,7 +37,7 @@ import Testing
     let web = try "\(server.web())"
     let tabs = [
       "card": [
-        "<h3>Tiny</h3></div>", "HF_ENDPOINT=http://\(web) hf download me/tiny --revision v1<",
+        "<h3>Tiny</h3>\n</div>", "HF_ENDPOINT=http://\(web) hf download me/tiny --revision v1<",
         "snapshot_download('me/tiny', revision='v1')\"<", "ollama pull --insecure \(web)/me/tiny:v1<",
         " model:me/tiny@v1 -o tiny<",
       ],
@@ -70,15 +45,12 @@ import Testing
       "versions": [">&lt;first&gt;</strong>", ">2 files added<", ">1 copy<"],
     ]
     for (tab, parts) in tabs {
-      let (page, messages) = try load("http://\(web)/#entry=me/tiny&model.version=v1&model.tab=\(tab)", browser)
-      for part in parts { #expect(page.contains(part), "\(part)") }
-      #expect(messages == "")
+      try Browser.expect("http://\(web)/#entry=me/tiny&model.version=v1&model.tab=\(tab)", shows: parts)
     }
     try server.stop()
   }
 
-  @Test(.enabled("no browser is installed") { browser != nil })
-  func collectionsHaveTheColumnsOfTheirSchema() throws {
+  @Test func collectionsHaveTheColumnsOfTheirSchema() throws {
     let store = Store()
     #expect(try store.run("registry-admin", ["init", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
     let server = try Server(store, ["--http", "127.0.0.1:0"])
@@ -87,7 +59,7 @@ import Testing
       #expect(try rpcCall(["--server", server.name, "put-order", order]).status == 0)
     }
     let address = try "http://\(server.web())/#collection=order&customer=%3Ci%3Eann&entry=1"
-    let (page, messages) = try load(address, #require(Self.browser))
+    let (page, messages) = try Browser.load(address)
     for part in [
       "<title>1 · shop</title>", ">2 records", ">1 record matches<", ">bob</option>", ">Changed count<", ">Created<",
       ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
@@ -97,13 +69,13 @@ import Testing
     try server.stop()
   }
 
-  @Test(.enabled("no browser is installed") { browser != nil }, arguments: [true, false])
+  @Test(arguments: [true, false])
   func publicNameShowsModelsOrAsksForAToken(isKnown: Bool) throws {
     let options = isKnown ? ["--http-url", "http://models.example/registry/", "--http-read", "anyone"] : []
     let server = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0"] + options)
     let port = try #require("\(server.web())".split(separator: ":").last)
-    let page = try load("http://models.example:\(port)/\(isKnown ? "registry" : "")", #require(Self.browser)).page
-    #expect(page.contains(">0 models") == isKnown)
+    let page = try Browser.load("http://models.example:\(port)/\(isKnown ? "registry" : "")").page
+    #expect(page.contains(">0 entries") == isKnown)
     #expect(page.contains("<form id=\"gate\">") == !isKnown)
     try server.stop()
   }

@@ -1,24 +1,40 @@
 'use strict'
 // The card of a model. The node has cleaned its HTML; the page does not rely on that.
 
+/**
+ * @typedef {object} Card
+ * @property {Model} model
+ * @property {Version} version
+ * @property {Map<string, ModelFile>} files By their paths.
+ * @property {Map<string, HTMLElement>} targets What its links can lead to. Ids would clash with those of the page.
+ * @property {(() => Promise<void>)[]} loads One for each picture that is to be shown.
+ */
+
 /** The elements that a card may have. Its headings stand below those of the page. */
 const cardElements = new Map([
-  ...'p blockquote ul ol li pre code hr br em strong del a table thead tbody tr th td'.split(' ').map(
+  ...('a b blockquote br caption code dd del details div dl dt em hr i img ins kbd li mark ol p pre s small strong ' +
+    'sub summary sup table tbody td tfoot th thead tr u ul').split(' ').map(
     (tag) => /** @type {[string, string]} */ ([tag, tag])),
   ['h1', 'h3'], ['h2', 'h4'], ['h3', 'h5'], ['h4', 'h6'], ['h5', 'h6'], ['h6', 'h6']
 ])
+const cardAttributes = Object.entries({ start: /^\d{1,9}$/, colspan: /^\d\d?$/, rowspan: /^\d\d?$/, open: /^$/ })
 
 /**
- * @param {string} name
+ * @param {Model} model
  * @param {Version} version
  * @returns {Promise<Child[]>}
  */
-async function cardOf(name, version) {
+async function cardOf(model, version) {
   try {
-    const { html } = await get(modelPath(name, 'card', version.id))
+    const { html } = await get(modelPath(model.entry.name, 'card', version.id))
     // A document from this parser runs and loads nothing, and none of its nodes enters the page.
     const { body } = new DOMParser().parseFromString(html, 'text/html')
-    return [make('div', { className: 'readme', dir: 'auto' }, ...copyChildren(body, 0))]
+    const files = new Map(model.files.items.map((file) => [file.path, file]))
+    /** @type {Card} */
+    const card = { model, version, files, targets: new Map(), loads: [] }
+    const copy = make('div', { className: 'readme', dir: 'auto' }, copyChildren(body, card, 0))
+    loadPictures(card)
+    return [copy]
   } catch (error) {
     if (!isMissing(error)) throw error
     return [note('This version has no card. A file README.md would be shown here.')]
@@ -28,32 +44,83 @@ async function cardOf(name, version) {
 /**
  * Builds anew what is allowed. Other elements are left out with all that they hold.
  * @param {Node} parent
+ * @param {Card} card
  * @param {number} depth
- * @returns {Child[]}
  */
-function copyChildren(parent, depth) {
+function copyChildren(parent, card, depth) {
   const copies = document.createDocumentFragment()
   for (const node of parent.childNodes) {
     const tag = node instanceof HTMLElement && cardElements.get(node.localName)
     if (node instanceof Text || tag && depth > 50) copies.append(node.textContent || '')
-    else if (tag) copies.append(copyElement(node, tag, depth))
+    else if (tag) copies.append(tag === 'img' ? picture(node, card) : copyElement(node, tag, card, depth))
   }
-  return [copies]
+  return copies
 }
 
 /**
  * @param {HTMLElement} source
  * @param {string} tag
+ * @param {Card} card
  * @param {number} depth
+ * @returns {HTMLElement}
  */
-function copyElement(source, tag, depth) {
-  const copy = document.createElement(tag)
-  const [href, align, start] = ['href', 'align', 'start'].map((name) => source.getAttribute(name) || '')
-  if (tag === 'a' && /^(https?:\/\/|mailto:)/i.test(href)) {
-    Object.assign(copy, { href, title: href, rel: 'noopener noreferrer nofollow ugc', target: '_blank' })
-  }
+function copyElement(source, tag, card, depth) {
+  const copy = tag === 'a' ? cardLink(source, card) : document.createElement(tag)
+  const align = source.getAttribute('align')
   if (align === 'center' || align === 'right') copy.className = align
-  if (tag === 'ol' && /^\d{1,9}$/.test(start)) copy.setAttribute('start', start)
-  copy.append(...present(copyChildren(source, depth + 1)))
+  for (const [name, form] of cardAttributes) {
+    const value = source.getAttribute(name)
+    if (value !== null && form.test(value)) copy.setAttribute(name, value)
+  }
+  for (const name of [source.dataset.anchor, /^h\d/.test(tag) && source.textContent]) {
+    if (name && !card.targets.has(targetName(name))) card.targets.set(targetName(name), copy)
+  }
+  copy.append(copyChildren(source, card, depth + 1))
   return copy
+}
+
+/**
+ * Hubs differ in how they name a heading, but all keep its letters and digits.
+ * @param {string} words
+ */
+const targetName = (words) => words.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '')
+
+/**
+ * @param {HTMLElement} source
+ * @param {Card} card
+ */
+function cardLink(source, card) {
+  const href = source.getAttribute('href') || ''
+  if (/^(https?:\/\/|mailto:)/i.test(href)) return outsideLink(href)
+  if (href.startsWith('#')) {
+    const anchor = make('a', { href: link({}) })
+    anchor.onclick = (event) => {
+      event.preventDefault()
+      const target = card.targets.get(targetName(decoded(href)))
+      if (target) target.scrollIntoView()
+    }
+    return anchor
+  }
+  const path = cardPath(source.dataset.href || '')
+  if (card.files.has(path)) return fileLink(card.model.entry.name, card.version, path)
+  const folder = path.replace(/\/?$/, '/')
+  const isFolder = path && card.model.files.items.some((file) => file.path.startsWith(folder))
+  return make('a', isFolder ? { href: link({ 'model.tab': 'files' }) } : {})
+}
+
+/**
+ * The path in the version that a relative address means. It is only ever looked up in the list of files.
+ * @param {string} address
+ */
+function cardPath(address) {
+  return decoded(address.replace(/[?#].*/s, '')).replace(/^(\.?\/)+/, '')
+}
+
+/** @param {string} address */
+function decoded(address) {
+  try {
+    return decodeURIComponent(address)
+  } catch {
+    return address
+  }
 }

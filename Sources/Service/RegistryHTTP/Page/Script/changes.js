@@ -14,7 +14,7 @@ async function follow(onChange) {
     while (document.hidden) await new Promise((done) => addEventListener('visibilitychange', done, { once: true }))
     try {
       stream = new AbortController()
-      const reply = await ask('/changes', stream.signal, last ? { 'Last-Event-ID': last } : {})
+      const reply = await ask('/changes?versions', stream.signal, last ? { 'Last-Event-ID': last } : {})
       if (await needsToken(reply) && !$('gate').hidden) {
         await new Promise((done) => $('gate').addEventListener('submit', done, { once: true }))
         continue

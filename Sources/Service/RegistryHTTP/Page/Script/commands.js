@@ -77,18 +77,21 @@ function pythonCall(paths) {
  * @param {URL} address That of the page.
  * @returns {Command[]}
  */
-function hubCommands({ entry: { name }, version, revision, files }, address) {
+function hubCommands({ entry, version, revision, files }, address) {
   if (!version) return []
+  const { kind, id: name } = hubName(entry.name)
   const paths = files.items.map(({ path }) => path)
   const endpoint = 'HF_ENDPOINT=' + shellWord(address.href.replace(/\/$/, '')) + ' '
-  const python = pythonCall(paths) + '(' + pythonText(name) + ', revision=' + pythonText(revision) + ')'
+  const call = kind === 'models' ? pythonCall(paths) : 'from datasets import load_dataset; load_dataset'
+  const python = call + '(' + pythonText(name) + ', revision=' + pythonText(revision) + ')'
   const chosen = ' --revision' + (revision.startsWith('-') ? '=' : ' ') + shellWord(revision)
+  const type = kind === 'models' ? '' : ' --repo-type dataset'
   /** @type {Command[]} */
   const commands = [
     { title: 'Python', line: endpoint + 'python -c "' + python + '"' },
-    { title: 'hf', line: endpoint + 'hf download ' + shellWord(name) + chosen }
+    { title: 'hf', line: endpoint + 'hf download ' + shellWord(name) + type + chosen }
   ]
-  if (!paths.some((path) => /\.gguf$/i.test(path))) return commands
+  if (type || !paths.some((path) => /\.gguf$/i.test(path))) return commands
   const llama = version.branches.includes('main') ? { line: endpoint + 'llama-server -hf ' + shellWord(name) }
     : { remark: 'It fetches only the branch main.' }
   return [...commands, { title: 'llama.cpp', ...llama }, ollamaCommand(name, version, revision, address)]
@@ -103,7 +106,8 @@ function hubCommands({ entry: { name }, version, revision, files }, address) {
  */
 function ollamaCommand(name, version, revision, address) {
   const title = 'Ollama'
-  const ref = [revision, ...namesOf(version)].find((ref) => ref !== version.id && /^\w[\w.-]*$/.test(ref))
+  const refs = [...version.branches, ...version.tags]
+  const ref = [revision, ...refs].find((ref) => refs.includes(ref) && /^\w[\w.-]*$/.test(ref))
   if (address.pathname !== '/') return { title, remark: 'It cannot use a server below a path.' }
   if (!name.includes('/')) return { title, remark: 'It needs a name of the form owner/model.' }
   if (!ref) return { title, remark: 'It needs a branch or a tag, of letters, digits and _.- alone.' }
@@ -119,7 +123,7 @@ function ollamaCommand(name, version, revision, address) {
  */
 function driveCommand({ entry: { name }, version, revision }, { server, remark }) {
   const folder = name.slice(name.lastIndexOf('/') + 1).replace(/[^\w.-]+/g, '-').replace(/^[.-]+/, '') || 'model'
-  const source = shellWord('model:' + name + (version ? '@' + revision : ''))
+  const source = shellWord('model:' + name + (version ? (version.upstream ? '@upstream/' : '@') + revision : ''))
   const line = server && `hc-drive get --server ${shellWord(server)} ${source} -o ${folder}`
   const doubt = line && !version ? 'It needs a node that has the drive. ' : ''
   return { title: 'hc-drive', line, remark: doubt + (remark || '') }
@@ -132,7 +136,8 @@ function commandPanel(model) {
   const commands = [...hubCommands(model, address), driveCommand(model, node)]
   /** @param {string} words */
   const remark = (words) => make('p', { className: 'soft small' }, words)
-  return make('section', { className: 'card' }, make('h3', {}, 'Use this model'),
+  const title = hubName(model.entry.name).kind === 'models' ? 'Use this model' : 'Use this data set'
+  return make('section', { className: 'card' }, make('h3', {}, title),
     token && model.version && remark('Set HF_TOKEN to your token first.'),
     ...commands.map((command) => commandBlock(command.title, command.line, command.remark)),
     isLoopback(address.hostname) && (model.version || !node.remark) &&

@@ -51,6 +51,14 @@ const bar = (...parts) => make('div', { className: 'bar' }, ...parts)
 const foreign = (words) => make('bdi', {}, words)
 
 /**
+ * A link to an address from a stranger, which the caller has checked.
+ * @param {string} href
+ * @param {Child[]} words
+ */
+const outsideLink = (href, ...words) =>
+  make('a', { href, title: href, rel: 'noopener noreferrer nofollow ugc', target: '_blank' }, ...words)
+
+/**
  * Titles and values; those without a value are left out.
  * @param {[string, Child][]} pairs
  */

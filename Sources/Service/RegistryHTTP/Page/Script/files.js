@@ -1,7 +1,15 @@
 'use strict'
 // The files of a version, which can be downloaded, and those of a drive that no version pins.
 
-/** @typedef {{ path: string, size?: number, link?: string, type?: string, lfs?: { oid: string } }} ModelFile */
+/**
+ * @typedef {object} ModelFile
+ * @property {string} path
+ * @property {number} [size]
+ * @property {string} [link]
+ * @property {string} [type]
+ * @property {boolean} [kept] False for a file of a mirror that was not fetched yet.
+ * @property {{ oid: string }} [lfs]
+ */
 
 /** @type {{ key: string, page: Paged<ModelFile> } | null} The files of the last version that was shown. */
 let knownFiles = null
@@ -23,7 +31,8 @@ async function filesOf(name, version) {
  * @param {ModelFile} file
  */
 const fileRow = (title, file) => make('li', {}, bar(title, file.size !== undefined &&
-  make('span', { className: 'soft', title: file.lfs ? 'SHA-256 ' + file.lfs.oid : '' }, size(file.size))))
+  make('span', { className: 'soft', title: file.lfs ? 'SHA-256 ' + file.lfs.oid : '' },
+    file.kept === false && make('span', { className: 'chip mark' }, 'not kept here'), size(file.size))))
 
 /**
  * @param {Model} model
@@ -31,19 +40,30 @@ const fileRow = (title, file) => make('li', {}, bar(title, file.size !== undefin
  * @returns {Child[]}
  */
 function fileRows({ entry, files }, version) {
-  if (!version.files) return [note('This version has no files.')]
-  return pagedRows(files, (file) => {
-    const path = file.path.split('/').map(encodeURIComponent).join('/')
-    const href = [root, entry.name, 'resolve', version.id, path].join('/')
-    const anchor = make('a', { href, dir: 'auto', download: '' }, file.path)
-    // Files can be too large for the page's memory, so the browser itself must fetch them, and it sends no token.
-    anchor.onclick = (event) => {
-      if (!token) return
-      event.preventDefault()
-      get(modelPath(entry.name, 'link', version.id) + '/' + path).then(({ url }) => download(url)).catch(tell)
-    }
-    return fileRow(anchor, file)
-  })
+  if (!files.items.length) return [note('This version has no files.')]
+  return pagedRows(files, (file) => fileRow(fileLink(entry.name, version, file.path, foreign(file.path)), file))
+}
+
+/** @param {string} path */
+const encodedPath = (path) => path.split('/').map(encodeURIComponent).join('/')
+
+/** @type {(name: string, version: Version, path: string) => string} */
+function filePath(name, version, path) {
+  const { kind, id } = hubName(name)
+  return [kind === 'models' ? '' : '/datasets', id, 'resolve', commitId(version), encodedPath(path)].join('/')
+}
+
+/** @type {(name: string, version: Version, path: string, ...words: Child[]) => HTMLElement} */
+function fileLink(name, version, path, ...words) {
+  const anchor = make('a', { href: root + filePath(name, version, path), download: '' }, ...words)
+  // Files can be too large for the page's memory, so the browser itself must fetch them, and it sends no token.
+  anchor.onclick = (event) => {
+    if (!token) return
+    event.preventDefault()
+    const asked = modelPath(name, 'link', commitId(version)) + '/' + encodedPath(path)
+    get(asked).then(({ url }) => download(url)).catch(tell)
+  }
+  return anchor
 }
 
 /** @param {string} address */

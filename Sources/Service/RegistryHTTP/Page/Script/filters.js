@@ -30,11 +30,12 @@ function sortedSelection(collection) {
 
 /**
  * The address of all records with one value.
- * @type {(field: Field, value: string) => string}
+ * @type {(collection: string, field: string, value: string) => string}
  */
-function filterLink(field, value) {
-  const none = Object.fromEntries(inputs().map((input) => [input.name, '']))
-  return link({ ...none, ...opening(''), [slot(field.name)]: value })
+function filterLink(collection, field, value) {
+  const isSame = current && current.name === collection
+  const order = [...place()].filter(([name]) => isSame && /^(index|reverse)$/.test(name))
+  return '#' + new URLSearchParams([['collection', collection], ...order, [slot(field), value]])
 }
 
 /** @param {Collection} collection */
@@ -50,10 +51,11 @@ function makeFilters(collection) {
  * @param {Collection} collection
  */
 function offerValues(collection) {
+  const tags = collection.kind && tagChoices(collection.kind)
   collection.filters.forEach(async (field, number) => {
     const box = /** @type {HTMLElement} */ ($('fields').children[number])
-    if (field.isBytes || indexOf(collection, field) === undefined) return
-    const found = await valuesOf(collection, field, '')
+    if (!tags && (field.isBytes || indexOf(collection, field) === undefined)) return
+    const found = tags ? { choices: (await tags)[number], isAll: true } : await valuesOf(collection, field, '')
     if (!found || !box.isConnected || box.contains(document.activeElement)) return
     if (found.isAll) {
       /** @type {[string, string][]} */
@@ -111,7 +113,7 @@ function showFilters(collection) {
     return index === undefined ? [] : [['+' + index, field.name + ' ↑'], ['-' + index, field.name + ' ↓']]
   })
   orders.push(['+' + byChange, 'last change'])
-  fill($('order'), ...options(orders, ''))
+  fill($('order'), ...options(collection.kind ? hubOrders : orders, ''))
   control('order').value = (now.has('reverse') ? '-' : '+') + (now.get('index') || '')
 }
 
@@ -137,11 +139,12 @@ async function countMatches(collection, known) {
   const parameters = selection(collection)
   const isFiltered = String(parameters) !== ''
   /** @type {(count: number, isMore?: boolean) => void} */
-  const say = (count, isMore) => fill($('matches'), (isMore ? 'More than ' : '') + counted(count, collection.noun) +
-    (!isFiltered ? '' : count === 1 ? ' matches' : ' match'))
+  const say = (count, isMore) => fill($('matches'), (isMore ? 'More than ' : '') +
+    counted(count, collection.noun, collection.nouns) + (!isFiltered ? '' : count === 1 ? ' matches' : ' match'))
   const query = collection.path + '?' + parameters
   const total = isFiltered ? null : recordCount(collection)
-  const atOnce = known === null ? total : known
+  // The hub does not count.
+  const atOnce = collection.kind ? listing.records.length : known === null ? total : known
   const isSame = query === counting.query
   clearTimeout(counting.timer)
   // A count can read every record, so a stream of changes must not start one after the other.
@@ -151,7 +154,7 @@ async function countMatches(collection, known) {
   }
   counting.request.abort()
   counting = { query, time: atOnce === null ? Date.now() : 0, request: new AbortController(), timer: 0 }
-  if (atOnce !== null) return say(atOnce)
+  if (atOnce !== null) return say(atOnce, Boolean(collection.kind) && known === null)
   if (!isSame) fill($('matches'), 'Counting…')
   const { signal } = counting.request
   try {

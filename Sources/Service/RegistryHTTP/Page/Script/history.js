@@ -1,7 +1,7 @@
 'use strict'
 // The changes of one record, in words.
 
-/** @typedef {{ seq: number, op: 'put' | 'del', value: Row }} Change */
+/** @typedef {{ seq: number, op: 'put' | 'del', collection: string, value: Row }} Change */
 
 /**
  * @param {Collection} collection
@@ -9,14 +9,42 @@
  * @returns {Promise<Child[]>}
  */
 async function historyOf(collection, name) {
-  /** @type {{ changes: Change[], next?: number }} */
-  const { changes, next } = await get(recordPath(collection, name) + '/history')
-  const rows = changes.map((change, index) => {
-    const [title, ...details] = difference(collection, change, changes[index + 1], Boolean(next))
+  const path = recordPath(collection, name) + '/history'
+  /** @type {{ changes: Change[], next?: number, historyStart?: number }} */
+  let page = await get(path + '?versions')
+  // Only the changes of the record itself are found at once in a long log.
+  if (!page.changes.length) page = await get(path)
+  const { changes, next, historyStart } = page
+  const own = changes.filter((change) => !ofVersions.includes(change.collection))
+  const rows = changes.map((change) => {
+    const [title, ...details] = own.includes(change)
+      ? difference(collection, change, own[own.indexOf(change) + 1], Boolean(next || historyStart))
+      : versionChange(change)
     return make('li', {},
       bar(make('strong', {}, title), make('span', { className: 'soft small' }, 'block ' + change.seq)), ...details)
   })
-  return [make('ol', { className: 'rows' }, ...rows), Boolean(next) && note('Older changes are not shown.')]
+  return [make('ol', { className: 'rows' }, ...rows), olderNote(next, historyStart)]
+}
+
+/** @type {(next?: number, historyStart?: number) => Child} */
+const olderNote = (next, historyStart) =>
+  next ? note('Older changes are not shown.') : Boolean(historyStart) && note('Older changes were compacted.')
+
+const ofVersions = ['@registry/version', '@registry/ref']
+
+/**
+ * What has become of a version, a branch or a tag.
+ * @param {Change} change
+ * @returns {Child[]}
+ */
+function versionChange({ op, value }) {
+  const [id, before] = [value.id, value.before].map((item) => item ? String(item).slice(0, 12) : '')
+  if (!value.ref) {
+    return [`Version ${id} ${op === 'put' ? 'stored' : 'deleted'}`,
+      Boolean(value.message) && make('p', {}, foreign(String(value.message)))]
+  }
+  const what = op === 'del' ? 'deleted' : before ? `moved from ${before} to ${id}` : `set to ${id}`
+  return [`${value.tag ? 'Tag' : 'Branch'} ${value.ref} ${what}`]
 }
 
 /**

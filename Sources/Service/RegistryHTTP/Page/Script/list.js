@@ -1,6 +1,11 @@
 'use strict'
 // The records of a collection, as a table.
 
+/**
+ * @typedef {{ records: Row[], next?: unknown }} Found
+ * @typedef {{ head: HTMLElement, className: string, cell: (record: Row) => Child }} Column
+ */
+
 let listing = {
   /** @type {Row[]} */
   records: [],
@@ -17,7 +22,7 @@ function startList(collection) {
   listing = { records: [], next: null, query: null, request: listing.request }
   makeFilters(collection)
   fill($('matches'))
-  $('none').textContent = 'No ' + collection.noun + ' matches.'
+  $('table').className = collection.hasModels ? 'registry' : ''
   drawList(collection)
   $('none').hidden = true
 }
@@ -26,8 +31,31 @@ function startList(collection) {
 function showList(collection) {
   showFilters(collection)
   const query = String(sortedSelection(collection))
+  const search = place().get('search') || ''
+  const isFiltered = String(selection(collection)) !== ''
+  fill($('none'), isFiltered ? 'No ' + collection.noun + ' matches.' : 'There are no ' + collection.nouns + ' yet.')
+  fill($('others'), ...(collection.kind ? ['This list has what clients of the hub can load. ',
+    make('a', { href: '#' + new URLSearchParams({ collection: entries().name, ...search && { search } }) },
+      search ? 'Search all entries' : 'Show all entries')] : []))
   if (query !== listing.query || !listing.records.length) loadList(collection, 'anew'); else drawList(collection)
   listing.query = query
+}
+
+/**
+ * @param {Collection} collection
+ * @param {number} limit
+ * @param {unknown} after
+ * @param {AbortSignal} signal
+ * @returns {Promise<Found>}
+ */
+async function findRecords(collection, limit, after, signal) {
+  if (collection.kind) return findOnHub(collection.kind, limit, after, signal)
+  const parameters = sortedSelection(collection)
+  parameters.set('limit', String(limit))
+  if (after) parameters.set('after', JSON.stringify(after))
+  const found = await get(collection.path + '?' + parameters, signal)
+  if (collection.hasModels) await addSummaries(found.records, signal)
+  return found
 }
 
 /**
@@ -37,18 +65,17 @@ function showList(collection) {
 async function loadList(collection, how) {
   listing.request.abort()
   listing.request = new AbortController()
-  const parameters = sortedSelection(collection)
-  parameters.set('limit', String(how === 'again' ? Math.min(1000, Math.max(50, listing.records.length)) : 50))
-  if (how === 'more') parameters.set('after', JSON.stringify(listing.next))
+  const { signal } = listing.request
+  const limit = how === 'again' ? Math.min(1000, Math.max(50, listing.records.length)) : 50
   try {
-    /** @type {{ records: Row[], next?: unknown }} */
-    const { records, next } = await get(collection.path + '?' + parameters, listing.request.signal)
+    const { records, next } = await findRecords(collection, limit, how === 'more' && listing.next, signal)
+    if (signal.aborted) return
     const known = new Set(listing.records.map((record) => JSON.stringify(record)))
     const fresh = how === 'again' ? records.filter((record) => !known.has(JSON.stringify(record))) : []
     listing.records = how === 'more' ? listing.records.concat(records) : records
     listing.next = next
     drawList(collection, new Set(fresh))
-    if (how !== 'more' || !next) countMatches(collection, next ? null : listing.records.length)
+    if (how !== 'more' || !next || collection.kind) countMatches(collection, next ? null : listing.records.length)
     tell()
   } catch (error) {
     // Records that stayed would seem to pass the filter.
@@ -69,7 +96,7 @@ async function loadList(collection, how) {
  * @param {Field} field
  */
 function heading(collection, field) {
-  const index = indexOf(collection, field)
+  const index = collection.kind ? undefined : indexOf(collection, field)
   if (index === undefined) return make('th', {}, field.name)
   const isChosen = index === (place().get('index') || '')
   const isReversed = isChosen && place().has('reverse')
@@ -87,14 +114,23 @@ function drawList(collection, fresh = new Set()) {
   const opened = place().get('entry')
   const focused = rowLinks().find((anchor) => anchor === document.activeElement)
   // The key of its drive tells nothing about a model.
-  const columns = collection.columns.filter((field) => !(collection.hasModels && field.isBytes))
-  $('columns').replaceChildren(...columns.map((field) => heading(collection, field)))
+  const [first, ...fields] = collection.columns.filter((field) => !(collection.hasModels && field.isBytes))
+  /** @type {Column[]} */
+  const columns = fields.map((field) => ({
+    head: heading(collection, field), className: field.isBytes ? 'key' : collection.hasModels ? field.name : '',
+    cell: (record) => text(record, field).slice(0, 200)
+  }))
+  if (collection.hasModels) columns.push(...summaryColumns(collection, listing.records))
+  $('columns').replaceChildren(heading(collection, first), ...columns.map(({ head }) => head))
   $('list').replaceChildren(...listing.records.map((record) => {
     const name = identify(collection, record)
-    const anchor = make('a', { href: link(opening(name)) }, text(record, columns[0]) || '(empty)')
+    const title = collection.kind ? hubName(text(record, first)).id : text(record, first)
+    const anchor = make('a', { href: link(opening(name)) }, title || '(empty)')
     anchor.dataset.name = name
-    const cells = columns.map((field, number) => make('td',
-      { className: field.isBytes ? 'key' : '', dir: 'auto' }, number ? text(record, field).slice(0, 200) : anchor))
+    const summary = collection.hasModels && /** @type {Summary | undefined} */ (record.summary)
+    const cells = [
+      make('td', { className: first.isBytes ? 'key' : '', dir: 'auto' }, anchor, summary && mirrorMark(summary)),
+      ...columns.map(({ className, cell }) => make('td', { className, dir: 'auto' }, cell(record)))]
     const className = fresh.has(record) ? 'fresh' : ''
     const row = make('tr', { className, ariaCurrent: String(name === opened) }, ...cells)
     row.onclick = (event) => { if (event.target !== anchor && !String(getSelection())) anchor.click() }

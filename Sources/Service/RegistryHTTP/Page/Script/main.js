@@ -9,25 +9,41 @@ let opened = null
 let listOffset = 0
 
 const showsNodes = () => place().get('view') === 'nodes'
+const hasRegistry = () => collections.some(({ hasModels }) => hasModels)
+const showsTrash = () => place().get('view') === 'trash' && hasRegistry()
+
+/** An address that names no list gets that of the hub, unless that is empty: a registry may be a mere catalogue. */
+async function chooseList() {
+  const [before, { kind }] = [location.hash, hubName(place().get('entry') || '')]
+  const found = await findOnHub(kind, 1, null, new AbortController().signal).catch(() => ({ records: [] }))
+  if (location.hash !== before) return
+  history.replaceState(null, '', link({ collection: found.records.length ? kind : entries().name }))
+  show()
+}
 
 function show() {
   if (!schemaText) describe().then(show, tell)
-  const isNodes = showsNodes()
-  const chosen = collections.find(({ name }) => name === place().get('collection')) || collections[0]
-  const entry = isNodes || !chosen ? null : place().get('entry')
+  if (hasRegistry() && [...place().keys()].every((name) => /^(entry$|model\.)/.test(name))) return void chooseList()
+  const [isNodes, isTrash] = [showsNodes(), showsTrash()]
+  const isOther = isNodes || isTrash
+  const chosen = collections.find(({ name }) => name === place().get('collection')) || entries()
+  const entry = isOther || !chosen ? null : place().get('entry')
   const isModel = entry !== null && chosen.hasModels
   const isNew = entry !== opened || chosen !== current
   const wasListHidden = !$('finder').offsetParent
   if (!wasListHidden) listOffset = scrollY
   opened = entry
-  $('records').hidden = isNodes || isModel || !chosen
+  $('records').hidden = isOther || isModel || !chosen
   $('model').hidden = !isModel
   $('nodes').hidden = !isNodes
+  $('trash').hidden = !isTrash
+  $('to-trash').hidden = !hasRegistry()
   fill($('collections'), ...collections.map((collection) => make('a', {
     href: '#' + new URLSearchParams({ collection: collection.name }),
-    ariaCurrent: !isNodes && collection === chosen ? 'page' : 'false'
+    ariaCurrent: !isOther && collection === chosen ? 'page' : 'false'
   }, collection.title)))
   $('to-nodes').ariaCurrent = isNodes ? 'page' : 'false'
+  $('to-trash').ariaCurrent = isTrash ? 'page' : 'false'
   document.title = (entry === null ? '' : keyParts(entry).join(' / ') + ' · ') + $('title').textContent
   if (chosen && chosen !== current) {
     current = chosen
@@ -35,7 +51,8 @@ function show() {
     showStatus()
   }
   if (isNodes) loadStatus().then(showNodes)
-  if (isNodes || !chosen) return
+  if (isTrash) showTrash()
+  if (isOther || !chosen) return
   showList(chosen)
   showOpened(chosen, isNew)
   if (isModel && isNew) scrollTo(0, 0)
@@ -59,7 +76,9 @@ function refresh() {
     if (isNodeLost) return
     if (!current) return show()
     loadList(current, 'again')
-    if (showsNodes()) showNodes(); else showOpened(current, false)
+    if (showsNodes()) showNodes()
+    else if (showsTrash()) showTrash()
+    else showOpened(current, false)
   }, 400)
 }
 
@@ -76,6 +95,7 @@ async function poll() {
   describe().then((isNew) => isNew && show(), () => {})
   if (wasLost) refresh()
   else if (showsNodes()) showNodes()
+  else if (showsTrash()) showTrash()
   else if (current && current.hasModels && (hasChanged || !tabState)) showOpened(current, false)
   if (current && areValuesOld) offerValues(current)
   areValuesOld = false

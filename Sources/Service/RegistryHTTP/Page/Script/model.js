@@ -8,7 +8,9 @@
  * @property {Paged<Version>} versions
  * @property {number} needed How many copies a version should have.
  * @property {Version} [version] The one that is shown; none if the entry has no versions.
- * @property {string} revision The branch, tag or id by which it was chosen.
+ * @property {string} revision The branch, tag or id by which programs get it.
+ * @property {boolean} isAbsent Whether the address names a version that there is not.
+ * @property {Summary} [summary]
  * @property {Paged<ModelFile>} files
  */
 
@@ -18,25 +20,16 @@ let modelTurn = 0
 let tabState = ''
 
 /**
- * Whether clients of a model hub take a name. No other one is a path of the node.
- * @param {string} name
- */
-function isHubName(name) {
-  const parts = name.split('/')
-  return parts.length <= 2 && !/^(api|v2|entries|entry|drives|calls|outcome)$/.test(parts[0]) &&
-    parts.every((part) => /^\w([\w.-]{0,94}\w)?$/.test(part) && !/--|\.\.|\.git$/.test(part))
-}
-
-/**
- * @param {Collection} collection
+ * @param {Collection} list The one from which it was opened.
  * @param {string | null} name
  * @param {boolean} isNew Whether it has just been opened.
  */
-async function showModel(collection, name, isNew) {
+async function showModel(list, name, isNew) {
+  const collection = entries()
   const turn = ++modelTurn
   if (name === null) return
-  const back = make('a', { href: link(opening('')), className: 'small' }, '← Models')
-  const title = make('h2', { dir: 'auto' }, keyParts(name)[0] || '(empty)')
+  const back = make('a', { href: link(opening('')), className: 'small' }, '← ' + list.title)
+  const title = make('h2', { dir: 'auto' }, hubName(keyParts(name)[0] || '(empty)').id)
   if (isNew) {
     fill($('model-head'), back.cloneNode(true), title.cloneNode(true))
     $('model-body').hidden = true
@@ -49,27 +42,42 @@ async function showModel(collection, name, isNew) {
   let about
   try {
     const entry = await get(recordPath(collection, name))
-    about = entryFacts(collection, entry)
+    /** @type {Child} */
+    let failure
     // What the entry says stays in view, also when its versions cannot be read.
-    model = await loadModel(entry).catch((error) => void about.push(make('p', { className: 'bad' }, explain(error))))
+    model = await loadModel(entry).catch((error) => void (failure = make('p', { className: 'bad' }, explain(error))))
+    about = [...entryFacts(collection, entry, model && model.summary), failure]
   } catch (error) {
     about = [absence(collection, error)]
   }
   if (turn !== modelTurn) return
   fill($('model-head'), back, title, ...about)
-  fill($('model-side'), ...(model ? [versionPanel(model), commandPanel(model)] : []))
+  fill($('model-side'), ...(model ? [upstreamPanel(model), versionPanel(model), commandPanel(model)] : []))
   await showTab(collection, name, model, turn)
 }
 
 /**
  * @param {Collection} collection
  * @param {Entry} entry
+ * @param {Summary | undefined} summary
  * @returns {Child[]}
  */
-function entryFacts(collection, entry) {
-  const chips = collection.filters.filter((field) => !field.isBytes && text(entry, field)).map((field) =>
-    make('a', { className: 'chip', href: filterLink(field, text(entry, field)) },
-      make('span', { className: 'soft' }, field.name + ' '), foreign(text(entry, field))))
+function entryFacts(collection, entry, summary) {
+  const { kind } = hubName(entry.name)
+  /** @type {(title: string, value: string, href?: string) => Child} */
+  const chip = (title, value, href) => make('a', { className: 'chip', ...href && { href } },
+    make('span', { className: 'soft' }, title + ' '), foreign(value))
+  const traits = Object.entries(summary ? traitsOf(summary) : {}).flatMap(([title, values]) =>
+    values.slice(0, 5).map((/** @type {string} */ value) => chip(title, value, filterLink(kind, title, value))))
+  const sources = [['base model', 'base_model:'], ['trained on', 'dataset:']].flatMap(([title, prefix]) =>
+    tagValues(summary ? summary.tags : [], prefix).slice(0, 3).map((value) => chip(title, value)))
+  // Whatever is published has one of these types, unless somebody has chosen another.
+  /** @param {Field} field */
+  const isDull = (field) => field.isBytes || field.name === 'type' && /^(model|dataset)$/.test(entry.type)
+  const fields = collection.filters.filter((field) => !isDull(field) && text(entry, field)).map((field) =>
+    chip(field.name, text(entry, field), filterLink(collection.name, field.name, text(entry, field))))
+  const mark = kind === 'datasets' && make('span', { className: 'chip branch' }, 'data set')
+  const chips = [mark, summary && mirrorMark(summary), ...traits, ...sources, ...fields]
   const { description } = entry
   return [make('div', { className: 'chips' }, ...chips), description && make('p', { dir: 'auto' }, description)]
 }
@@ -80,7 +88,12 @@ function entryFacts(collection, entry) {
  */
 async function loadModel(entry) {
   const found = await loadVersions(entry.name, place().get('model.version') || '')
-  return { entry, ...found, files: found.version ? await filesOf(entry.name, found.version) : { items: [] } }
+  const { version } = found
+  if (!version) return { entry, ...found, files: { items: [] } }
+  const path = modelPath(entry.name, 'revision', commitId(version))
+  // The versions are worth showing without what the card says.
+  const [files, summary] = await Promise.all([filesOf(entry.name, version), get(path).catch(() => undefined)])
+  return { entry, ...found, files, summary }
 }
 
 /**
@@ -95,10 +108,13 @@ async function showTab(collection, name, model, turn) {
   const version = model && model.version
   if (model && version) {
     const count = model.versions.items.length + (model.versions.more ? '+' : '')
+    const fileCount = model.files.items.length.toLocaleString('en') + (model.files.more ? '+' : '')
     tabs.unshift(
-      { id: 'card', title: 'Card', draw: () => cardOf(model.entry.name, version) },
-      { id: 'files', title: 'Files ' + version.files.toLocaleString('en'), draw: () => fileRows(model, version) },
-      { id: 'versions', title: 'Versions ' + count, draw: () => versionRows(model) })
+      { id: 'card', title: 'Card', draw: () => cardOf(model, version) },
+      { id: 'files', title: 'Files ' + fileCount, draw: () => fileRows(model, version) },
+      { id: 'versions', title: 'Versions ' + count, draw: () => versionRows(model) },
+      { id: 'commit', title: 'Commit', draw: () => commitOf(model, version) },
+      { id: 'promotions', title: 'Promotions', draw: () => promotionsOf(model) })
   } else if (model) {
     tabs.unshift({ id: 'files', title: 'Files', draw: () => driveRows(model.entry) })
   }
@@ -106,7 +122,7 @@ async function showTab(collection, name, model, turn) {
   const tab = tabs.find(({ id }) => id === place().get('model.tab')) || tabs[lacksCard ? 1 : 0]
   // A version never changes.
   const isFixed = version && (tab.id === 'card' || tab.id === 'files')
-  const source = isFixed ? version.id : tab.id === 'versions' ? [model, location.hash] : turn
+  const source = isFixed ? version.id : tab.id === 'history' || !version ? turn : [model, location.hash]
   let state = JSON.stringify([name, tab.id, token, source])
   /** @type {Child[] | null} */
   let parts = null

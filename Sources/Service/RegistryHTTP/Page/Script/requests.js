@@ -68,7 +68,12 @@ async function bodyOf(reply) {
 const get = (path, signal) => ask(path, signal).then(bodyOf)
 
 /**
- * A page of a list whose field `Link` names the next one. Only the query of that is used, so that the token stays here.
+ * The query of the next page of a list, if it has one. The rest of `Link` is not used, so that the token stays here.
+ * @param {Response} reply
+ */
+const nextQuery = (reply) => ((reply.headers.get('Link') || '').match(/<[^>?]*(\?[^>]*)>\s*;\s*rel="?next/) || [])[1]
+
+/**
  * @template Item
  * @param {string} path
  * @param {(body: any) => Item[]} items
@@ -76,8 +81,8 @@ const get = (path, signal) => ask(path, signal).then(bodyOf)
  */
 async function getPage(path, items) {
   const reply = await ask(path)
-  const next = (reply.headers.get('Link') || '').match(/<[^>?]*(\?[^>]*)>\s*;\s*rel="?next/)
-  const more = next ? () => getPage(path.split('?')[0] + next[1], items) : undefined
+  const next = nextQuery(reply)
+  const more = next ? () => getPage(path.split('?')[0] + next, items) : undefined
   return { items: items(await bodyOf(reply)), more }
 }
 

@@ -15,7 +15,9 @@
  * @property {Field[]} filters
  * @property {string} title
  * @property {string} noun
- * @property {boolean} hasModels Whether it is that of the registry.
+ * @property {string} nouns
+ * @property {boolean} hasModels Whether it is of the registry.
+ * @property {HubKind} [kind] If it is a list of the hub.
  */
 
 /** The text of the last answer to /schema. */
@@ -24,6 +26,9 @@ let schemaText = ''
 let collections = []
 /** @type {Promise<boolean> | null} */
 let describing = null
+
+/** The first collection of the schema; in the registry, its only one. */
+const entries = () => collections.filter(({ kind }) => !kind)[0]
 
 /** A node that has just joined answers when it knows its schema. Returns whether that is a new one. */
 function describe() {
@@ -57,9 +62,11 @@ function adopt(schema) {
     return {
       name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
       key: entry.key, indexes, columns, filters: columns.filter((field) => indexed.includes(field.name)),
-      title: hasModels ? 'Models' : entry.name, noun: hasModels ? 'model' : 'record', hasModels
+      title: hasModels ? 'All entries' : entry.name, noun: hasModels ? 'entry' : 'record',
+      nouns: hasModels ? 'entries' : 'records', hasModels
     }
   })
+  if (hasModels) collections.unshift(...hubCollections(collections[0]))
   $('title').textContent = hasModels ? 'Registry' : schema.name
   return true
 }

@@ -93,8 +93,9 @@ function showStatus() {
   $('alarm').hidden = !alarms.length
   const parts = []
   if (state) {
-    const count = current && recordCount(current)
-    if (current && count !== null) parts.push(counted(count, current.noun))
+    const shown = current && current.kind ? entries() : current
+    const count = shown && recordCount(shown)
+    if (shown && count !== null) parts.push(counted(count, shown.noun, shown.nouns))
     const upCount = state.nodes.filter((node) => node.presence === 'up' || node === ownNode(state)).length
     if (state.nodes.length > 1) parts.push(upCount + ' of ' + state.nodes.length + ' nodes up')
     if (state.signedLength < state.viewLength) parts.push('the newest changes are not final yet')

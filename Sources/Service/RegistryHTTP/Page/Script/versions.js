@@ -16,19 +16,35 @@
  * @property {number} size
  * @property {number} copies
  * @property {Changes | null} changes Null if the parent was deleted.
+ * @property {string} [upstream] The commit that a mirror's version stands for.
  */
-
-/** @type {(name: string, ...segments: string[]) => string} */
-const modelPath = (name, ...segments) => ['/api/models', name, ...segments.map(encodeURIComponent)].join('/')
 
 /** @param {Version} version */
 const namesOf = (version) => [...version.branches, ...version.tags, version.id]
 
 /**
+ * The id that clients know. A mirror's own one is replaced whenever more files have come.
+ * @param {Version} version
+ */
+const commitId = (version) => version.upstream || version.id
+
+/**
+ * The node makes one for each commit that it mirrors.
+ * @param {string} ref
+ */
+const isUpstreamBranch = (ref) => /^upstream\/[0-9a-f]{40}$/.test(ref)
+
+/** @param {Version} version */
+const subject = (version) => version.message.split('\n')[0] || 'No message'
+
+/** @type {(version: Version) => Child[]} */
+const byline = ({ time, author }) => [moment(time), author && ' by ', foreign(author)]
+
+/**
  * The versions from the newest one to the wanted one, at least.
  * @param {string} name
- * @param {string} wanted A branch, a tag or an id; empty for `main`, or else the newest.
- * @returns {Promise<Omit<Model, 'entry' | 'files'>>}
+ * @param {string} wanted A branch, a tag, or an id or its beginning; empty for `main`, or else the newest.
+ * @returns {Promise<Omit<Model, 'entry' | 'files' | 'summary'>>}
  */
 async function loadVersions(name, wanted) {
   let needed = 0
@@ -45,20 +61,26 @@ async function loadVersions(name, wanted) {
     if (!isMissing(error)) throw error
   }
   const revision = wanted || 'main'
-  const find = () => versions.items.find((version) => namesOf(version).includes(revision))
+  /** @param {string | undefined} id */
+  const begins = (id) => id && revision.length >= 5 && id.startsWith(revision)
+  const find = () => versions.items.find((version) => namesOf(version).includes(revision)) ||
+    versions.items.find(({ id, upstream }) => begins(id) || begins(upstream))
   while (!find() && versions.more) {
     const page = await versions.more()
     versions = { items: versions.items.concat(page.items), more: page.more }
   }
   const version = find() || versions.items[0]
-  return { versions, needed, version, revision: find() || !version ? revision : lastingName(version) }
+  const isAbsent = Boolean(wanted) && !find()
+  // Programs know a mirror by the upstream's ids.
+  const isUsable = !version || namesOf(version).includes(revision) && !version.upstream
+  return { versions, needed, version, revision: isUsable ? revision : lastingName(version), isAbsent }
 }
 
 /**
  * A name that will always mean this version.
  * @param {Version} version
  */
-const lastingName = (version) => version.tags[0] || version.id
+const lastingName = (version) => version.upstream || version.tags[0] || version.id
 
 /**
  * @param {Version} version
@@ -74,26 +96,48 @@ function copiesOf({ copies }, needed) {
  * The version that is shown, and a menu of the others.
  * @param {Model} model
  */
-function versionPanel({ entry, versions, version, revision, needed }) {
+function versionPanel({ entry, versions, version, revision, needed, isAbsent, summary }) {
   if (!version) return unpinnedPanel(entry)
+  const wanted = place().get('model.version') || ''
+  const chosen = [...version.branches, ...version.tags].find((ref) => ref === (wanted || 'main') &&
+    !isUpstreamBranch(ref)) || revision
   /** @type {(kind: 'branches' | 'tags') => [string, string][]} */
-  const refs = (kind) => versions.items.flatMap((other) => other[kind]).map((ref) => [ref, ref])
+  const refs = (kind) => versions.items.flatMap((other) => other[kind])
+    .filter((ref) => !isUpstreamBranch(ref)).map((ref) => [ref, ref])
   /** @type {[string, [string, string][]][]} */
   const groups = [['Branches', refs('branches')], ['Tags', refs('tags')],
-    ['Versions', versions.items.map(({ id, message }) => [id, abridged(id) + ' ' + (message || '').slice(0, 40)])]]
+    ['Versions', versions.items.map(({ id, upstream, message }) =>
+      upstream ? [upstream, abridged(upstream)] : [id, abridged(id) + ' ' + message.slice(0, 40)])]]
   const menu = make('select', { ariaLabel: 'Version' }, ...groups.filter(([, choices]) => choices.length)
-    .map(([label, choices]) => make('optgroup', { label }, ...options(choices, revision))))
+    .map(([label, choices]) => make('optgroup', { label }, ...options(choices, chosen))))
   menu.onchange = () => { location.hash = link({ 'model.version': menu.value }) }
-  const wanted = place().get('model.version')
+  const whole = summary && summary.upstream ? summary : version
   return make('section', { className: 'card' }, make('h3', {}, 'Version'), menu,
-    wanted && wanted !== revision && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
+    isAbsent && make('p', { className: 'bad' }, 'There is no version ', foreign(wanted), '.'),
     facts([
-      ['Id', make('span', { className: 'key', title: version.id }, abridged(version.id))],
+      ['Commit', commitLink(commitId(version))],
       ['Published', moment(version.time)],
       ['Author', version.author],
-      ['Size', size(version.size) + ' in ' + counted(version.files, 'file')],
+      ['Size', size(whole.size) + ' in ' + counted(whole.files, 'file')],
       ['Kept', copiesOf(version, needed)]
     ]))
+}
+
+/**
+ * Where a mirror came from, and how much of it is here.
+ * @param {Model} model
+ */
+function upstreamPanel({ summary }) {
+  if (!summary || !summary.upstream) return null
+  const { url, fetched, keptFiles } = summary.upstream
+  return make('section', { className: 'card' }, make('h3', {}, 'Mirror'),
+    facts([
+      ['From', /^https?:\/\//i.test(url) ? outsideLink(url, url) : url],
+      ['Fetched', moment(fetched)],
+      ['Here', isPart(summary) ? keptFiles.toLocaleString('en') + ' of ' + counted(summary.files, 'file') : 'all files']
+    ]),
+    isPart(summary) &&
+      make('p', { className: 'change small' }, 'Only a part is kept. The other files need the upstream.'))
 }
 
 /** @param {Entry} entry */
@@ -116,21 +160,29 @@ function unpinnedPanel({ name, driveKey }) {
  * @returns {Child[]}
  */
 function versionRows({ versions, needed, version: shown }) {
-  return pagedRows(versions, (version) => {
-    /** @type {(ref: string, className: string, title: string) => Child} */
-    const chip = (ref, className, title) =>
-      make('a', { href: link({ 'model.version': ref }), className, title, dir: 'auto' }, ref)
-    const href = link({ 'model.version': lastingName(version), 'model.tab': 'files' })
-    return make('li', { ariaCurrent: String(version === shown) },
-      bar(
-        make('div', { className: 'chips' }, make('strong', { dir: 'auto' }, version.message || 'No message'),
-          ...version.branches.map((ref) => chip(ref, 'chip branch', 'A branch, which can move')),
-          ...version.tags.map((ref) => chip(ref, 'chip', 'A tag, which never moves'))),
-        make('a', { href, className: 'key', title: 'The files of this version' }, abridged(version.id))),
-      make('p', { className: 'soft small' }, moment(version.time), version.author && ' by ',
-        foreign(version.author || ''), ' · ' + size(version.size) + ' · ', copiesOf(version, needed)),
-      changesOf(version))
-  })
+  return pagedRows(versions, (version) => make('li', { ariaCurrent: String(version === shown) },
+    bar(make('div', { className: 'chips' }, make('strong', { dir: 'auto' }, subject(version)), ...refChips(version)),
+      commitLink(commitId(version))),
+    make('p', { className: 'soft small' }, ...byline(version), ' · ' + size(version.size) + ' · ',
+      copiesOf(version, needed)),
+    !version.upstream && changesOf(version)))
+}
+
+/** @param {Version} version */
+function refChips({ branches, tags }) {
+  /** @type {(ref: string, className: string, title: string) => Child} */
+  const chip = (ref, className, title) =>
+    make('a', { href: link({ 'model.version': ref }), className, title, dir: 'auto' }, ref)
+  const own = branches.filter((ref) => !isUpstreamBranch(ref))
+  return [...own.map((ref) => chip(ref, 'chip branch', 'A branch, which can move')),
+    ...tags.map((ref) => chip(ref, 'chip', 'A tag, which never moves'))]
+}
+
+/** @param {Changes} changes */
+function changeCounts(changes) {
+  const kinds = /** @type {const} */ (['added', 'changed', 'removed']).filter((kind) => changes[kind])
+  return listed(kinds.map((kind, index) => (index ? changes[kind] : counted(changes[kind], 'file')) + ' ' + kind)) ||
+    'No file changed'
 }
 
 /** @param {Version} version */
@@ -138,13 +190,9 @@ function changesOf({ changes }) {
   /** @param {string} words */
   const remark = (words) => make('p', { className: 'soft small' }, words)
   if (!changes) return remark('What changed is not known: the version before it was deleted.')
-  const kinds = /** @type {const} */ (['added', 'changed', 'removed']).filter((kind) => changes[kind])
-  if (!kinds.length) return remark('No file changed.')
-  const words = kinds.map((kind, index) => (index ? changes[kind] : counted(changes[kind], 'file')) + ' ' + kind)
+  if (!changes.first.length) return remark('No file changed.')
   const rest = changes.added + changes.changed + changes.removed - changes.first.length
-  const verbs = { add: 'added', change: 'changed', remove: 'removed' }
-  return make('details', { className: 'small' }, make('summary', {}, listed(words)),
-    ...changes.first.map(({ change, path }) =>
-      make('p', {}, make('span', { className: change }, verbs[change] + ' '), foreign(path))),
+  return make('details', { className: 'small' }, make('summary', {}, changeCounts(changes)),
+    ...changes.first.map((change) => make('p', {}, ...changeWords(change))),
     rest > 0 && note('and ' + rest.toLocaleString('en') + ' more'))
 }

@@ -29,13 +29,16 @@ function duration(milliseconds) {
 /**
  * A time in the reader's zone.
  * @param {string} time
+ * @param {Intl.DateTimeFormatOptions} form
  */
-function moment(time) {
+function moment(time, form = { dateStyle: 'medium', timeStyle: 'short' }) {
   const date = new Date(time)
   if (isNaN(date.getTime())) return foreign(time)
-  const words = date.toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'short' })
-  return make('time', { dateTime: time, title: time }, words)
+  return make('time', { dateTime: time, title: time }, date.toLocaleString(undefined, form))
 }
+
+/** @param {string} time */
+const day = (time) => moment(time, { dateStyle: 'medium' })
 
 /**
  * A key or an id of which the beginning is enough.

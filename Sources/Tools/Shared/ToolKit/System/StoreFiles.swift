@@ -55,7 +55,8 @@ enum StoreFiles {
   }
 
   private static func isSecret(_ name: String) -> Bool {
-    name == "seed" || name.utf8.count == 64 && name.allSatisfy { $0.isHexDigit && !$0.isUppercase }
+    name == "seed" || name == "registry.note"
+      || name.utf8.count == 64 && name.allSatisfy { $0.isHexDigit && !$0.isUppercase }
   }
 
   private static func secretFiles(in folder: String) -> [String] {

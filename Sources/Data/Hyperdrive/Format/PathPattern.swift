@@ -2,31 +2,31 @@ import ByteCoding
 import Glibc
 
 /// A pattern as in gitignore(5), without the `!` in front.
-struct PathPattern {
+package struct PathPattern {
   /// From the root on. `**` stands for any number of names.
   private let parts: [String]
   private let isFolderOnly: Bool
 
-  init(_ text: some StringProtocol) {
+  package init(_ text: some StringProtocol) {
     // A slash before the end ties the pattern to the root.
     let names = Self.names(text)
     self.init(text.utf8.dropLast().contains(UInt8(ascii: "/")) ? names : ["**"] + names, like: text)
   }
 
   /// - Parameter text: says by a slash at its end that only folders are meant.
-  init(_ names: [String], like text: some StringProtocol) {
+  package init(_ names: [String], like text: some StringProtocol) {
     let names = names.filter { $0 != "." }
     // At the end, `**` means what is in a folder, and not the folder.
     parts = names.last == "**" ? names + ["*"] : names
     isFolderOnly = Array(text.utf8).last == UInt8(ascii: "/")
   }
 
-  static func names(_ text: some StringProtocol) -> [String] {
-    Array(text.utf8).split(separator: UInt8(ascii: "/")).map(\.text)
+  package static func names(_ text: some StringProtocol) -> [String] {
+    Array(text.utf8).split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
   }
 
   /// - Parameter names: those of the folders, and of the file or folder itself.
-  func matches(_ names: [String], isFolder: Bool) -> Bool {
+  package func matches(_ names: [String], isFolder: Bool) -> Bool {
     guard isFolder || !isFolderOnly, let last = parts.last, let name = names.last, Self.matches(last, name) else {
       return false
     }

@@ -1,0 +1,60 @@
+package import ByteCoding
+
+/// How much of a log's past a store has given up on purpose (docs/adr/0045). Of the earlier blocks it keeps those that the
+/// log's owner still needs, and misses no others.
+package struct Cut: Hashable, Sendable {
+  package static let none = Cut(start: 0, state: 0)
+  static let userDataKey = "hypertools/cut"
+
+  /// All blocks from this one on are kept.
+  package let start: UInt64
+  /// In a log that holds a tree: the first length at which all of the tree is kept.
+  package let state: UInt64
+
+  package init(start: UInt64, state: UInt64) { (self.start, self.state) = (start, max(start, state)) }
+
+  /// Whether the tree at a length is given up. An empty tree needs no blocks.
+  package func lacks(stateAt length: UInt64) -> Bool { length > 1 && length < state }
+}
+
+extension Cut: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.uint(start)
+    writer.uint(state)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    self.init(start: try reader.uint(), state: try reader.uint())
+  }
+}
+
+extension Hypercore {
+  package func cut() throws -> Cut { try read { _ in try mainState.storedCut() } }
+
+  package func setCut(_ cut: Cut) throws {
+    try setUserData(Cut.userDataKey, cut.encoded())
+    try mainState.knownCut = nil
+  }
+
+  /// Like ``contiguousLength``, but no gap before the cut counts.
+  package var wholeLength: UInt64 {
+    guard case let contiguous = contiguousLength, contiguous < length else { return contiguousLength }
+    return max(contiguous, (try? read { _ in try mainState.endOfKeptRun() }) ?? 0)
+  }
+}
+
+extension LogState {
+  func storedCut() throws -> Cut {
+    if let knownCut { return knownCut }
+    let cut = try storage.userData(Cut.userDataKey, in: id).flatMap { try? Cut(decoding: $0) } ?? .none
+    if context.mayRemember { knownCut = cut }
+    return cut
+  }
+
+  fileprivate func endOfKeptRun() throws -> UInt64 {
+    guard case let start = try storedCut().start, start > 0 else { return 0 }
+    let end = try storage.firstMissingBlock(from: keptRun.lowerBound == start ? keptRun.upperBound : start, in: id)
+    if context.mayRemember { keptRun = start..<end }
+    return end
+  }
+}

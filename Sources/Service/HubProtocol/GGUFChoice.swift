@@ -1,0 +1,89 @@
+package import ByteCoding
+package import Definitions
+import HypercoreCrypto
+package import JSON
+
+/// The files of a version that Ollama or llama.cpp gets for what its user has typed after the colon.
+package struct GGUFChoice {
+  /// What Ollama fetches beside the files.
+  package static let configuration = Array(#"{"model_format":"gguf"}"#.utf8)
+  package static let configurationHash = SHA256.hash(configuration)
+
+  package static let settingPaths = ["template", "system", "params"]
+
+  private let weights: ModelVersion.File
+  private let projector: ModelVersion.File?
+  /// The files in which an author gives Ollama its settings.
+  private let settings: [ModelVersion.File]
+
+  /// - Parameters:
+  ///   - choice: whole words of the path of a GGUF file, or `latest`.
+  ///   - takesParts: whether the client finds the other parts of a split model by itself.
+  package init(_ choice: String, among files: [ModelVersion.File], takesParts: Bool) throws(HubError) {
+    let all = files.filter { $0.path.lowercased().hasSuffix(".gguf") }
+    let (projectors, models) = (all.filter(\.isProjector), all.filter { !$0.isProjector })
+    let usable = models.filter { takesParts || !$0.isPart }
+    let found =
+      choice == "latest"
+      ? Self.best(usable, for: "q4_k_m") ?? usable.first ?? models.first
+      : Self.best(usable, for: choice) ?? Self.best(models, for: choice)
+    guard let found else {
+      let others = models.prefix(8).map(\.path).joined(separator: ", ")
+      throw HubError(
+        404,
+        "the model has no GGUF file" + (models.isEmpty ? "" : " with the word \(choice) in its path; it has \(others)"))
+    }
+    guard takesParts || !found.isPart else {
+      throw .bad(
+        "\(found.path) is one of several parts, which Ollama cannot pull; `llama-gguf-split --merge` joins them")
+    }
+    let folder = found.path.split(separator: "/").dropLast()
+    let near = projectors.filter { $0.path.split(separator: "/").dropLast() == folder }
+    let candidates = near.isEmpty ? projectors : near
+    projector = Self.best(candidates, for: choice) ?? Self.best(candidates, for: "f16") ?? candidates.first
+    (weights, settings) = (found, files.filter { Self.settingPaths.contains($0.path) })
+  }
+
+  /// The shortest path with these words; among parts, the first.
+  private static func best(_ files: [ModelVersion.File], for choice: String) -> ModelVersion.File? {
+    let words = Array(choice.lowercased().utf8)
+    func isOfWord(_ byte: UInt8) -> Bool { 48...57 ~= byte || 97...122 ~= byte }
+    return files.filter { file in
+      let path = Array(file.path.lowercased().utf8)
+      return path.indices.contains { start in
+        guard path[start...].starts(with: words), start == 0 || !isOfWord(path[start - 1]) else { return false }
+        let rest = path[(start + words.count)...]
+        guard rest.first == UInt8(ascii: "_") else { return rest.first.map(isOfWord) != true }
+        // The name of a quantization goes on with such a short word: Q4_K is not Q4_K_M.
+        return rest.dropFirst().prefix(while: isOfWord).count > 3
+      }
+    }.min { $0.path.utf8.count < $1.path.utf8.count }
+  }
+
+  package var manifest: JSON {
+    func layer(_ type: String, _ hash: Fixed32, _ size: UInt64) -> JSON {
+      ["mediaType": .string("application/vnd.\(type)"), "digest": .string("sha256:\(hash)"), "size": .count(size)]
+    }
+    let files =
+      [("model", weights)] + [projector].compactMap { $0.map { ("projector", $0) } } + settings.map { ($0.path, $0) }
+    var object = JSONObject()
+    (object["schemaVersion"], object["mediaType"]) = (2, "application/vnd.docker.distribution.manifest.v2+json")
+    object["config"] = layer("docker.container.image.v1+json", Self.configurationHash, UInt64(Self.configuration.count))
+    object["layers"] = .array(files.map { layer("ollama.image.\($0)", $1.hash, $1.byteCount) })
+    for (name, file) in [("ggufFile", weights), ("mmprojFile", projector)] {
+      if let file { object[name] = .object(JSONObject([("rfilename", .string(file.path))])) }
+    }
+    return .object(object)
+  }
+}
+
+extension ModelVersion.File {
+  fileprivate var isProjector: Bool { path.lowercased().contains("mmproj") }
+
+  /// Whether its name ends like `-00001-of-00003.gguf`.
+  fileprivate var isPart: Bool {
+    let words = path.dropLast(".gguf".count).split(separator: "-").suffix(3).map(String.init)
+    return words.count == 3 && words[1] == "of" && [words[0], words[2]].allSatisfy { $0.count == 5 && UInt($0) != nil }
+      && words[2] != "00001"
+  }
+}

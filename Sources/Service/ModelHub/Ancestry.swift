@@ -1,0 +1,43 @@
+import Models
+import Registry
+import RegistryNode
+
+/// Which version comes before which, also where the parent was deleted.
+///
+/// Nothing tells where a deleted version came from, so the next older one stands in for it. Each step goes back in time, and so
+/// no history has a loop.
+struct Ancestry {
+  private let name: String
+  private var history: [(id: VersionID, time: UInt64, parent: VersionID?)] = []
+  private var positions: [VersionID: Int] = [:]
+
+  init(of name: String) { self.name = name }
+
+  /// Only a gap makes it read all versions.
+  mutating func version(before newer: Publication.Named, _ registry: SignedRegistry) throws -> Publication.Named? {
+    guard let parent = newer.version.parent else { return nil }
+    if let version = try registry.notes.version(name, parent), version.time < newer.version.time {
+      return (parent, version)
+    }
+    try read(registry)
+    return try id(before: newer.id).flatMap { id in try registry.notes.version(name, id).map { (id, $0) } }
+  }
+
+  /// A version and its ancestors.
+  mutating func all(from id: VersionID, _ registry: SignedRegistry) throws -> [VersionID] {
+    try read(registry)
+    return Array(sequence(first: id, next: self.id(before:)))
+  }
+
+  private mutating func read(_ registry: SignedRegistry) throws {
+    guard history.isEmpty else { return }
+    history = try registry.history(of: name)
+    positions = Dictionary(uniqueKeysWithValues: history.enumerated().map { ($1.id, $0) })
+  }
+
+  private func id(before id: VersionID) -> VersionID? {
+    guard let position = positions[id], let parent = history[position].parent else { return nil }
+    let next = max(positions[parent] ?? 0, position + 1)
+    return next < history.count ? history[next].id : nil
+  }
+}

@@ -1,0 +1,61 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+
+/// Which registry a node belongs to, and whom it lets in. It lies with the secrets, so that a node which has lost its database
+/// neither founds a registry with its old entries, nor shows a private one to strangers.
+struct Belonging: Equatable {
+  let registry: Fixed32
+  /// Nil when the database was lost before it was noted, until a member or the operator has told it.
+  var privacy: Privacy?
+  /// The servers of the other members, from which the log must come back.
+  var members: [Fixed32] = []
+
+  /// Nil for none, and for one that cannot be read: the node then acts as if it did not know.
+  static func of(_ store: Corestore) -> Belonging? {
+    (try? (store.secrets as? SecretDirectory)?.note()).flatMap { try? Belonging(decoding: $0) }
+  }
+}
+
+extension Belonging: CompactCodable {
+  func encode(into writer: inout Writer) {
+    writer.fixed32(registry)
+    writer.array([privacy].compactMap(\.self))
+    writer.array(members)
+  }
+
+  init(from reader: inout Reader) throws(DecodingError) {
+    registry = try reader.fixed32()
+    privacy = (try reader.array(minimumSize: 1) as [Privacy]).first
+    members = try reader.array(minimumSize: 32)
+  }
+}
+
+extension RegistryNode {
+  var belonging: Belonging {
+    if let noted = Belonging.of(store), noted.registry == base.key { return noted }
+    let isLost = base.isRecovering && base.info.members == 0 && store.secrets is SecretDirectory
+    return Belonging(registry: base.key, privacy: isLost ? nil : Privacy())
+  }
+
+  /// Whether the node lets no stranger in, since it cannot tell whether its registry is private.
+  package var doubtsPrivacy: Bool { belonging.privacy == nil }
+
+  func noteBelonging(_ privacy: Privacy?, members: [Fixed32]? = nil) throws {
+    guard !store.isReadOnly, let secrets = store.secrets as? SecretDirectory else { return }
+    var new = belonging
+    new.privacy = [new.privacy, privacy].compactMap(\.self).max()
+    if let members { new.members = Array(members.prefix(1_024)) }
+    if new != Belonging.of(store) { try secrets.setNote(new.encoded()) }
+  }
+
+  /// Brings the note and the database up to each other.
+  func recallBelonging() throws {
+    guard !store.isReadOnly else { return }
+    let noted = belonging.privacy
+    if let noted, try privacy() < noted { try adopt(noted) }
+    // A node must start on a full disk, too.
+    try? noteBelonging(noted.map { _ in try privacy() })
+  }
+}

@@ -1,0 +1,49 @@
+import ByteCoding
+import Registry
+
+/// Finds what nobody will come back for: the trash after its time, and versions whose publishers have given up.
+///
+/// Members have no common clock, so each writer goes by its own, and the first deletion in the order holds.
+struct Expiry {
+  /// The time of a version is its publisher's, whose clock may be wrong. So the node must have known it this long, too.
+  private static let acquaintance: UInt64 = 3_600_000
+  /// The clock may be set meanwhile.
+  private static let longestPause: UInt64 = 600_000
+  private static let batchCount = 64
+
+  /// When to look again, by the node's steady clock.
+  var nextDeadline: UInt64?
+  private var firstSeen: [Catalogue.Key: UInt64] = [:]
+
+  /// - Parameters:
+  ///   - notes: the newest state. What is gone there only waits for its signatures.
+  ///   - time: milliseconds since 1970.
+  mutating func operations(
+    _ catalogue: Catalogue, _ notes: ModelNotes, time: UInt64, at now: UInt64
+  ) throws -> [ModelOperation] {
+    var (due, pause) = ([ModelOperation](), UInt64?.none)
+    func isDue(in wait: UInt64) -> Bool {
+      pause = min(pause ?? Self.longestPause, wait > 0 ? wait : 5_000)
+      return wait == 0 && due.count < Self.batchCount
+    }
+    for (_, item) in catalogue.trash.sorted(by: { $0.key < $1.key })
+    where isDue(in: item.expiry - min(item.expiry, time)) {
+      if try notes.trashItem(item.name, time: item.time) != nil {
+        due.append(.emptyTrash(name: item.name, time: item.time))
+      }
+    }
+    let unfinished = catalogue.unfinished.filter { !$0.isInTrash }.compactMap { catalogue.items[$0] }
+    firstSeen = Dictionary(uniqueKeysWithValues: unfinished.map { ($0.key, firstSeen[$0.key] ?? now) })
+    for item in unfinished.sorted(by: { $0.key < $1.key }) {
+      let (end, known) = (
+        item.version.time + Publication.abandonedMilliseconds, (firstSeen[item.key] ?? now) + Self.acquaintance
+      )
+      guard isDue(in: max(end - min(end, time), known - min(known, now))),
+        case let sight = try notes.sight(of: item.key.name.text, version: item.key.id), !sight.unfinished.isEmpty
+      else { continue }
+      due.append(.asSeen(AsSeen(ModelOperation.deleteVersion(name: sight.name, item.key.id).encoded(), [sight])))
+    }
+    nextDeadline = pause.map { now + $0 }
+    return due
+  }
+}

@@ -1,0 +1,131 @@
+import ByteCoding
+package import HubProtocol
+package import JSON
+package import Registry
+package import RegistryNode
+
+/// One commit of an upstream: what it says of the model, and the list of all files (docs/formats/models.md §6).
+package struct HubSnapshot: Sendable {
+  static let maximumFileCount = 100_000
+  package static let maximumByteCount: UInt64 = 64 << 20
+  static let tooLong = UpstreamFailure.wrong(
+    "sends a list of more than 100,000 files, 1,000 pages or 64 MiB, or one without an end")
+
+  /// The entry for which it was fetched, and the address of that at the upstream.
+  package let name, source: String
+  /// When it was fetched, in milliseconds since 1970.
+  package let time: UInt64
+  package let information: JSONObject
+  package let list: FileList
+  /// The tags of contents of which a client may have got wrong bytes.
+  package var doubted: Set<String> = []
+  private let positions: [ExactText: Int]
+
+  package var commit: VersionID { list.id }
+  package var isRestricted: Bool { Self.isRestricted(information) }
+
+  package subscript(path: String) -> FileList.File? { positions[path].map { list.files[$0] } }
+
+  static func isRestricted(_ information: JSONObject) -> Bool {
+    ["gated", "private"].contains { ![nil, .null, false].contains(information[$0]) }
+  }
+
+  init(
+    name: String, source: String, commit: VersionID, time: UInt64, information: JSONObject, files: [FileList.File]
+  ) throws {
+    guard files.count <= Self.maximumFileCount else { throw Self.tooLong }
+    (self.name, self.source, self.time) = (name, source, time)
+    // A client that hears of Xet asks for a download that no node gives.
+    self.information = JSONObject(
+      information.filter { $0.key != "siblings" && !$0.key.lowercased().hasPrefix("xet") }.map { ($0.key, $0.value) })
+    list = FileList(id: commit, files: files.sorted { ExactText($0.path) < ExactText($1.path) })
+    positions = try Dictionary(list.files.enumerated().map { (ExactText($1.path), $0) }) { [list] first, _ in
+      throw UpstreamFailure.wrong("lists \(list.files[first].path) twice")
+    }
+    if let both = Commit.folders(of: positions.keys).first(where: { [positions] in
+      positions[$0] != nil || $0.text == Mirror.listPath
+    }) {
+      throw UpstreamFailure.wrong("lists \(both.text) as a file and as a folder")
+    }
+    var sizes: [String: UInt64] = [:]
+    if let odd = files.first(where: { sizes.updateValue($0.byteCount, forKey: $0.tag) ?? $0.byteCount != $0.byteCount })
+    {
+      throw UpstreamFailure.wrong("lists the content of \(odd.path) with two sizes")
+    }
+    guard encoded().count <= Self.maximumByteCount / 2 else { throw Self.tooLong }
+  }
+
+  /// Reads a page of a tree.
+  static func files(in tree: JSON?) throws -> [FileList.File] {
+    guard let items = tree?.array else { throw UpstreamFailure.wrong("sends something else than a list of files") }
+    return try items.filter { $0["type"] != "directory" }.map { item in
+      let path = item["path"]?.string ?? ""
+      do throws(HubError) { try Commit.check(path: path) } catch {
+        throw UpstreamFailure.wrong("lists a bad path: \(error.text)")
+      }
+      guard path != Mirror.listPath else {
+        throw UpstreamFailure.wrong("lists \(path), which is the name of a mirror's own list")
+      }
+      let large = item["lfs"].flatMap { $0.isNull ? nil : $0 }
+      guard item["type"] == "file", let id = item["oid"]?.string.flatMap({ VersionID(text: $0) }),
+        let size = (large?["size"] ?? item["size"])?.unsigned, size < 1 << 50
+      else { throw UpstreamFailure.wrong("lists \(path) without its kind, size or id") }
+      guard let large else { return FileList.File(path: path, byteCount: size, content: .small(gitID: id)) }
+      guard let hash = try? Fixed32(sha256: large["oid"]?.string) else {
+        // So the public hub shows a gated model to those who may not read it.
+        throw large["oid"]?.string?.hasPrefix("*") == true
+          ? UpstreamFailure.gated("hides the hash of \(path): the owner of --upstream-token must accept the licence")
+          : .wrong("lists \(path) without its SHA-256")
+      }
+      return FileList.File(
+        path: path, byteCount: size, content: .large(hash, gitID: id, pointerSize: large["pointerSize"]?.unsigned ?? 0))
+    }
+  }
+
+  // MARK: In the registry
+
+  /// Nil for a file that only has the name of a mirror's list.
+  package init?(decoding bytes: [UInt8]) {
+    guard let json = try? JSON(parsing: bytes), let name = json["name"]?.string, let source = json["source"]?.string,
+      let commit = json["commit"]?.string.flatMap({ VersionID(text: $0) }), let time = json["time"]?.unsigned,
+      let information = json["information"]?.object
+    else { return nil }
+    try? self.init(
+      name: name, source: source, commit: commit, time: time, information: information,
+      files: Self.files(in: json["files"]))
+    doubted = Set(json["doubted"]?.array?.compactMap(\.string) ?? [])
+  }
+
+  package func encoded() -> [UInt8] {
+    let json: JSON = [
+      "name": .string(name), "source": .string(source), "commit": .string("\(commit)"), "time": .count(time),
+      "information": .object(information), "files": .array(list.files.map { .object($0.item) }),
+      "doubted": .array(doubted.sorted().map { .string($0) }),
+    ]
+    return json.utf8() + [10]
+  }
+
+  /// How to publish a version of it.
+  ///
+  /// - Parameter revisions: by which the upstream was asked for it. Those that can become branches do.
+  package func publishing(as revisions: some Sequence<String>) -> Publication.Options {
+    var options = Publication.Options()
+    options.branch = Mirror.branch(of: commit)
+    options.upstreamNames = revisions.filter { isBranch($0) }
+    return options
+  }
+
+  package func isBranch(_ revision: String) -> Bool {
+    ModelOperation.flaw(ofRef: revision) == nil && Mirror.commit(ofBranch: revision) == nil && !isNamed(by: revision)
+  }
+
+  /// Whether a revision is its id, or the beginning of that.
+  package func isNamed(by revision: String) -> Bool {
+    revision.count >= 5 && "\(commit)".hasPrefix(revision.lowercased())
+  }
+
+  /// - Parameter version: has the list, and some of the files.
+  package func message(for version: ModelVersion) -> String {
+    Mirror.message(source, commit, keeping: version.files.count - 1, of: list.files.count)
+  }
+}

@@ -1,0 +1,170 @@
+import ArgumentParser
+import Basics
+import ByteCoding
+import HubProtocol
+import Hyperdrive
+import JSON
+import ModelToolKit
+import Models
+import Registry
+import RegistryNode
+import ToolKit
+import Upstream
+
+struct MirrorCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "mirror", abstract: "Fetch a model or a data set from another hub, and publish it under its name.")
+
+  @OptionGroup var upstream: UpstreamOptions
+  @OptionGroup var registry: RegistryOptions
+  @OptionGroup var options: OutputOptions
+
+  @Option(
+    name: .customLong("exclude"),
+    help: ArgumentHelp("Do not fetch what matches, as in .gitignore; repeatable.", valueName: "pattern"))
+  var excluded: [String] = []
+
+  @Option(
+    name: .customLong("include"), help: ArgumentHelp("Fetch only what matches; repeatable.", valueName: "pattern"))
+  var included: [String] = []
+
+  @Option(
+    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
+  var tags: [String] = []
+
+  @Argument(help: "OWNER/NAME or datasets/OWNER/NAME, and after an @ a branch, tag or commit (default: main).")
+  var model: String
+
+  private var revision: String {
+    model.firstIndex(of: "@").map { String(model[$0...].dropFirst()) } ?? ModelOperation.main
+  }
+
+  private var typedName: String {
+    let text = String(model.prefix { $0 != "@" })
+    return text.hasPrefix("datasets/") && !HubName.isDataSet(text)
+      ? HubName.name(of: String(text.dropFirst(9)), isDataSet: true) : text
+  }
+
+  func validate() throws {
+    guard upstream.address != nil else { throw ValidationError("--upstream must name the hub: https://HOST") }
+    guard HubName.isValid(typedName), !revision.isEmpty else {
+      throw ValidationError("\(model) is not OWNER/NAME[@REVISION]")
+    }
+    for tag in tags {
+      try ModelOperation.flaw(ofRef: tag).map { throw ValidationError("the \($0)") }
+      if [ModelOperation.main, revision].contains(tag) {
+        throw ValidationError("\(tag) is a branch, and cannot be a tag")
+      }
+    }
+  }
+
+  func run() throws {
+    ProcessGroups.endWithThisProcess()
+    guard let hub = try upstream.open() else { return }
+    do { try mirror(from: hub) } catch let failure as UpstreamFailure {
+      throw failure.toolError(of: hub.address)
+    }
+  }
+
+  private func mirror(from hub: Upstream) throws {
+    var access = try registry.open()
+    let first = try access.readFresh()
+    let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
+    guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
+    let information = try hub.information(name, revision)
+    var room: MirrorFolder?
+    struct Overtaken: Error {}
+    for _ in 0..<10 {
+      let notes = try access.read().notes
+      let head = try notes.ref(name, Mirror.branch(of: information.commit)).map {
+        ($0.id, try notes.requireVersion(name, $0.id))
+      }
+      let kept = try KeptFiles(of: name, head: head, notes, registry)
+      let snapshot = try kept.snapshot() ?? hub.snapshot(name, information)
+      if information.contradicts(snapshot) {
+        Messages.warning("the upstream now names other files for this commit; the first list stays")
+      }
+      var publishing = snapshot.publishing(as: [revision])
+      publishing.tags = tags
+      // With the same files as its parent, it would stay the node's version, which that may drop.
+      publishing.hasParent = head?.1.author != Mirror.author
+      let publisher = try Publisher(reporting: name, publishing, access)
+      func checkHead(_ registry: SignedRegistry) throws {
+        guard try registry.notes.ref(name, publishing.branch)?.id == head?.0 else { throw Overtaken() }
+      }
+      let wanted = try choose(from: snapshot.list.files).filter { !kept.has($0.path) }
+      do {
+        if var version = head?.1, wanted.isEmpty {
+          version.author = Publisher.user
+          let outcome = try publisher.run { _, registry in
+            try checkHead(registry)
+            return version
+          }
+          return try report(name, outcome, snapshot, fetched: 0)
+        }
+        let files = wanted + snapshot.list.files.filter { kept.has($0.path) }
+        try Publication.checkSize(ofPaths: files.map(\.path.utf8.count))
+        let folder = try room ?? MirrorFolder(for: name, registry.location)
+        room = folder
+        let fetched = try folder.fill(with: files, of: snapshot, from: hub, or: kept)
+        var all = try FileChoice.parse([])
+        all.included = ["*"]
+        let draft = try FolderDraft(
+          folder.path, Exclusions(all, in: folder.path), followsLinks: false, of: name, branch: publishing.branch,
+          registry.location, access)
+        let outcome = try publisher.run(draft.open, source: ModelVersion.published, registry.location, access) {
+          version, registry in
+          try checkHead(registry)
+          (version.message, version.author) = (snapshot.message(for: version), Publisher.user)
+        }
+        try draft.finish()
+        folder.remove()
+        return try report(name, outcome, snapshot, fetched: fetched)
+      } catch is Overtaken {
+        // A connection offers only one state of the store.
+        access = try registry.open()
+      }
+    }
+    throw ModelFailure.alwaysOvertaken
+  }
+
+  private func choose(from files: [FileList.File]) throws -> [FileList.File] {
+    func matches(_ option: String, _ texts: [String]) -> Set<FileList.File> {
+      texts.reduce(into: []) { all, text in
+        let pattern = PathPattern(text)
+        let found = files.filter { file in
+          let names = PathPattern.names(file.path)
+          return names.indices.contains { pattern.matches(Array(names[...$0]), isFolder: $0 < names.count - 1) }
+        }
+        if found.isEmpty { Messages.warning("\(option) \(text) matches nothing") }
+        all.formUnion(found)
+      }
+    }
+    let (inside, outside) = (matches("--include", included), matches("--exclude", excluded))
+    let chosen = files.filter { (included.isEmpty || inside.contains($0)) && !outside.contains($0) }
+    guard !chosen.isEmpty || files.isEmpty else {
+      throw ToolError(.negative, "the patterns leave none of \(counted(files.count, "file"))")
+    }
+    return chosen
+  }
+
+  private func report(_ name: String, _ outcome: Publication.Outcome, _ snapshot: HubSnapshot, fetched: UInt64) throws {
+    let (data, count, total) = (Output.standard(), outcome.version.files.count - 1, snapshot.list.files.count)
+    if snapshot.isRestricted {
+      Messages.warning("\(name) is gated or private at the upstream, and all who may read here get it")
+    }
+    if options.json {
+      try data.line([
+        "name": .string(name), "commit": .string("\(snapshot.commit)"), "id": .string("\(outcome.id)"),
+        "new": .bool(outcome.isNew),
+        "files": .count(count), "upstreamFiles": .count(total), "fetched": .count(fetched),
+      ])
+    } else {
+      Messages.note(
+        "\(name)@\(snapshot.commit.short) has \(count) of \(counted(total, "file")), \(sizeText(outcome.version.byteCount)); fetched \(sizeText(fetched))"
+      )
+      try data.line("\(snapshot.commit)")
+    }
+    try data.flush()
+  }
+}

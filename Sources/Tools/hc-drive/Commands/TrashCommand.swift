@@ -1,0 +1,131 @@
+import ArgumentParser
+import JSON
+import Models
+import Registry
+import ToolKit
+
+struct TrashCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "trash", abstract: "List the models and versions that can be undeleted, or empty the trash.")
+
+  @OptionGroup var registry: RegistryOptions
+  @OptionGroup var options: OutputOptions
+
+  @Flag(name: .customLong("empty"), help: "Delete them for good, and give their space back on all nodes.")
+  var empties = false
+
+  @OptionGroup var confirmation: Confirmation
+
+  @Argument(help: "Only this model; with @ and a branch, tag or id, only the deletion that took this version.")
+  var model: String?
+
+  func run() throws {
+    let access = try registry.open()
+    let signed = try access.readFresh()
+    let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? signed.notes.trash()
+    signed.warnIfBehind()
+    if empties, !items.isEmpty {
+      try confirmation.ask("empty the trash of \(counted(items.count, "deletion")) on all nodes")
+      try access.empty(items)
+    }
+    try TrashList(items, signed).write(options)
+    if items.isEmpty || empties { Messages.note(items.isEmpty ? "the trash is empty" : "these are gone for good") }
+  }
+}
+
+struct UndeleteCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "undelete", abstract: "Bring a model or its versions back from the trash, with their ids and tags.")
+
+  @OptionGroup var registry: RegistryOptions
+  @OptionGroup var options: OutputOptions
+
+  @Option(name: .customLong("as"), help: ArgumentHelp("Bring it back under this name.", valueName: "name"))
+  var newName: String?
+
+  @Argument(help: "The model; with @ and a branch, tag or id, only the deletion that took this version.")
+  var model: String
+
+  func run() throws {
+    let access = try registry.open()
+    let signed = try access.readFresh()
+    let all = try signed.requireTrash(ModelName.plain(model))
+    let target = newName ?? all[0].name
+    if let excess = target.isEmpty ? "name is empty" : RegistryMethod.excess("name", target) {
+      throw ModelFailure.badName(flaw: excess)
+    }
+    let items = try choose(all, for: target, signed)
+    let held = try access.carryOut(
+      each: items.map { .undelete(name: $0.name, time: $0.time, newName: target) }, "the undeletion")
+    let list = TrashList(zip(items, held).filter(\.1).map(\.0), signed)
+    if options.json { try list.write(options) }
+    if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
+    guard list.items.count == items.count else {
+      throw ToolError(
+        .refused, "not all is back: \(target) has other branches or tags of the same names by now, or has just changed",
+        hint: "`hc-drive trash \(SafeText.word(all[0].name))` shows them, and `hc-drive tag --delete` frees a name")
+    }
+    if items.count < all.count { Messages.note("other deletions of this name stay; `hc-drive trash` lists them") }
+  }
+
+  /// A name can have been that of several models in turn. The deletion of each came after those of its single versions.
+  private func choose(_ all: [TrashItem], for target: String, _ signed: SignedRegistry) throws -> [TrashItem] {
+    let again = "`hc-drive undelete --as NAME \(SafeText.word(model))`"
+    if try signed.entries.get(target) != nil {
+      guard all[0].isWholeModel else { return Array(all.prefix { !$0.isWholeModel }) }
+      throw ToolError(
+        .refused, "there is another model \(target) by now", hint: again + " brings it back under a free name")
+    }
+    guard let first = all.firstIndex(where: \.isWholeModel) else {
+      throw ToolError(
+        .refused, "these are single versions, and there is no model \(target)",
+        hint: "undelete the model first; if it was renamed, " + again + " takes its present name")
+    }
+    return [all[first]] + all[(first + 1)...].prefix { !$0.isWholeModel }
+  }
+}
+
+extension SignedRegistry {
+  /// - Throws: when there is none.
+  fileprivate func requireTrash(_ text: String) throws -> [TrashItem] {
+    let items = try trash(naming: text)
+    guard items.isEmpty else { return items }
+    throw ToolError(.negative, "the trash has nothing of \(text)", hint: "`hc-drive trash` lists what it has")
+  }
+}
+
+private struct TrashList {
+  let items: [TrashItem]
+  private let signed: SignedRegistry
+
+  init(_ items: [TrashItem], _ signed: SignedRegistry) { (self.items, self.signed) = (items, signed) }
+
+  func versionCount() throws -> Int { try items.reduce(0) { try $0 + signed.notes.standings(of: $1.place).count } }
+
+  func write(_ options: OutputOptions) throws {
+    let output = Output.standard()
+    var table = Table(("DELETED", .left), ("EXPIRES", .left), ("SIZE", .right), ("NAME", .left), ("WHAT", .left))
+    for item in items {
+      let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))
+      let size = try signed.byteCount(onlyOf: Set(ids), item.place)
+      let (time, expiry) = (timeText(milliseconds: item.time), timeText(milliseconds: item.expiry))
+      guard options.json else {
+        let versions = ids.count == 1 ? "version \(ids[0].short)" : counted(ids.count, "version")
+        let names = refs.isEmpty ? "" : " (\(refs.map(\.name).joined(separator: ", ")))"
+        table.add(
+          time.dropLast(5) + "Z", expiry.dropLast(5) + "Z", sizeText(size), SafeText.line(item.name),
+          SafeText.line((item.isWholeModel ? "the model, with " : "") + versions + names))
+        continue
+      }
+      try output.line([
+        "name": .string(item.name), "model": .bool(item.isWholeModel), "deleted": .string(time),
+        "expires": .string(expiry),
+        "size": .integer(Int64(size)), "versions": .array(ids.map { .string("\($0)") }),
+        "tags": .array(refs.filter(\.isTag).map { .string($0.name) }),
+        "branches": .array(refs.filter { !$0.isTag }.map { .string($0.name) }),
+      ])
+    }
+    if !options.json, !items.isEmpty { try table.write(to: output) }
+    try output.flush()
+  }
+}

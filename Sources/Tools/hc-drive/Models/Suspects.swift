@@ -1,0 +1,48 @@
+import Hyperdrive
+import Models
+import ToolKit
+
+/// Files that publishers seldom mean to publish.
+struct Suspects {
+  private static let secretNames = [
+    ".env", ".envrc", ".netrc", ".pypirc", ".git-credentials", "id_rsa", "id_ecdsa", "id_ed25519",
+  ]
+  private static let pointerStart = Array("version https://git-lfs.github.com/spec/".utf8)
+
+  private var (secrets, pointers, large) = ([DrivePath](), [DrivePath](), [DrivePath]())
+
+  /// - Parameter drive: has the files of the version.
+  init(in drive: Drive, _ exclusions: Exclusions) throws {
+    for file in try drive.files().collect() {
+      let name = file.path.nameText
+      let isExample = [".example", ".sample", ".template"].contains(where: name.hasSuffix)
+      if Self.secretNames.contains(name) || name.hasPrefix(".env.") && !isExample, !exclusions.includes(file.path) {
+        secrets.append(file.path)
+      }
+      if try file.content?.byteCount() ?? 0 > FileSize.hubDownload { large.append(file.path) }
+      // Git's pointers have three short lines.
+      guard let content = try file.content, try (100...1_024).contains(content.byteCount()) else { continue }
+      if (try? content.bytes())?.starts(with: Self.pointerStart) == true { pointers.append(file.path) }
+    }
+  }
+
+  func warn() {
+    func list(_ paths: [DrivePath]) -> String {
+      paths.prefix(5).map { "\($0)" }.joined(separator: ", ") + (paths.count > 5 ? " and \(paths.count - 5) more" : "")
+    }
+    if let first = secrets.first {
+      Messages.warning("all readers get these files, which may hold secrets: \(list(secrets))")
+      Messages.hint(
+        "publish with --exclude \(SafeText.word(first.nameText)), and `hc-drive delete` this version; --include ends this warning"
+      )
+    }
+    if !large.isEmpty {
+      Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")
+      Messages.hint("save the weights in shards, or let readers use `hc-drive get` or curl")
+    }
+    if !pointers.isEmpty {
+      Messages.warning("these files are pointers of git-lfs, not what they stand for: \(list(pointers))")
+      Messages.hint("run `git lfs pull` in the folder, and publish again")
+    }
+  }
+}

@@ -1,0 +1,61 @@
+import Autobase
+import Corestore
+import Hypercore
+import Registry
+import RegistryNode
+import ToolKit
+
+/// What a store lacks of its registry. A backup of it is sound all the same, and only a disaster would show the difference.
+struct Completeness {
+  /// After a fast-forward, blocks of the view can be missing.
+  private(set) var hasRecords = true
+  /// Whether the node is a member, whose secrets can keep the key of the registry.
+  private(set) var isMember = false
+  /// The versions of which files are missing.
+  private(set) var lacking: [String] = []
+  private var versionCount = 0
+
+  /// Nil without a registry.
+  init?(_ store: Corestore) throws {
+    guard try RegistryNode.baseKey(in: store) != nil else { return nil }
+    do {
+      let node = try RegistryNode(store)
+      let view = try node.base.view(RegistryView.name)
+      hasRecords =
+        try node.base.info.members > 0
+        && (view.signedLength == 0 || store.get(key: view.key).wholeLength >= view.signedLength)
+      isMember = try Refounding.keepsKey(node)
+      let notes = ModelNotes(node.records.bee)
+      var last: String?
+      while let name = try notes.name(after: last) {
+        last = name
+        for (id, standing) in try notes.standings(of: name) where standing.isFinished && !TrashItem.isPlace(name) {
+          versionCount += 1
+          if try (try? notes.version(name, id))?.isStored(in: store) != true { lacking.append("\(name)@\(id)") }
+        }
+      }
+    } catch  where error is LogError || error is RegistryNodeError { hasRecords = false }
+  }
+
+  var isComplete: Bool { hasRecords && lacking.isEmpty }
+
+  /// What `restore --new-cluster` makes of a backup, in a word for programs; nil for nothing.
+  func newCluster(hasSecrets: Bool) -> String? { hasRecords ? hasSecrets && isMember ? "same-key" : "new-key" : nil }
+
+  func warnOfFiles(in subject: String) {
+    guard !lacking.isEmpty else { return }
+    let examples =
+      lacking.prefix(3).map { $0.dropLast(28) }.joined(separator: ", ") + (lacking.count > 3 ? " and others" : "")
+    Messages.warning("\(subject) lacks files of \(lacking.count) of \(counted(versionCount, "version")): \(examples)")
+  }
+
+  func warnOfBackup() {
+    warnOfFiles(in: "the backup")
+    if !lacking.isEmpty {
+      Messages.hint("a node with --drives and without --keep has all files, once it has fetched them")
+    }
+    guard !hasRecords else { return }
+    Messages.warning("the backup lacks records, so a node that is restored from it needs a peer that has them")
+    Messages.hint("back up again when `registry-admin status --wait-synced` has returned")
+  }
+}

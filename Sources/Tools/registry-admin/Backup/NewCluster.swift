@@ -1,0 +1,70 @@
+import Autobase
+import Corestore
+import HypercoreArchive
+import Registry
+import RegistryNode
+import RegistryToolKit
+import ToolKit
+
+/// What `restore --new-cluster` has made of a backup.
+struct NewCluster {
+  let keepsKey: Bool
+  let completeness: Completeness
+  /// The deletions in the trash of a registry that got a new key, which are not carried over.
+  private let lostTrashCount: Int
+
+  /// - Parameter describe: is called before the store is moved into place.
+  static func make<R>(
+    _ restoration: Restoration, isRehearsal: Bool, describe: (RegistryNode, OwnLogs?, NewCluster) throws -> R
+  ) throws -> R {
+    var (keepsKey, ownLogs) = (false, OwnLogs?.none)
+    return try restoration.asHeir(isRehearsal: isRehearsal) { store, heir in
+      ownLogs = try? OwnLogs(store)
+      keepsKey = try completeness(of: store).isMember
+      if keepsKey { try Refounding.bequeath(.forTool(store), to: RegistryNode.localKey(in: heir)) }
+    } _: { store, path in
+      ownLogs = ownLogs ?? (try? OwnLogs(store))
+      let reader = try Corestore(directory: path, options: StoreOptions(create: false, isReadOnly: true))
+      let found = try reader.read { try completeness(of: reader) }
+      guard keepsKey else {
+        let old = try RegistryNode(reader)
+        let count = try ModelNotes(old.records.bee).trash().count
+        let node = try Refounding.copy(old, into: store, programs: StorePrograms(of: store))
+        return try describe(node, ownLogs, NewCluster(keepsKey: false, completeness: found, lostTrashCount: count))
+      }
+      _ = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
+      let node = try RegistryNode.forTool(store)
+      try Refounding.takeOver(node)
+      return try describe(node, ownLogs, NewCluster(keepsKey: true, completeness: found, lostTrashCount: 0))
+    }
+  }
+
+  private static func completeness(of store: Corestore) throws -> Completeness {
+    guard let found = try Completeness(store), found.hasRecords else {
+      throw ToolError(
+        .integrity, "the backup lacks records: its node had not fetched all of the view",
+        hint: "take another backup, or restore this one without --new-cluster beside a node that has them")
+    }
+    return found
+  }
+
+  func warn() {
+    if !keepsKey { Messages.warning("the backup has no secrets of a member, so the registry gets a new key") }
+    if lostTrashCount > 0 { Messages.warning("the trash, with \(counted(lostTrashCount, "deletion")), is left behind") }
+    completeness.warnOfFiles(in: "the new cluster")
+  }
+
+  func advise(_ keys: Keys, _ options: OutputOptions) {
+    Messages.hint(
+      "start this node with `registry-admin run`, and give each further one a token of `registry-admin invite`")
+    Messages.hint(
+      keepsKey
+        ? "readers with --base follow by themselves; give JavaScript readers the view key \(options.text(keys.view))"
+        : "give readers --base \(options.text(keys.base)), and JavaScript readers the view key \(options.text(keys.view)); "
+          + "saved proofs hold only for the old key")
+    Messages.hint(
+      keepsKey
+        ? "an old node that turns up is no member, and what it wrote after the backup does not count: empty its store"
+        : "an old node that turns up has the old registry, and never mixes with this one: empty its store")
+  }
+}

@@ -1,0 +1,159 @@
+import ArgumentParser
+import Autobase
+import Corestore
+import Glibc
+import Hypercore
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct CompactCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "compact", abstract: "Give up the older history in this node's store, and free its space.")
+
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Option(name: .customLong("keep-changes"), help: ArgumentHelp("Keep at least the last n changes.", valueName: "n"))
+  var keptCount: UInt64
+
+  @Flag(name: .customLong("dry-run"), help: "Say what would be deleted, and delete nothing.")
+  var isDryRun = false
+
+  @OptionGroup var confirmation: Confirmation
+
+  @Option(help: ArgumentHelp("How long to wait for signatures (default: 60s).", valueName: "time"))
+  var timeout: DurationArgument?
+
+  /// The bytes of the keys in one `rewrite`.
+  private static let rewriteByteCount = 32 << 10
+
+  func perform() throws {
+    let directory = try location.resolve().path
+    if !isDryRun { Room(store: directory).useReserve() }
+    let store = try location.openNode(isReadOnly: isDryRun)
+    let before = Self.space(directory)
+    do {
+      try compact(store, directory, before)
+    } catch is Compaction.Overtaken {
+      throw ToolError(
+        .temporary, "the indexers have changed meanwhile, or another compaction was first", hint: "run it again")
+    } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
+      throw ToolError(
+        .temporary, "the node lacks blocks that must stay, so nothing is deleted",
+        hint: "`registry-admin status --wait-synced` waits for them; a smaller --keep-changes needs fewer")
+    }
+  }
+
+  private func compact(_ store: Corestore, _ directory: String, _ before: UInt64) throws {
+    let node =
+      try isDryRun
+      ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
+    guard var plan = try look(node, { try Compaction(node, keeping: keptCount) }) else {
+      return try report(
+        try look(node) { try node.base.view(RegistryView.name).cut }, blockCount: 0, freed: 0, staleCount: 0)
+    }
+    if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
+    try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
+    try look(node) { try plan.review() }
+    var obstacle = store.tendReserve() ? "run this again, now that the disk has room" : nil
+    // The second one makes the votes on the first one final, which then are the last entries of the other indexers.
+    for _ in 0..<2 where obstacle == nil && (!plan.staleKeys.isEmpty || plan.keptWriteCount > 0) {
+      obstacle = try rewrite(plan.staleKeys, node, directory)
+      try look(node) { try plan.review() }
+    }
+    try plan.announce()
+    // Root must not delete other files where the store's owner has put a link.
+    for name in Folder.names(in: directory + "/index") ?? []
+    where name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
+      unlink("\(directory)/index/\(name)")
+    }
+    var count = try plan.carryOut()
+    // A node that was still downloading its history may have stored more before it saw the cut.
+    if count > 0, NodeLock.holder(directory: directory) != nil {
+      usleep(500_000)
+      count += try plan.carryOut()
+    }
+    let isFreed = try store.releaseSpace() || store.releaseSpace()
+    try report(
+      plan.cut, blockCount: count, freed: before - min(before, Self.space(directory)), staleCount: plan.staleCount)
+    if plan.staleCount > 0 {
+      Messages.warning(
+        "\(counted(plan.staleCount, "overwritten value stays", "overwritten values stay")) in blocks that the tree needs"
+      )
+    }
+    if plan.keptWriteCount > 0 {
+      Messages.warning(
+        "\(counted(plan.keptWriteCount, "earlier write stays", "earlier writes stay")) with the signatures of a log")
+    }
+    if let obstacle, plan.staleCount + plan.keptWriteCount > 0 { Messages.hint(obstacle) }
+    if !isFreed {
+      Messages.warning(
+        "the files keep some of the space, and deleted bytes in it: run this again when readers have ended")
+    }
+  }
+
+  private func look<R>(_ node: RegistryNode, _ body: () throws -> R) throws -> R {
+    try node.store.read {
+      try node.base.refresh()
+      return try body()
+    }
+  }
+
+  /// - Returns: why it is not signed; nil when it is.
+  private func rewrite(_ keys: [[UInt8]], _ node: RegistryNode, _ directory: String) throws -> String? {
+    let gate = OperationGate(node)
+    if let doubt = try look(node, { try gate.doubt(about: .rewrite([])) }) { return "\(doubt)" }
+    guard node.base.isWritable, !node.base.withholdsFirstNode else {
+      return "compact a writer first, and then this node again"
+    }
+    var rest = keys[...]
+    repeat {
+      var size = 0
+      let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.rewriteByteCount }
+      rest = rest.dropFirst(part.count)
+      try node.append([gate.admit(.rewrite(Array(part)))])
+    } while !rest.isEmpty
+    var patience = Patience(
+      directory: directory, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))
+    // Only a node that cannot write follows the order of another process.
+    let (progress, reader) = (CallProgress(), try RegistryNode(location.openNode(isReadOnly: true)))
+    func isSigned() throws -> Bool {
+      try reader.base.reload()
+      try reader.base.refresh()
+      return try progress.isSigned(by: reader)
+    }
+    while try !reader.store.read(isSigned) {
+      guard NodeLock.holder(directory: directory) != nil, patience.wait() else {
+        return "run this again when the node and a majority are up"
+      }
+    }
+    return nil
+  }
+
+  /// What the database takes on the disk, where it may have holes.
+  private static func space(_ directory: String) -> UInt64 {
+    Room.taken(by: directory + "/store.db") + Room.taken(by: directory + "/store.db-wal")
+  }
+
+  private func report(_ cut: Cut, blockCount: Int, freed: UInt64, staleCount: Int) throws {
+    let output = Output.standard()
+    if options.json {
+      try output.line([
+        "historyStart": .integer(Int64(cut.start)), "firstState": .integer(Int64(cut.state)),
+        "blocks": .integer(Int64(blockCount)), "freed": .integer(Int64(freed)),
+        "overwrittenKept": .integer(Int64(staleCount)), "dryRun": .bool(isDryRun),
+      ])
+    } else if blockCount == 0 {
+      try output.line("The store has no older history than that.")
+    } else if isDryRun {
+      try output.line("would delete \(counted(blockCount, "block")): history would begin at block \(cut.start)")
+    } else {
+      try output.line(
+        "Deleted \(counted(blockCount, "block")), and freed \(sizeText(freed)). History begins at block \(cut.start).")
+    }
+    try output.flush()
+  }
+}

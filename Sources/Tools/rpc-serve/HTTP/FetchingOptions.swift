@@ -1,0 +1,54 @@
+import ArgumentParser
+import ModelHub
+import ModelToolKit
+import ToolKit
+
+/// What the hub fetches from an upstream for its clients.
+struct FetchingOptions: ParsableArguments {
+  @OptionGroup var upstream: UpstreamOptions
+
+  @Option(
+    name: .customLong("upstream-allow"),
+    help: ArgumentHelp("The names that may come from there, such as 'google/*'; repeatable.", valueName: "pattern"))
+  var patterns: [String] = []
+
+  @Option(
+    name: .customLong("upstream-refresh"),
+    help: ArgumentHelp("When to ask again for a branch, or never (default: 10m).", valueName: "time"))
+  var refresh: String?
+
+  @Option(
+    name: .customLong("upstream-keep"),
+    help: ArgumentHelp("The most that fetched files may take (default: 500G).", valueName: "size"))
+  var size: SizeArgument?
+
+  func validate() throws {
+    for (name, isGiven) in [
+      ("--upstream-allow", !patterns.isEmpty), ("--upstream-refresh", refresh != nil), ("--upstream-keep", size != nil),
+    ]
+    where isGiven && upstream.address == nil { throw ValidationError("\(name) needs --upstream") }
+    if upstream.address != nil, patterns.isEmpty {
+      throw ValidationError("--upstream needs --upstream-allow with the names that may come: 'OWNER/*', or '*' for all")
+    }
+    if let odd = patterns.first(where: {
+      $0.isEmpty || $0.hasSuffix("/") || $0.contains { $0.isWhitespace || ",@:".contains($0) }
+    }) {
+      throw ValidationError(
+        "no name fits --upstream-allow '\(odd)': write OWNER/NAME or 'OWNER/*', and repeat the option for more")
+    }
+    if let refresh, refresh != "never", DurationArgument(argument: refresh) == nil {
+      throw ValidationError("--upstream-refresh takes a time such as 10m, or never")
+    }
+  }
+
+  /// Nil without `--upstream`.
+  func settings(hasHub: Bool) throws -> UpstreamSettings? {
+    guard hasHub || upstream.address == nil else { throw ValidationError("--upstream needs --http and --drives") }
+    return try upstream.open().map {
+      UpstreamSettings(
+        $0, patterns: patterns,
+        refreshMilliseconds: DurationArgument(argument: refresh ?? "10m").map { UInt64($0.milliseconds) },
+        byteCount: size.map { UInt64($0.bytes) } ?? 500 << 30)
+    }
+  }
+}

@@ -1,0 +1,29 @@
+"""The signed changes of a run. They are collected on the way, since a compaction takes them from the nodes."""
+
+from collections import defaultdict
+from typing import Any
+
+from .cluster import Cluster
+
+
+class Changes:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.length = 0  # of the view, up to which all changes are known
+        self.values: dict[str, list[str | None]] = defaultdict(list)
+
+    def collect(self, length: int = 0) -> bool:
+        """Takes what the nodes have signed since, and says whether that reaches the length."""
+        cluster = self.cluster
+        for node in cluster.nodes:
+            def view(*arguments: str) -> list[Any] | None:
+                result = cluster.processes.run(node.tools, "hdb-view", *arguments, "--json", "--store", node.store, limit=60)
+                return result.lines() if result.status == 0 and not result.errors else None
+
+            end = (view("info") or [{}])[0].get("signedLength", 0)
+            changes = view("history", "--at", str(end), "--range", f"{self.length}..") if end > self.length else None
+            for change in changes or []:
+                if not change["value"]["name"].startswith(("soak/", "far/")):
+                    self.values[change["value"]["name"]].append(change["value"]["description"] if change["op"] == "put" else None)
+            self.length = self.length if changes is None else end
+        return self.length >= length

@@ -1,0 +1,52 @@
+'use strict'
+
+// Applies random operations with the handler of examples/javascript, and prints what becomes of the view.
+// NODE_PATH must name the modules that the handler needs.
+const fs = require('fs')
+const os = require('os')
+const path = require('path')
+const Corestore = require('corestore')
+const examples = path.join(__dirname, '../../examples/javascript')
+const [Definition, apply, { settings }, View] =
+  ['definition', 'rule', 'seen', 'view'].map((name) => require(`${examples}/database/${name}`))
+const spec = (name) => require(`${examples}/spec/${name}.json`)
+
+const registry = new Definition(JSON.stringify({
+  format: 1,
+  version: 0,
+  name: 'registry',
+  schema: spec('hyperschema/schema'),
+  database: spec('hyperdb/db'),
+  dispatch: spec('hyperdispatch/dispatch'),
+  programs: []
+}))
+settings.generationLength = 64
+
+async function run (seed, store, count, operations) {
+  let state = seed
+  const below = (count) => (state = state * 48271 % 2147483647) % count
+  const pick = (...items) => items[below(items.length)]
+  const some = (most, make) => Array.from({ length: below(most + 1) }, make)
+  const core = store.get({ name: `${seed}` })
+  await core.ready()
+  const [view, host, steps] = [new View(core, registry), { key: Buffer.alloc(32, 9), addWriter () {} }, []]
+  const next = operations({ below, pick, some }, view)
+  for (let length = 1; length <= count; length++) {
+    const [value, byte] = [await next(), below(3)]
+    await apply({ value, length, from: { key: Buffer.alloc(32, byte) } }, view, host)
+    steps.push([Buffer.from(value).toString('hex'), core.length, (await core.treeHash()).toString('hex', 0, 4), byte])
+  }
+  return { seed, ...settings, treeHash: (await core.treeHash()).toString('hex'), steps }
+}
+
+/** `operations` gets the dice and the view of a run, and gives the function that makes its next operation. */
+async function record ({ about, seeds, count, operations }) {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'vector-'))
+  const [store, runs] = [new Corestore(folder), []]
+  for (const seed of seeds) runs.push(JSON.stringify(await run(seed, store, count, operations)))
+  await store.close()
+  fs.rmSync(folder, { recursive: true })
+  console.log(`{"about":${JSON.stringify(about)},\n"runs":[\n${runs.join(',\n')}]}`)
+}
+
+module.exports = { record, registry }
