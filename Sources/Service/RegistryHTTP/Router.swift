@@ -124,7 +124,7 @@ public struct Router: Sendable {
     case .changes: return try changes(request, query)
     case .status: return Self.status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
-    case .health: return .read("http-health") { [observer] _ in Health.verdict(try observer.status()) }
+    case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
     case .ready: return readiness(request)
     case .metrics: return metrics
     case .graph: return .draw
@@ -160,16 +160,16 @@ public struct Router: Sendable {
   /// Many load balancers can send neither a token nor a name.
   private func readiness(_ request: HTTPRequest) -> Step {
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
-    return .read("http-ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
+    return .report("http-ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
   }
 
   /// What is wrong with a node matters most when its records cannot be counted, as after a fast-forward.
   private static func counts(_ node: RegistryNode) -> [(collection: RecordCollection, count: Int)] {
-    (try? node.recordCountsAtOnce()) ?? []
+    (try? node.base.reading { try node.recordCountsAtOnce() }) ?? []
   }
 
   private static var status: Step {
-    .read("node-status") { service in
+    .report("node-status") { service in
       var object = try JSON(parsingExactly: service.describe?() ?? []).object ?? JSONObject()
       object["records"] = .object(
         JSONObject(counts(service.node).map { ($0.collection.name, .integer(Int64($0.count))) }))
@@ -178,7 +178,7 @@ public struct Router: Sendable {
   }
 
   private var metrics: Step {
-    .read("http-metrics") { [observer] service in
+    .report("http-metrics") { [observer] service in
       let text = Metrics.text(try observer.status(), observer.figures, counts: Self.counts(service.node))
       return HTTPResponse(.ok, type: "text/plain; version=0.0.4; charset=utf-8", Array(text.utf8))
     }

@@ -48,12 +48,19 @@ extension Step {
     look(name) { .done(try body($0)) }
   }
 
+  /// The same for an answer that has the node's status; see ``RegistryService/Call/isReport``.
+  static func report(_ name: String, _ body: @escaping @Sendable (RegistryService) throws -> HTTPResponse) -> Step {
+    look(name, isReport: true) { .done(try body($0)) }
+  }
+
   /// Looks at the database once, or, when that is not enough, again.
   ///
   /// - Parameter name: the method as which the metrics count each look.
-  static func look(_ name: String, _ body: @escaping @Sendable (RegistryService) throws -> Look) -> Step {
+  static func look(
+    _ name: String, isReport: Bool = false, _ body: @escaping @Sendable (RegistryService) throws -> Look
+  ) -> Step {
     let found = Found()
-    let call = RegistryService.Call(named: name) { service in
+    var call = RegistryService.Call(named: name) { service in
       do {
         found.look = try body(service)
       } catch let refusal as Refusal {
@@ -63,6 +70,7 @@ extension Step {
       if case .done(let response) = found.look { return response.body }
       return []
     }
+    call.isReport = isReport
     return .ask(call) { result in
       if case .failure(let failure) = result { return .answer(Refusal(failure).response) }
       switch found.look {

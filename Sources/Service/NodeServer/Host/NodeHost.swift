@@ -310,6 +310,8 @@ package final class NodeHost: @unchecked Sendable {
 
   /// All callers wait meanwhile, so a stage that hangs gets little time until it has answered again.
   private func askPeerStage() -> LiveStatus.Answer {
+    // That stage may be waiting for the readers of the store, as after it has deleted the files of a model.
+    node.store.context.storage.keepsReadLock = false
     let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: arePeersSilent ? 100 : 2_000)
     if case .silence = answer { arePeersSilent = true } else { arePeersSilent = false }
     return answer

@@ -24,6 +24,8 @@ public final class RegistryService {
     /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
     package var progress: CallProgress?
     package var terms = CallTerms()
+    /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
+    package var isReport = false
     /// Answers the call instead of a method, which then only names it.
     var handler: MethodHandler?
 
@@ -42,6 +44,7 @@ public final class RegistryService {
       self.method = method
       self.value = value
       terms = CallTerms(takenFrom: &self.method)
+      isReport = self.method == NodeMethod.nodeStatus.rawValue
     }
 
     /// A call of a method by a caller without a key.
@@ -180,11 +183,12 @@ public final class RegistryService {
     for (index, answer) in reads {
       results[index] = Result { () throws(RegistryFailure) in
         guard byteCount < replyByteCount else { throw .repliesAreLarge }
+        let call = calls[index]
         let reply = try attempt {
           try node.base.reading {
-            try TermKeeper(service: self, call: calls[index]).requireState()
-            return try answer(self, calls[index])
-          }
+            try TermKeeper(service: self, call: call).requireState()
+            return try call.isReport ? nil : answer(self, call)
+          } ?? answer(self, call)
         }
         byteCount += reply.count
         return reply
