@@ -69,7 +69,8 @@ class Hub(ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def handle_error(self, request: Any, client_address: Any) -> None:
-        if not isinstance(sys.exc_info()[1], ConnectionError):
+        # A test may remove a model while a request for it, which its client has given up, is still being answered.
+        if not isinstance(sys.exc_info()[1], (ConnectionError, FileNotFoundError)):
             super().handle_error(request, client_address)
 
     def fault(self, path: str) -> dict[str, Any]:
