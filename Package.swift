@@ -1,9 +1,12 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+let isStrict = Context.environment["HYPERTOOLS_STRICT"] == "1"
+
 /// Language features on for every target: explicit `any`, imports internal unless said otherwise, members visible
 /// only through the module that is imported, and lifetime annotations for readers that borrow their bytes.
-/// `.ci/run` sets `HYPERTOOLS_STRICT`; for users, a new warning of a newer compiler must not stop the build.
+/// `scripts/test` sets `HYPERTOOLS_STRICT`; for users, a new warning of a newer compiler must not stop the build. It leaves
+/// the flags of optimized builds alone, so that users, tests and benchmarks share one.
 let settings: [SwiftSetting] =
   [
     .enableUpcomingFeature("ExistentialAny"),
@@ -12,7 +15,7 @@ let settings: [SwiftSetting] =
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("InferIsolatedConformances"),
     .enableExperimentalFeature("Lifetimes"),
-  ] + (Context.environment["HYPERTOOLS_STRICT"] == nil ? [] : [.treatAllWarnings(as: .error)])
+  ] + (isStrict ? [.treatAllWarnings(as: .error, .when(configuration: .debug))] : [])
 
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
@@ -321,6 +324,9 @@ let package = Package(
       path: "Tests/Support/HypercoreTestSupport", swiftSettings: settings),
     // A disk below SQLite whose power can be cut.
     .target(name: "TestDisk", dependencies: ["CSQLite"], path: "Tests/Support/TestDisk", swiftSettings: settings),
+    // Runs one script of Tests/Tools, without a build of all tests.
+    .executableTarget(
+      name: "run-script", dependencies: ["TestSupport"], path: "Tests/Support/run-script", swiftSettings: settings),
     // A server that callers can be tried against.
     .executableTarget(
       name: "rpc-test-server",
@@ -473,12 +479,13 @@ let package = Package(
       name: "ReleasedTests",
       dependencies: [
         "TestSupport", "Autobase", "AutobaseClassic", "AutobaseOrder", "ByteCoding", "CompactEncoding", "Corestore",
-        "DHTRPC", "DynamicCoding", "ExactText", "GraphDrawing", "HyperDB", "HyperDHT", "Hyperbee", "Hypercore",
+        "DatabaseNode", "DHTRPC", "DynamicCoding", "ExactText", "GraphDrawing", "HyperDB", "HyperDHT", "Hyperbee",
+        "Hypercore",
         "HypercoreArchive", "HypercoreCrypto", "Hyperdispatch", "Hyperdrive", "Hyperschema", "IndexEncoder", "JSON",
         "Pipelines", "Protomux", "ProtomuxRPC", "Registry", "RegistryClient", "RegistryNode", "Replication",
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
       ], path: "Tests/Released",
-      exclude: ["5c7c3a2", "e2594789", "3169d0c4", "README.md", "functions", "list", "record"],
+      exclude: ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "README.md", "functions", "list", "record"],
       packageAccess: false, swiftSettings: settings),
   ],
   swiftLanguageModes: [.v6]
@@ -486,4 +493,25 @@ let package = Package(
 
 if let chosenTests {
   package.targets.removeAll { target in target.type == .test && !chosenTests.contains(target.name) }
+}
+
+// SwiftPM compiles a module again only when one that it names has changed. But its code also depends on the layout of types
+// further down, and crashes if it keeps an old one. So each target gets all that its dependencies have.
+do {
+  func name(of dependency: Target.Dependency) -> String {
+    switch dependency {
+    case .byNameItem(let name, _), .targetItem(let name, _), .productItem(let name, _, _, _): name
+    @unknown default: "\(dependency)"
+    }
+  }
+  let named = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0.dependencies) })
+  for target in package.targets {
+    var seen = Set(target.dependencies.map(name))
+    var next = 0
+    while next < target.dependencies.count {
+      let further = named[name(of: target.dependencies[next]), default: []]
+      target.dependencies += further.filter { seen.insert(name(of: $0)).inserted }
+      next += 1
+    }
+  }
 }

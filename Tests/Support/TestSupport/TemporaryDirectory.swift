@@ -1,9 +1,11 @@
 import Glibc
+import Synchronization
 
 /// A folder for one test, removed with everything in it when the last reference goes.
 public final class TemporaryDirectory: Sendable {
   /// Its absolute path.
   public let path: String
+  private let isKept = Atomic(false)
 
   /// A new, empty folder that only this user can read.
   public init() {
@@ -14,8 +16,11 @@ public final class TemporaryDirectory: Sendable {
   }
 
   deinit {
-    _ = try? Command("rm", ["-rf", path]).run()
+    if !isKept.load(ordering: .relaxed) { _ = try? Command("rm", ["-rf", path]).run() }
   }
+
+  /// Lets the folder stay, so that people can see why a test failed.
+  func keep() { isKept.store(true, ordering: .relaxed) }
 
   /// The path of `name` in the folder.
   public func file(_ name: String) -> String { path + "/" + name }
@@ -23,10 +28,14 @@ public final class TemporaryDirectory: Sendable {
   /// Writes a file into the folder and returns its path.
   @discardableResult
   public func write(_ name: String, _ bytes: [UInt8]) throws -> String {
-    let path = file(name)
-    guard let stream = fopen(path, "wb") else { throw FileError(path: path, code: errno) }
-    defer { fclose(stream) }
-    guard fwrite(bytes, 1, bytes.count, stream) == bytes.count else { throw FileError(path: path, code: errno) }
-    return path
+    try writeFile(file(name), bytes)
+    return file(name)
   }
+}
+
+/// Replaces what a file holds.
+public func writeFile(_ path: String, _ bytes: [UInt8]) throws {
+  guard let stream = fopen(path, "wb") else { throw FileError(path: path, code: errno) }
+  defer { fclose(stream) }
+  guard fwrite(bytes, 1, bytes.count, stream) == bytes.count else { throw FileError(path: path, code: errno) }
 }

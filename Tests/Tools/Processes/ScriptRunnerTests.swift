@@ -1,0 +1,74 @@
+import TestSupport
+import Testing
+
+/// What the runner of scripts does with a case that fails.
+@Suite struct ScriptRunnerTests {
+  private let folder = TemporaryDirectory()
+
+  private func script(_ text: String) throws -> Script {
+    try Script(folder.write("script.txt", Array((text + "\n").utf8)))
+  }
+
+  /// The report of the one failure. Checks that the case went no further, and that its folder is kept.
+  private func report(of steps: String) throws -> String {
+    let failures = try script("== case\n\(steps)\n$ touch further").failures()
+    try #require(failures.count == 1)
+    let kept = try #require(failures[0].folder)
+    #expect(try Command("sh", ["-c", #"test ! -e "$0/further" && rm -r "$0""#, kept]).run().status == 0)
+    return failures[0].description
+  }
+
+  @Test func aCrashEndsTheCaseWhateverItWaitsFor() throws {
+    let report = try report(of: "$ registry\n$ kill -SEGV $server; sleep 600")
+    #expect(report.contains("did not get past it: crashed: rpc-serve --listen"))
+    #expect(report.contains("==> server.err <==\nlistening "))
+  }
+
+  @Test func aServerThatFailsEndsTheWaitForIt() throws {
+    let report = try report(of: "$ serve rpc-serve")
+    #expect(report.contains("await: a server has failed: grep"))
+    #expect(report.contains("rpc-serve: error: no store at"))
+  }
+
+  @Test func serversMayEndWhenTheScriptExpectsIt() throws {
+    let text = """
+      == case
+      $ rpc-serve --listen 127.0.0.1:0 2>log & await grep error log; wait $!
+      [7]
+      $ registry; { kill -KILL $server; wait $server; } 2>/dev/null; { sleep 0.3; touch done; } & await test -e done
+      """
+    #expect(try script(text).failures().map(\.description) == [])
+  }
+
+  @Test func casesAreChosenByTheirTitles() throws {
+    let script = try script("== the first\n$ false\n== the second\n$ true")
+    #expect(try script.failures(ofCases: "second").isEmpty)
+    #expect(throws: CommandError.self) { try script.failures(ofCases: "third") }
+  }
+
+  @Test func correctionsKeepWhatStillFits() throws {
+    func text(_ first: String, _ second: String, _ third: String) -> String {
+      """
+      $ echo set up
+      \(first)
+
+      # A comment.
+      == one
+      $ echo "at $$"; echo new
+      > echo "a word" >&2; false
+      \(second)
+
+      == two
+      $ printf '$ a\\n[1]\\n\\nb\\n\\n'\(third)
+      -- file --
+      text
+      """
+    }
+    let old = try script(text("wrong", "at …\nold\nmore\n! a …", ""))
+    let failures = try old.failures()
+    let corrected = text("set up", "at …\nnew\n! a …\n[1]", "\n… a\n…1]\n\nb\n…")
+    #expect(old.text(correcting: failures) == corrected + "\n")
+    #expect(try script(corrected).failures().isEmpty)
+    _ = try Command("rm", ["-r"] + failures.compactMap(\.folder)).run()
+  }
+}
