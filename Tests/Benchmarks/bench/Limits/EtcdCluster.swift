@@ -1,16 +1,15 @@
 import Glibc
 
-/// Three nodes of etcd on the loopback, each a process with a directory of its own, and callers of the first. They speak
-/// HTTP with JSON, which needs no library.
+/// Three nodes of etcd on the loopback, each a process with a directory of its own, and a caller of the first. It speaks
+/// gRPC, which is about twice as fast as etcd's gateway for JSON.
 final class EtcdCluster {
   private var servers: [RunningProgram] = []
-  private(set) var callers: HTTPCallers
+  private var caller: GRPCCaller?
   private var count = 0
 
   init(_ workspace: Workspace) throws {
     let program = try Self.program()
     let ports = try (0..<6).map { _ in try Self.freePort() }
-    callers = HTTPCallers(port: ports[0])
     let members = (0..<3).map { "n\($0)=http://127.0.0.1:\(ports[3 + $0])" }.joined(separator: ",")
     for node in 0..<3 {
       let (client, peer) = ("http://127.0.0.1:\(ports[node])", "http://127.0.0.1:\(ports[3 + node])")
@@ -26,8 +25,8 @@ final class EtcdCluster {
     let deadline = now() + 20
     while (try? puts(1)) == nil {
       guard now() < deadline else { throw BenchError("etcd does not get ready") }
-      callers = HTTPCallers(port: ports[0])
       usleep(100_000)
+      caller = try? GRPCCaller(port: ports[0])
     }
   }
 
@@ -55,23 +54,38 @@ final class EtcdCluster {
     return UInt16(bigEndian: address.sin_port)
   }
 
-  /// A put of about as many bytes as a registry entry. etcd wants key and value in Base64, of which any letters are some.
-  private func next() -> String {
-    count += 1
-    return Self.request("put", #"{"key":"\#(Self.key(count))","value":"\#(String(repeating: "A", count: 64))"}"#)
-  }
-
   /// Puts entries one after the other, and gives the milliseconds of each.
-  func puts(_ number: Int) throws -> [Double] { try callers.times(number, next) }
+  func puts(_ number: Int) throws -> [Double] { try connected().times(number, put) }
 
   /// Keeps `window` puts in flight until all are answered.
-  func puts(_ number: Int, inFlight window: Int) throws -> Sample { try callers.rate(number, inFlight: window, next) }
+  func puts(_ number: Int, inFlight window: Int) throws -> Sample {
+    try connected().rate(number, inFlight: window, put)
+  }
+
+  func gets(_ number: Int) throws -> [Double] { try connected().times(number, get) }
+  func gets(_ number: Int, inFlight window: Int) throws -> Sample {
+    try connected().rate(number, inFlight: window, get)
+  }
+
+  private func connected() throws -> GRPCCaller {
+    guard let caller else { throw BenchError("not connected") }
+    return caller
+  }
+
+  /// A put of about as many bytes as a registry entry.
+  private func put() -> GRPCCaller.Request {
+    count += 1
+    return Self.request("Put", [Self.key(count), String(repeating: "A", count: 48)])
+  }
 
   /// A linearizable read of one of the keys that were put, as all are that ask for nothing else.
-  func get() -> String { Self.request("range", #"{"key":"\#(Self.key(.random(in: count / 2...count)))"}"#) }
+  private func get() -> GRPCCaller.Request { Self.request("Range", [Self.key(.random(in: count / 2...count))]) }
 
-  private static func request(_ method: String, _ body: String) -> String {
-    "POST /v3/kv/\(method) HTTP/1.1\r\nHost: localhost\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)"
+  /// - Parameter fields: the first fields of a message of Protocol Buffers, each shorter than 128 bytes.
+  private static func request(_ method: String, _ fields: [String]) -> GRPCCaller.Request {
+    var message: [UInt8] = []
+    for (number, text) in zip(UInt8(1)..., fields) { message += [number << 3 | 2, UInt8(text.utf8.count)] + text.utf8 }
+    return GRPCCaller.Request(path: "/etcdserverpb.KV/" + method, message: message)
   }
 
   private static func key(_ number: Int) -> String {

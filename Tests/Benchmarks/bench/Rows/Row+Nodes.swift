@@ -15,7 +15,7 @@ extension Row {
     together,
     Row(
       name: "node-etcd", title: "3 processes, put signed by the quorum, median", unit: .milliseconds,
-      limit: "etcd with 3 nodes, a put"
+      limit: "etcd with 3 nodes, a put by gRPC"
     ) { workspace in
       let etcd = try EtcdCluster(workspace)
       let cluster = try RegistryCluster(workspace)
@@ -24,31 +24,36 @@ extension Row {
     },
     Row(
       name: "node-etcd-64", title: "3 processes, 64 puts in flight, until all are signed",
-      limit: "etcd with 3 nodes, 64 puts in flight"
+      limit: "etcd with 3 nodes, 64 puts in flight by gRPC"
     ) { workspace in
       let etcd = try EtcdCluster(workspace)
       let cluster = try RegistryCluster(workspace)
       return Pair(
         ours: { try cluster.puts(2_000, inFlight: window) }, limit: { try etcd.puts(2_000, inFlight: window) })
     },
-    fresh("node-fresh", "median", .milliseconds) { .quantity(median(try $0.times(500, $1))) },
-    fresh("node-fresh-64", "64 in flight", .perSecond) { try $0.rate(10_000, inFlight: window, $1) },
+    fresh(
+      "node-fresh", "median", .milliseconds, ours: { .quantity(median(try $0.times(500, $1))) },
+      theirs: { .quantity(median(try $0.gets(500))) }),
+    fresh(
+      "node-fresh-64", "64 in flight", .perSecond, ours: { try $0.rate(10_000, inFlight: window, $1) },
+      theirs: { try $0.gets(10_000, inFlight: window) }),
   ]
 
   private static let window = 64
 
   private static func fresh(
     _ name: String, _ title: String, _ unit: Unit,
-    _ measure: @escaping @Sendable (HTTPCallers, () -> String) throws -> Sample
+    ours: @escaping @Sendable (HTTPCallers, () -> String) throws -> Sample,
+    theirs: @escaping @Sendable (EtcdCluster) throws -> Sample
   ) -> Row {
     Row(
       name: name, title: "3 processes, fresh get over HTTP, \(title)", unit: unit, aim: .share(0.5),
-      limit: "etcd with 3 nodes, a linearizable read over HTTP"
+      limit: "etcd with 3 nodes, a linearizable read by gRPC"
     ) { workspace in
       let (etcd, port) = (try EtcdCluster(workspace), try EtcdCluster.freePort())
       let (cluster, callers) = (try RegistryCluster(workspace, httpPort: port), HTTPCallers(port: port))
       _ = (try cluster.puts(2_000, inFlight: window), try etcd.puts(2_000, inFlight: window))
-      return Pair(ours: { try measure(callers, cluster.get) }, limit: { try measure(etcd.callers, etcd.get) })
+      return Pair(ours: { try ours(callers, cluster.get) }, limit: { try theirs(etcd) })
     }
   }
 
