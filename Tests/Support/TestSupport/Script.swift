@@ -12,8 +12,7 @@ public struct Script: Sendable {
   /// Reads the script at a path, which begins in the checkout unless it is absolute.
   public init(_ path: String) throws {
     self.path = path
-    lines = try readFile(path.hasPrefix("/") ? path : "\(checkout)/\(path)")
-      .split(separator: 10, omittingEmptySubsequences: false).dropLast().map { String(decoding: $0, as: UTF8.self) }
+    lines = linesOf(try readFile(path.hasPrefix("/") ? path : "\(checkout)/\(path)"))
     var steps: [Transcript.Step] = []
     // Empty lines are output only when more output follows them.
     var gap = 0

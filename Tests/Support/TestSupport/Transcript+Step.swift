@@ -32,7 +32,15 @@ extension Transcript {
     func corrected(to found: Step) -> Step {
       func mend(_ expected: [String], _ found: [String], escape: (String) -> String) -> [String] {
         if matches(found[...], expected[...]) { return expected }
-        return found.map { line in expected.first { $0 != "…" && isLike(line, $0) } ?? escape(line) }
+        if let gap = expected.firstIndex(of: "...") {
+          let rest = Array(expected[(gap + 1)...])
+          let end = rest.contains("...") ? found.dropFirst(gap) : found.dropFirst(gap).suffix(rest.count)
+          return mend(Array(expected[..<gap]), Array(found.prefix(gap)), escape: escape) + ["..."]
+            + mend(rest, Array(end), escape: escape)
+        }
+        return found.map { line in
+          expected.contains(line) ? line : expected.first { $0 != "…" && isLike(line, $0) } ?? escape(line)
+        }
       }
       var step = found
       step.errors = mend(errors ?? [], found.errors ?? []) { $0 }

@@ -74,14 +74,7 @@ public struct Transcript: Sendable {
 
   /// - Parameter shellSaid: nil if the shell ran too long.
   private func judge(_ folder: TemporaryDirectory, shellSaid: String?) -> [Failure] {
-    func lines(_ name: String) -> [String] {
-      // Split as bytes: Swift takes a carriage return and a line feed for one character.
-      let bytes = (try? readFile(folder.file(name))) ?? []
-      let lines = bytes.split(separator: 10, omittingEmptySubsequences: false).map {
-        String(decoding: $0, as: UTF8.self)
-      }
-      return lines.last == "" ? lines.dropLast() : lines
-    }
+    func lines(_ name: String) -> [String] { linesOf((try? readFile(folder.file(name))) ?? []) }
     let abandoned = lines("abandoned").first
     var failures: [Failure] = []
     func fail(_ step: Step, _ text: String, correction: [String]? = nil) {
@@ -103,4 +96,10 @@ public struct Transcript: Sendable {
     if let abandoned, let last = steps.last { fail(last, "after it: \(abandoned)\n") }
     return failures
   }
+}
+
+/// Splits bytes, since Swift takes a carriage return and a line feed for one character.
+func linesOf(_ bytes: [UInt8]) -> [String] {
+  let lines = bytes.split(separator: 10, omittingEmptySubsequences: false).map { String(decoding: $0, as: UTF8.self) }
+  return lines.last == "" ? lines.dropLast() : lines
 }

@@ -46,6 +46,11 @@ import Testing
     #expect(throws: CommandError.self) { try script.failures(ofCases: "third") }
   }
 
+  @Test func aLastLineNeedsNoLineFeed() throws {
+    let path = try folder.write("short.txt", Array("== case\n$ echo one\none".utf8))
+    #expect(try Script(path).failures().isEmpty)
+  }
+
   @Test func correctionsKeepWhatStillFits() throws {
     func text(_ first: String, _ second: String, _ third: String) -> String {
       """
@@ -59,6 +64,10 @@ import Testing
       \(second)
 
       == two
+      $ seq 9
+      1
+      ...
+      \(third.isEmpty ? 8 : 9)
       $ printf '$ a\\n[1]\\n\\nb\\n\\n'\(third)
       -- file --
       text
