@@ -42,6 +42,13 @@ extension RegistryNode {
   /// Whether the node lets no stranger in, since it cannot tell whether its registry is private.
   package var doubtsPrivacy: Bool { belonging.privacy == nil }
 
+  /// Whether the node, for lack of a note, has taken its own key for the registry's, and its log has come back and shows that it
+  /// had joined: only a founder's first entry refers to no other. It must never write then, nor show what it has fetched.
+  package var isMistakenForFounder: Bool {
+    guard base.isRecovering, localKey == base.key, let log = base.local else { return false }
+    return (try? store.read { try OplogMessage(decoding: log.block(at: 0)) })?.heads.isEmpty == false
+  }
+
   func noteBelonging(_ privacy: Privacy?, members: [Fixed32]? = nil) throws {
     guard !store.isReadOnly, let secrets = store.secrets as? SecretDirectory else { return }
     var new = belonging

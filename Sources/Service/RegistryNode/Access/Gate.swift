@@ -90,6 +90,8 @@ package final class Gate {
     let node = driver.node
     try? roster.update(driver)
     privacy = max(privacy, roster.privacy, (try? node.privacy()) ?? privacy)
+    // No member can tell such a node, and the doubt alone would not reach its backups.
+    if node.isMistakenForFounder { privacy = privacy.turned(private: true) }
     if remembered.privacy == nil { remembered = node.belonging }
     // The list of members is whole only in a node that has its log, and has read the cards.
     let isPartial = node.base.isRecovering || roster.cards.isEmpty && roster.removed.isEmpty

@@ -88,7 +88,9 @@ final class OrderPart {
     try watch.step(at: now) { news().system }
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
-    if node.base.isRecovering { try node.base.confirmLocalLength(news().ownLog, now: now) }
+    if node.base.isRecovering {
+      try node.base.confirmLocalLength(node.isMistakenForFounder ? [] : news().ownLog, now: now)
+    }
   }
 
   func vote(at now: UInt64) throws {

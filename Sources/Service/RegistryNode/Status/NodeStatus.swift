@@ -47,6 +47,10 @@ public struct NodeStatus: Sendable {
     waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
     if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
+    if node.isMistakenForFounder {
+      waits.removeAll { $0.knownReason == .recovery }
+      waits.append(NodeWait(.recovery, NodeWait.notFounder))
+    }
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])

@@ -22,7 +22,7 @@ struct Completeness {
       let node = try RegistryNode(store)
       let view = try node.base.view(RegistryView.name)
       hasRecords =
-        try node.base.info.members > 0
+        try node.base.info.members > 0 && !node.isMistakenForFounder
         && (view.signedLength == 0 || store.get(key: view.key).wholeLength >= view.signedLength)
       isMember = try Refounding.keepsKey(node)
       let notes = ModelNotes(node.records.bee)

@@ -66,5 +66,9 @@ struct NewCluster {
       keepsKey
         ? "an old node that turns up is no member, and what it wrote after the backup does not count: empty its store"
         : "an old node that turns up has the old registry, and never mixes with this one: empty its store")
+    guard keepsKey else { return }
+    Messages.warning(
+      "if the indexers have changed since the backup, neither holds: the later ones can go on signing under this key")
+    Messages.hint("then start none of them, and give readers --system \(options.text(keys.system))")
   }
 }
