@@ -79,8 +79,7 @@ extension ModelFailure: ToolErrorConvertible {
     case .inTrash(let text):
       ToolError(
         .negative, "\(text) is in the trash",
-        hint:
-          "`hc-drive undelete \(SafeText.word(text))` brings it back; `hc-drive trash --empty \(SafeText.word(text))` frees its space"
+        hint: "`hc-drive undelete \(SafeText.word(text))` brings it back"
       )
     case .noVersions(let name): ToolError(.negative, "\(name) has no versions", hint: SignedRegistry.pinning(name))
     case .noRevision(let revision, let name):

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteCoding
 import JSON
 import Models
 import Registry
@@ -25,7 +26,17 @@ struct TrashCommand: ParsableCommand {
     let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? signed.notes.trash()
     signed.warnIfBehind()
     if empties, !items.isEmpty {
-      try confirmation.ask("empty the trash of \(counted(items.count, "deletion")) on all nodes")
+      let count = try TrashList(items, signed).versionCount()
+      // The logs know only whole deletions, and nobody who names one version means to lose others.
+      if let model, !items[0].name.isExactly(ModelName.plain(model)), count > 1 {
+        throw ToolError(
+          .refused, "\(model) was deleted together with other versions, and can only go for good with them",
+          hint:
+            "`hc-drive trash --empty \(SafeText.word(items[0].name))` takes all of that name; or undelete it, and delete this version"
+        )
+      }
+      try confirmation.ask(
+        "empty the trash of \(counted(items.count, "deletion")), with \(counted(count, "version")), on all nodes")
       try access.empty(items)
     }
     try TrashList(items, signed).write(options)
