@@ -22,11 +22,15 @@ package struct GGUFChoice {
   package init(_ choice: String, among files: [ModelVersion.File], takesParts: Bool) throws(HubError) {
     let all = files.filter { $0.path.lowercased().hasSuffix(".gguf") }
     let (projectors, models) = (all.filter(\.isProjector), all.filter { !$0.isProjector })
-    let usable = models.filter { takesParts || !$0.isPart }
-    let found =
-      choice == "latest"
-      ? Self.best(usable, for: "q4_k_m") ?? usable.first ?? models.first
-      : Self.best(usable, for: choice) ?? Self.best(models, for: choice)
+    // A model that the client cannot take is refused, rather than replaced by one of its helpers.
+    let ranks = (0..<4).map { rank in
+      models.filter { ($0.isHelper ? 2 : 0) + (takesParts || !$0.isPart ? 0 : 1) == rank }
+    }
+    func choose(_ ranks: [[ModelVersion.File]]) -> ModelVersion.File? {
+      let named = ranks.compactMap { Self.best($0, for: choice == "latest" ? "q4_k_m" : choice) }.first
+      return named ?? (choice == "latest" ? ranks.joined().first : nil)
+    }
+    let found = choose(Array(ranks[..<2])) ?? choose(Array(ranks[2...]))
     guard let found else {
       let others = models.prefix(8).map(\.path).joined(separator: ", ")
       throw HubError(
@@ -37,9 +41,9 @@ package struct GGUFChoice {
       throw .bad(
         "\(found.path) is one of several parts, which Ollama cannot pull; `llama-gguf-split --merge` joins them")
     }
-    let folder = found.path.split(separator: "/").dropLast()
-    let near = projectors.filter { $0.path.split(separator: "/").dropLast() == folder }
-    let candidates = near.isEmpty ? projectors : near
+    let (near, taken) = (projectors.filter { $0.folder == found.folder }, Set(models.map(\.folder)))
+    let candidates =
+      near.isEmpty ? projectors.filter { found.folder.starts(with: $0.folder) || !taken.contains($0.folder) } : near
     projector = Self.best(candidates, for: choice) ?? Self.best(candidates, for: "f16") ?? candidates.first
     (weights, settings) = (found, files.filter { Self.settingPaths.contains($0.path) })
   }
@@ -80,10 +84,21 @@ package struct GGUFChoice {
 extension ModelVersion.File {
   fileprivate var isProjector: Bool { path.lowercased().contains("mmproj") }
 
-  /// Whether its name ends like `-00001-of-00003.gguf`.
+  fileprivate var folder: [Substring] { path.split(separator: "/").dropLast() }
+
+  private var words: [Substring] {
+    (path.lowercased().split(separator: "/").last ?? "").split { "-._".contains($0) }
+  }
+
+  /// Whether it is likely an adapter, a draft model or the statistics for a quantization.
+  fileprivate var isHelper: Bool { words.contains { ["lora", "mtp", "imatrix"].contains($0) } }
+
+  /// Whether its name has words like `00001-of-00003`.
   fileprivate var isPart: Bool {
-    let words = path.dropLast(".gguf".count).split(separator: "-").suffix(3).map(String.init)
-    return words.count == 3 && words[1] == "of" && [words[0], words[2]].allSatisfy { $0.count == 5 && UInt($0) != nil }
-      && words[2] != "00001"
+    let words = words
+    return words.indices.dropFirst().dropLast().contains { index in
+      words[index] == "of" && words[index + 1] != "00001"
+        && [words[index - 1], words[index + 1]].allSatisfy { $0.count == 5 && UInt($0) != nil }
+    }
   }
 }

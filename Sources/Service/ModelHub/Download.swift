@@ -65,20 +65,11 @@ struct Download {
     request.address(HubName.path(of: name), "resolve", "\(file.commit)", file.path)
   }
 
-  /// Whether the client asks for the rest of a file without saying of which, as `curl -C` and `wget -c` do.
-  private var resumesBlindly: Bool {
-    let fields = request.head.fields
-    guard fields["If-Range"] == nil, case .part(let range) = ByteRange(fields["Range"], byteCount: .max) else {
-      return false
-    }
-    return range.lowerBound > 0 && fields["Range"]?.hasSuffix("-") == true
-  }
-
-  func file(_ name: String, _ revision: String, _ path: String) throws {
+  func file(_ name: String, _ revision: String, _ path: String, _ resumption: Resumption) throws {
     let found = try mirrors.revision(name, revision, for: request)
     let file = try find(path, in: found)
     // Not the whole file with 200: wget would skip its beginning, and append the rest.
-    if resumesBlindly, try shelf.now({ try $0.mayHaveHadAnother(path, at: revision, of: name, now: found) }) {
+    guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {
       throw HubError(
         412,
         "\(path) may have changed at \(revision) since its beginning was fetched; begin again with \(address(of: file, name))"
@@ -210,24 +201,5 @@ extension Shelf {
       }
     }
     return found
-  }
-}
-
-extension SignedRegistry {
-  /// Whether the revision is a branch that may have had another content at this path. A branch can have named any version.
-  fileprivate func mayHaveHadAnother(
-    _ path: String, at revision: String, of name: String, now: Revision
-  ) throws -> Bool {
-    guard try notes.ref(name, revision == Self.head ? ModelOperation.main : revision)?.isTag == false else {
-      return false
-    }
-    guard try notes.trash(of: name).isEmpty else { return true }
-    guard case .own(let listing) = now else { return try notes.commits(of: name).contains { $0.commit != now.list.id } }
-    let (hash, ids) = (try listing.file(path).hash, Set(try finished(name)))
-    return try ids.contains { id in
-      let version = try version(name, id)
-      return version.parent.map(ids.contains) == false
-        || version.files.contains { $0.hash != hash && $0.path.isExactly(path) }
-    }
   }
 }

@@ -37,12 +37,13 @@ package final class Hub: Sendable {
   private let passes: Passes
   private let mirrors: Mirrors
   private let summaries: Summaries
+  private let resumption: Resumption
 
   package init(_ settings: Settings, access: Access) {
     (self.access, passes) = (access, Passes(access))
     (shelf, uploads) = (Shelf(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount))
     mirrors = Mirrors(shelf, uploads, access)
-    summaries = Summaries(shelf, mirrors.kept)
+    (summaries, resumption) = (Summaries(shelf, mirrors.kept), Resumption(shelf))
   }
 
   /// Publishes what was fetched from the upstream. Call it while the node still answers.
@@ -179,7 +180,7 @@ package final class Hub: Sendable {
     case .versions: try facts.versions(name)
     case .changes(let revision): try facts.changes(name, revision)
     case .card(let revision): try download.card(name, revision)
-    case .file(let revision, let path): try download.file(name, revision, path)
+    case .file(let revision, let path): try download.file(name, revision, path, resumption)
     case .link(let revision, let path): try download.link(name, revision, path, passes)
     case .manifest(let choice): try download.manifest(name, choice)
     case .blob(let digest): try download.blob(name, digest)

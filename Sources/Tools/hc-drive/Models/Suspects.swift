@@ -1,3 +1,4 @@
+import HubProtocol
 import Hyperdrive
 import Models
 import ToolKit
@@ -10,14 +11,30 @@ struct Suspects {
   private static let pointerStart = Array("version https://git-lfs.github.com/spec/".utf8)
 
   private var (secrets, pointers, large) = ([DrivePath](), [DrivePath](), [DrivePath]())
+  private var ignored: [DrivePath] = []
 
   /// - Parameter drive: has the files of the version.
   init(in drive: Drive, _ exclusions: Exclusions) throws {
-    for file in try drive.files().collect() {
+    let files = try drive.files().collect()
+    var rules: [DrivePath: GitIgnore] = [:]
+    for file in files where file.path.nameText == ".gitignore" {
+      guard let content = try file.content, (try? GitIgnore.check(byteCount: content.byteCount())) != nil else {
+        continue
+      }
+      rules[file.path.folder] = try? GitIgnore(content.bytes())
+    }
+    func isIgnored(_ path: DrivePath) -> Bool {
+      sequence(first: path.folder) { $0 == .root ? nil : $0.folder }.contains { folder in
+        rules[folder]?.ignores(path.parts.dropFirst(folder.parts.count).map(\.text).joined(separator: "/")) == true
+      }
+    }
+    for file in files {
       let name = file.path.nameText
       let isExample = [".example", ".sample", ".template"].contains(where: name.hasSuffix)
       if Self.secretNames.contains(name) || name.hasPrefix(".env.") && !isExample, !exclusions.includes(file.path) {
         secrets.append(file.path)
+      } else if !rules.isEmpty, isIgnored(file.path), !exclusions.includes(file.path) {
+        ignored.append(file.path)
       }
       if try file.content?.byteCount() ?? 0 > FileSize.hubDownload { large.append(file.path) }
       // Git's pointers have three short lines.
@@ -35,6 +52,10 @@ struct Suspects {
       Messages.hint(
         "publish with --exclude \(SafeText.word(first.nameText)), and `hc-drive delete` this version; --include ends this warning"
       )
+    }
+    if !ignored.isEmpty {
+      Messages.warning("all readers get these files, though a .gitignore names them: \(list(ignored))")
+      Messages.hint("publish with --exclude, and `hc-drive delete` this version; --include ends this warning")
     }
     if !large.isEmpty {
       Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")
