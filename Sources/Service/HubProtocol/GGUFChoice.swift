@@ -41,7 +41,7 @@ package struct GGUFChoice {
       throw .bad(
         "\(found.path) is one of several parts, which Ollama cannot pull; `llama-gguf-split --merge` joins them")
     }
-    let (near, taken) = (projectors.filter { $0.folder == found.folder }, Set(models.map(\.folder)))
+    let (near, taken) = (projectors.filter { $0.folder == found.folder }, Set(ranks[..<2].joined().map(\.folder)))
     let candidates =
       near.isEmpty ? projectors.filter { found.folder.starts(with: $0.folder) || !taken.contains($0.folder) } : near
     projector = Self.best(candidates, for: choice) ?? Self.best(candidates, for: "f16") ?? candidates.first
@@ -91,7 +91,11 @@ extension ModelVersion.File {
   }
 
   /// Whether it is likely an adapter, a draft model or the statistics for a quantization.
-  fileprivate var isHelper: Bool { words.contains { ["lora", "mtp", "imatrix"].contains($0) } }
+  fileprivate var isHelper: Bool {
+    path.lowercased().split { "-._/".contains($0) }.contains {
+      ["lora", "adapter", "mtp", "draft", "imatrix"].contains($0)
+    }
+  }
 
   /// Whether its name has words like `00001-of-00003`.
   fileprivate var isPart: Bool {

@@ -49,6 +49,9 @@ extension RegistryNode {
     return (try? store.read { try OplogMessage(decoding: log.block(at: 0)) })?.heads.isEmpty == false
   }
 
+  /// Whether it has taken its own key, and no peer has sent a first entry. A node that had joined may never have written one.
+  var isUnprovenFounder: Bool { base.isRecovering && localKey == base.key && base.local?.length == 0 && doubtsPrivacy }
+
   func noteBelonging(_ privacy: Privacy?, members: [Fixed32]? = nil) throws {
     guard !store.isReadOnly, let secrets = store.secrets as? SecretDirectory else { return }
     var new = belonging

@@ -89,7 +89,8 @@ final class OrderPart {
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
     if node.base.isRecovering {
-      try node.base.confirmLocalLength(node.isMistakenForFounder ? [] : news().ownLog, now: now)
+      let mayEnd = !node.isMistakenForFounder && !node.isUnprovenFounder
+      try node.base.confirmLocalLength(mayEnd ? news().ownLog : [], now: now)
     }
   }
 

@@ -49,7 +49,9 @@ public struct NodeStatus: Sendable {
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
-      waits.append(NodeWait(.recovery, NodeWait.notFounder))
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")))
+    } else if node.isUnprovenFounder {
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")))
     }
     // A registry of one node is complete without others.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }

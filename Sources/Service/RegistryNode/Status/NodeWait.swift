@@ -46,9 +46,10 @@ extension NodeWait {
   public static let recoveryAdvice =
     "if no peer has any of it, restore a backup, or create a new registry in a new folder"
 
-  static let notFounder =
-    "this node has taken its own key for the registry's, but its log shows that it had joined; stop it, delete store.db, and run "
-    + "`registry-admin init --bootstrap KEY` with the key that other members show"
+  static func ownKey(_ reason: String) -> String {
+    "this node has taken its own key for the registry's\(reason) stop it, delete store.db, and run "
+      + "`registry-admin init --bootstrap KEY` with the key that other members show"
+  }
 
   /// What is wrong with a foreign peer, and what to do.
   package static let foreignAdvice =

@@ -30,7 +30,7 @@ struct TrashCommand: ParsableCommand {
       // The logs know only whole deletions, and nobody who names one version means to lose others.
       if let model, !items[0].name.isExactly(ModelName.plain(model)), count > 1 {
         throw ToolError(
-          .refused, "\(model) was deleted together with other versions, and can only go for good with them",
+          .refused, "the trash gives up only whole deletions, and those of \(model) have \(count) versions",
           hint:
             "`hc-drive trash --empty \(SafeText.word(items[0].name))` takes all of that name; or undelete it, and delete this version"
         )

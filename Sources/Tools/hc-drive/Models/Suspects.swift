@@ -55,7 +55,7 @@ struct Suspects {
     }
     if !ignored.isEmpty {
       Messages.warning("all readers get these files, though a .gitignore names them: \(list(ignored))")
-      Messages.hint("publish with --exclude, and `hc-drive delete` this version; --include ends this warning")
+      Messages.hint("publish with --exclude, and `hc-drive delete` this version; --include of each ends this warning")
     }
     if !large.isEmpty {
       Messages.warning("Hugging Face's Python client cannot download files above 50 GB: \(list(large))")
