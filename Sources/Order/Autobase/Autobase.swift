@@ -184,6 +184,8 @@ public final class Autobase {
   var tip = AppliedTip()
   var round = AppliedRound()
   var signatures = Signatures()
+  /// See ``signingBound(of:)``.
+  var earlierVotes: (goal: SigningGoal?, areSigned: Bool) = (nil, false)
   /// Whether the owner passes ``toldSignatures`` on.
   package var tellsSignatures = false
   /// Makes each change of the indexers a ``Handover``. It says whether an indexer is known never to confirm one.

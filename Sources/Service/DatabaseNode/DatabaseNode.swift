@@ -242,7 +242,7 @@ public final class DatabaseNode: DatabaseAccess {
         answered.resume(returning: .failure(.stopping))
       }
     }
-    return try result.mapError { RPCError($0) }.get()
+    return try result.mapError { RPCError($0, of: call.progress) }.get()
   }
 }
 

@@ -7,18 +7,36 @@ package struct WriteID: Sendable, Hashable {
   /// JavaScript members would round a larger number.
   package static let numberLimit: UInt64 = 1 << 53
 
-  /// All writes of a batch have the same.
+  /// All writes of a batch have the same, unless they have a ``WriteKey``.
   package let series: [UInt8]
   /// The position in the batch, from 0.
   package var number: UInt64
 
   package init(series: [UInt8], number: UInt64) { (self.series, self.number) = (series, number) }
 
-  /// The id of the first write under a key that a caller has chosen. The request is a part of it, so that a key that is
-  /// used again by mistake swallows no other write.
+  /// The id of the first write under a key, by the bytes of its request. Release 0.2.0 knows no ``WriteKey``, and notes this.
   package init(key: [UInt8], method: String, request: [UInt8]) {
-    let hash = Blake2b.hash(Writer.bytes { for part in [key, Array(method.utf8), request] { $0.buffer(part) } })
-    self.init(series: Array(hash.bytes.prefix(Self.seriesSize)), number: 0)
+    self.init(series: Self.hash(key, Array(method.utf8), request), number: 0)
+  }
+
+  fileprivate static func hash(_ parts: [UInt8]...) -> [UInt8] {
+    Array(Blake2b.hash(Writer.bytes { for part in parts { $0.buffer(part) } }).bytes.prefix(seriesSize))
+  }
+}
+
+/// An idempotency key that a caller has chosen. Under it, each distinct request counts once.
+package struct WriteKey: Sendable, Hashable {
+  package let hash: [UInt8]
+  /// How many equal requests stand before this one in its batch.
+  package var number: UInt64
+
+  package init(hash: [UInt8], number: UInt64) { (self.hash, self.number) = (hash, number) }
+
+  package init(_ text: String) { self.init(hash: WriteID.hash(Array(text.utf8)), number: 0) }
+
+  /// The request is a part of it, so that a key that is used again by mistake swallows no other write.
+  package func id(of request: WriteRequest) throws -> WriteID {
+    WriteID(series: WriteID.hash(hash, prefixed(number, []), try request.meaning()), number: 0)
   }
 }
 

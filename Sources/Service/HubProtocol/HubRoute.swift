@@ -162,6 +162,16 @@ package enum HubRoute: Equatable, Sendable {
     }
   }
 
+  /// Whether it changes the registry, or tells a client what need not be changed. The others that write only take files.
+  package var needsFreshState: Bool {
+    switch self {
+    case .largeFile, .xorb, .shard, .model(_, .checkRight), .model(_, .offerFiles), .model(_, .xetToken),
+      .model(_, .offerCopies):
+      false
+    default: writes
+    }
+  }
+
   /// The parameters of the query that the server honours; nil where none can change the answer.
   package var parameters: Set<String>? {
     switch self {

@@ -149,7 +149,7 @@ struct Changes {
 
   private func makeRef(_ ref: String, isTag: Bool, _ name: String, _ revision: String, replaces: Bool = false) throws {
     try ModelOperation.flaw(ofRef: ref).map { throw HubError.bad("the \($0)") }
-    try change(ref, naming: revision) { registry in
+    try change(ref) { registry in
       if !isTag { try Publication.check(name, isMirror: false, in: registry.notes) }
       let id = try registry.resolve(name, revision)
       let old = try Self.replaced(ref, name, registry, mayExist: replaces)
@@ -170,11 +170,8 @@ struct Changes {
     }
   }
 
-  private func change(
-    _ text: String, naming revision: String = "", _ decide: (SignedRegistry) throws -> ModelOperation
-  ) throws {
+  private func change(_ text: String, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
     let access = try shelf.access(for: request.caller)
-    _ = try SignedRegistry.catchUp(for: revision, at: access.client)
     try access.retrying { registry -> Void? in
       let operation = try decide(registry)
       try request.transfer.checkWaiting()
@@ -241,7 +238,7 @@ struct Changes {
       request.warn("the newest commit stays, with its own message")
     }
     let access = try shelf.access(for: request.caller)
-    let registry = try access.readFresh()
+    let registry = try access.read()
     let head = try Self.head(of: branch, name, registry, for: request)
     var line = Ancestry(of: name)
     let named = Set(try registry.notes.refs(of: name).map(\.id))

@@ -125,6 +125,10 @@ package final class Hub: Sendable {
     {
       throw HubError.unsupported("the parameter \(other.name)")
     }
+    if route.writes, request.head.method != "GET", request.head.fields["Idempotency-Key"] != nil {
+      throw HubError.bad("the hub takes no Idempotency-Key; a commit that names its parentCommit counts once")
+    }
+    if route.needsFreshState { try shelf.catchUp(for: request) }
     let (changes, intake) = (Changes(request, shelf, uploads), Intake(request, shelf, uploads, passes))
     let catalogue = Catalogue(request, shelf, summaries)
     switch route {
@@ -234,7 +238,8 @@ package final class Hub: Sendable {
       return HubError(403, refusal.reason).response()
     case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
       return HubError(503, refusal.reason).response()
-    case LogError.blockNotAvailable: return HubError(503, "the node is still fetching the registry").response()
+    case LogError.blockNotAvailable, ModelFailure.missingBlock:
+      return HubError(503, "the node is still fetching the registry").response()
     default: return shelf.problem(error).response()
     }
   }

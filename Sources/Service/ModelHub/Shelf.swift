@@ -62,6 +62,11 @@ final class Shelf: @unchecked Sendable {
     }
   }
 
+  func catchUp(for request: HubRequest) throws {
+    let client = try client()
+    try borrow { RegistryAccess(.store($0, client: { client })) }.catchUp { try request.transfer.checkWaiting() }
+  }
+
   private func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
 
   private func readAsItIs<R>(_ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R) throws -> R {

@@ -17,6 +17,10 @@ package enum ModelFailure: Error {
   case nameOfVersion(String)
   case earlierChangeUnsigned(waits: [String])
   case alwaysOvertaken
+  /// No majority has confirmed that the node's state is current.
+  case unconfirmed(waits: [String])
+  /// A block of the registry, which a running node fetches.
+  case missingBlock(UInt64, isNodeRunning: Bool)
   /// The change may still take effect.
   case unsigned(change: String, silence: NodeClient.NoAnswer?, waits: [String])
   /// A publication has not taken effect, and will not.

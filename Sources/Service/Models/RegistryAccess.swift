@@ -47,6 +47,33 @@ package struct RegistryAccess {
     return try read()
   }
 
+  /// Every change begins with this: what it does, and whether it is refused or needless, must not follow from a stale state.
+  ///
+  /// - Parameter onWait: an error ends the wait for a majority.
+  package func catchUp(onWait: () throws -> Void = {}) throws {
+    let client = try client()
+    let end = TransportLoop.now + client.timeoutMilliseconds
+    while true {
+      let start = TransportLoop.now
+      do { return _ = try client.freshStatus() } catch let refusal as NodeClient.Refusal {
+        // Among JavaScript nodes and earlier releases, the node's own state must do.
+        guard refusal.code?.kind == .temporary else { return }
+        guard refusal.code == .noMajority else { throw refusal }
+        guard 2 * TransportLoop.now - start < end else { throw ModelFailure.unconfirmed(waits: waits()) }
+      } catch let silence as NodeClient.NoAnswer {
+        guard case .silent = silence, case let waits = waits(), !waits.isEmpty else { throw silence }
+        throw ModelFailure.unconfirmed(waits: waits)
+      }
+      try onWait()
+      NodeClient.pause(since: start)
+    }
+  }
+
+  package func readToChange() throws -> SignedRegistry {
+    try catchUp()
+    return try read()
+  }
+
   package func client() throws -> NodeClient {
     switch place {
     case .remote(let client, _, _): return client

@@ -47,7 +47,10 @@ package struct SignedRegistry {
     if let key, key != signed.key, try !FormerViews.keys(of: member.node, limit: .max).contains(key) {
       throw ModelFailure.otherView(signed.key, place: "the store")
     }
-    let log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
+    var log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
+    if let core = log as? Hypercore, core.wholeLength < min(signed.length, core.length) {
+      log = PartialView(core, of: member)
+    }
     try self.init(log, at: min(signed.length, log.length), isBehind: isBehind) { name in
       try member.current { try $0.view.get(name) }
     }
@@ -164,8 +167,8 @@ package struct SignedRegistry {
     try StoreMember.awaitingBlocks(in: member.directory, for: member.isRunning ? 5 * patienceMilliseconds : 0) {
       mayWait in
       let registry = try SignedRegistry(member, view: key, waitingWith: client)
-      if mayWait, let stored = (registry.notes.bee.log as? Hypercore)?.wholeLength, stored < registry.length {
-        throw LogError.blockNotAvailable(index: stored, length: registry.length)
+      if mayWait, registry.notes.bee.log is PartialView {
+        throw LogError.blockNotAvailable(index: 0, length: registry.length)
       }
       return registry
     }

@@ -27,9 +27,18 @@ package struct StoreMember {
   /// Reads the newest state, signed or not. The running node deletes what is unsigned as it goes on, so `body` must not
   /// keep any of that.
   package func current<R>(_ body: (RegistryNode) throws -> R) throws -> R {
-    try node.store.read {
-      try node.base.reload()
-      return try body(node)
+    try explainingGaps {
+      try node.store.read {
+        try node.base.reload()
+        return try body(node)
+      }
+    }
+  }
+
+  /// Tells a missing block of the registry, which the node fetches, from one of a drive.
+  func explainingGaps<R>(_ read: () throws -> R) throws -> R {
+    do { return try read() } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
+      throw ModelFailure.missingBlock(index, isNodeRunning: isRunning)
     }
   }
 
@@ -43,7 +52,8 @@ package struct StoreMember {
     var watcher: StoreWatcher?
     while true {
       let mayWait = TransportLoop.now < end
-      do { return try read(mayWait) } catch LogError.blockNotAvailable where mayWait {}
+      do { return try read(mayWait) } catch LogError.blockNotAvailable where mayWait {
+      } catch ModelFailure.missingBlock where mayWait {}
       // The first time, the commit may have come before the watcher.
       _ = watcher?.wait(timeoutMilliseconds: Int(end - min(end, TransportLoop.now)))
       watcher = watcher ?? StoreWatcher(directory: directory)

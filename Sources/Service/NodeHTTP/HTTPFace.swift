@@ -61,7 +61,7 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
     case .ask(var call, let next):
       nonisolated(unsafe) let exchange = exchange
       call.isAbandoned = { exchange.checkAbandoned() }
-      call.progress = CallProgress()
+      call.progress = call.progress ?? CallProgress()
       if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
       host.ask(call) { [self] result in
         let step = next(result)

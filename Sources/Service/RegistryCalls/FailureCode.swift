@@ -73,6 +73,9 @@ package enum FailureCode: String, CaseIterable, Sendable {
       self)
   }
 
+  /// Whether a newer schema might have.
+  package var dependsOnSchema: Bool { [.unknownMethod, .otherSchema, .undecodable, .badRequest].contains(self) }
+
   private var row: (kind: Kind, httpStatus: Int) {
     switch self {
     case .notAWriter, .notAWriterKey, .lastIndexer, .lastCopy, .tooFewLeft, .tooManyIndexers, .viewDiffers,

@@ -7,7 +7,7 @@ package import Replication
 import Synchronization
 package import Transport
 
-/// Calls one of several nodes of a database, and the next one when that is gone. Its methods block, and several threads may
+/// Calls one of several nodes of a database, and the next one when that is gone or cut off. Its methods block, and several threads may
 /// use it at once.
 package final class NodeClient: @unchecked Sendable {
   /// A node has answered a call with an error.
@@ -83,13 +83,17 @@ package final class NodeClient: @unchecked Sendable {
   ///
   /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
   package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
-    var problems: [NoAnswer] = []
+    var (problems, refusals): ([NoAnswer], [Refusal]) = ([], [])
     repeat {
       let (line, result) = attempt(method, request, within: timeoutMilliseconds)
       do { return try result.get() } catch {
         let named = isOfStore ? nil : server
         guard [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
-          throw Refusal(server: named, caller: connections.keyPair, method: method, error: error)
+          let refusal = Refusal(server: named, caller: connections.keyPair, method: method, error: error)
+          guard refusal.code == .noMajority else { throw refusal }
+          refusals.append(refusal)
+          moveOn()
+          continue
         }
         let problem: NoAnswer = connections.perform {
           if case .unreachable(let reason) = line.state { return .unreachable(reason) }
@@ -100,7 +104,8 @@ package final class NodeClient: @unchecked Sendable {
         moveOn()
         if servers.count > 1 { onFailover(problem) }
       }
-    } while problems.count < servers.count
+    } while problems.count + refusals.count < servers.count
+    if let refusal = refusals.first { throw refusal }
     throw problems.first { !$0.isWrongKey } ?? problems[0]
   }
 

@@ -45,9 +45,12 @@ public struct RegistryClient: Sendable {
   }
 
   /// A client on the same connection whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> RegistryClient {
+  public func once(_ key: String) -> RegistryClient { once(key) {} }
+
+  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> RegistryClient {
     var client = self
-    client.terms.key = key
+    client.terms.once = (key, onReplay)
     return client
   }
 
@@ -64,7 +67,7 @@ public struct RegistryClient: Sendable {
     _ = try await send("delete-entry", EntryName(name).encoded())
   }
 
-  /// Gives an entry another name.
+  /// Gives an entry another name. It has no effect if another node takes that name first.
   public func rename(_ name: String, to newName: String) async throws(RPCError) {
     _ = try await send("rename-entry", Renaming(name, to: newName).encoded())
   }
@@ -123,7 +126,9 @@ public struct RegistryClient: Sendable {
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try Self.json(ofReply: await connection.call(terms.method(method, json: request), request.utf8()))
+    try await terms.call(method, json: request) { (name) throws(RPCError) in
+      try Self.json(ofReply: await connection.call(name, request.utf8()))
+    }
   }
 
   package static func json(ofReply reply: [UInt8]) throws(RPCError) -> JSON {
@@ -150,7 +155,9 @@ public struct RegistryClient: Sendable {
   public func close() { connection.close() }
 
   private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
-    try await connection.call(terms.method(method, request), request)
+    try await terms.call(method, request, isReplay: { $0 == CallTerms.replayedReply }) { (name) throws(RPCError) in
+      try await connection.call(name, request)
+    } ?? []
   }
 
   private func call<Reply: CompactDecodable>(

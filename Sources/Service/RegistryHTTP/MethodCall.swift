@@ -54,13 +54,22 @@ enum MethodCall {
     switch self {
     case .command where ![.local, .settled].contains(terms.consistency):
       throw Refusal.badRequest("a command answers this method, so it has no consistency")
+    case .command where terms.call.countsOnce:
+      throw Refusal.badRequest("a command answers this method, so it takes no Idempotency-Key")
     case .command(let name): return .run(method: name, value: request.body)
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
       throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
     case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
     case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
     }
-    guard need == .read else { return WriteAnswer(terms: terms).step(call) { HTTPResponse(.noContent) } }
+    guard need == .read else {
+      var answer = WriteAnswer(terms: terms)
+      if case .typed(let method) = self, method.name == Renaming.method {
+        answer.hidesTicket = true
+        answer.explain = { Renaming.refusal($0.code, $0.text).map { Refusal(.refused($0.text, $0.code)) } ?? $0 }
+      }
+      return answer.step(call) { HTTPResponse(.noContent) }
+    }
     return Step.ask(call) { result in .answering { try response(result.refusing()) } }.reading(terms.consistency)
   }
 

@@ -17,12 +17,19 @@ struct RequestTerms: Sendable {
       return
     }
     guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
-    // Under another condition it is another write.
+    // The id of release 0.2.0.
     let conditions = ["If-Match", "If-None-Match"].compactMap { name in request.fields[name].map { "\n\(name): \($0)" }
     }
     let id = WriteID(
       key: Array(key.utf8), method: "\(request.method) \(path)" + conditions.joined(), request: request.body)
-    call = CallTerms(consistency, id: id)
+    call = CallTerms(consistency, id: id, key: WriteKey(key))
+  }
+
+  /// Whether a request that cannot be read as a whole asks for a fresh state.
+  static func asksForFresh(_ request: HTTPRequest) -> Bool {
+    (try? RequestTarget(request.target))?.parameters.contains {
+      $0.name == "wait" || $0.name == Resource.consistency && $0.value == Consistency.fresh.description
+    } == true
   }
 
   var consistency: Consistency { call.consistency }

@@ -28,26 +28,36 @@ public struct Router: Sendable {
   /// The definition at hand may be out of date, or need blocks that are not here yet. So the node is asked for it before
   /// a request is refused because of it.
   public func step(for request: HTTPRequest) -> Step {
-    do { return try route(request) } catch {
+    do { return try followingSchema(request) } catch {
       let refusal = Refusal(explaining: error)
       guard [.badRequest, .notFound, .serverError].contains(refusal.status), !isRegistry,
         (try? access.right(of: request, needing: .read)) != nil
       else { return .answer(refusal.response) }
-      return .ask(Self.describe) { result in
+      return Step.ask(Self.describe) { result in
         .continuing {
-          _ = try result.refusing()
-          return try route(request)
+          // Where too few indexers can confirm a state, the node's own must do.
+          if case .failure(let failure) = result, FailureCode(failure.code) != .memberInDoubt { throw Refusal(failure) }
+          return try followingSchema(request)
         }
-      }
+      }.reading(RequestTerms.asksForFresh(request) ? .fresh : .local)
+    }
+  }
+
+  /// Reads a request again if the schema has changed while it waited for a fresh state.
+  private func followingSchema(_ request: HTTPRequest) throws -> Step {
+    let first = try route(request)
+    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.terms.consistency), !isRegistry
+    else { return first }
+    let hash = try observer.node.definition().hash
+    return .ask(call) { result in
+      let hasWritten = call.writes && ((try? result.get()) != nil || result == .failure(.notSigned))
+      return hasWritten || (try? observer.node.definition().hash) ?? hash == hash ? next(result) : step(for: request)
     }
   }
 
   private static let describe = RegistryService.Call(right: .read, method: DatabaseMethod.describe.name, value: [])
 
-  /// Whether the node is known to serve the registry, whose definition never changes.
-  private var isRegistry: Bool {
-    observer.node.base.info.members > 0 && (try? observer.node.definition().isRegistry) == true
-  }
+  private var isRegistry: Bool { observer.node.isKnownAsRegistry }
 
   /// The largest body of a client that may only read: all that such a call names is a key or a range.
   private static let readerByteCount = 64 << 10

@@ -7,24 +7,33 @@ import RegistryNode
 /// Answers a write, which the common order may still refuse after the node has stored it.
 struct WriteAnswer {
   let terms: RequestTerms
-  /// What to say when a condition fails that the client has given in a field of the header.
-  var lostRace: String?
+  /// Gives the refusals of the common order in the terms of the request.
+  var explain: (Refusal) -> Refusal = { $0 }
+  /// Whether a client that does not wait gets the answer of a write that has held, though that has a ticket.
+  var hidesTicket = false
 
   /// - Parameter held: makes the answer to a write that has held.
   func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
+    let progress = CallProgress()
     var call = call
-    call.terms = terms.call
+    (call.terms, call.progress) = (terms.call, progress)
     let waits = terms.waits
     return .ask(call) { result in
       .continuing {
-        let reply = try result.refusing()
-        let response = try held()
+        func marked(_ response: HTTPResponse) -> Step {
+          var response = response
+          if progress.isReplay { response.fields["Idempotent-Replayed"] = "true" }
+          return .answer(response)
+        }
+        if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
+        let (reply, response) = (try result.refusing(), try held())
+        if progress.isReplay { return marked(response) }
         guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
         let link = "<\(path)>; rel=\"status\""
         if waits { return decided(ticket, response, link: link) }
-        return .answer(.json(ticket.json, .accepted, ["Location": path, "Link": link]))
+        return .answer(hidesTicket ? response : .json(ticket.json, .accepted, ["Location": path, "Link": link]))
       }
     }
   }
@@ -32,10 +41,7 @@ struct WriteAnswer {
   private func decided(_ ticket: Ticket, _ response: HTTPResponse, link: String) -> Step {
     .ask(Self.outcome(of: ticket)) { result in
       guard case .failure(let failure) = result else { return .answer(response) }
-      var refusal = Refusal(failure)
-      if let lostRace, refusal.status == .preconditionFailed {
-        refusal = Refusal(.preconditionFailed, "PRECONDITION_FAILED", lostRace)
-      }
+      var refusal = explain(Refusal(failure))
       refusal.fields["Link"] = link
       return .answer(refusal.response)
     }

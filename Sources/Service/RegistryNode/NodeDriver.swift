@@ -158,6 +158,8 @@ public final class NodeDriver {
     // A stage stores what arrives at once, since nothing follows from it in the same process.
     if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
     if let peers { peers.start() } else { for card in cards.introduce() { onEvent?(.introduced(card)) } }
+    // The first mark waits for the votes that are in the log by then, and only those of an earlier process matter.
+    _ = node.answer(to: 0)
     advance(at: now)
   }
 
@@ -381,7 +383,8 @@ public final class NodeDriver {
   /// Sends a ``MajorityQuestion`` to the peers, or to the stage that has them.
   func ask(_ question: UInt64, at now: UInt64) {
     self.question = question
-    if peers == nil { tell(at: now) } else { cards.ask(question) }
+    guard peers != nil else { return tell(at: now) }
+    cards.ask(question, of: (try? node.base.reading { node.base.activeIndexers }) ?? [], now: now)
   }
 
   // MARK: What peers have told

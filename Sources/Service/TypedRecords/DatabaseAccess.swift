@@ -68,19 +68,21 @@ extension DatabaseAccess {
   }
 
   /// The same database, whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> some DatabaseAccess {
+  public func once(_ key: String) -> some DatabaseAccess { once(key) {} }
+
+  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> some DatabaseAccess {
     var access = TermedAccess(self)
-    access.terms.key = key
+    access.terms.once = (key, onReplay)
     return access
   }
 
   func send(_ method: String, _ request: JSON, _ wait: WriteWait) async throws -> JSON {
     guard wait.isSigned else { return try await call(method, json: request) }
-    let access = TermedAccess(self)
     let reply: JSON
-    do {
-      reply = try await access.database.call(access.terms.method(method, json: request, waits: true), json: request)
-    } catch  where error.code == .unknownMethod {
+    do { reply = try await TermedAccess(self).call(method, json: request, waits: true) } catch
+      where error.code == .unknownMethod
+    {
       // A node of an earlier release judges by its own state.
       reply = try await call(method, json: request)
     }
@@ -102,7 +104,13 @@ private struct TermedAccess: DatabaseAccess {
   }
 
   func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON {
-    try await database.call(terms.method(method, json: request), json: request)
+    try await call(method, json: request, waits: false)
+  }
+
+  func call(_ method: String, json request: JSON, waits: Bool) async throws(RPCError) -> JSON {
+    try await terms.call(method, json: request, waits: waits) { (name) throws(RPCError) in
+      try await database.call(name, json: request)
+    }
   }
 
   func waitUntilSigned(_ reply: JSON) async throws(RPCError) { try await database.waitUntilSigned(reply) }

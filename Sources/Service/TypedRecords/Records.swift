@@ -17,6 +17,11 @@ public struct Records<Record: Codable & Sendable>: Sendable {
   /// The same records, whose writes count once: the same write with the same key, at any node, has no further effect.
   public func once(_ key: String) -> Records { Records(database.once(key), form) }
 
+  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> Records {
+    Records(database.once(key, onReplay: onReplay), form)
+  }
+
   /// The record with a key; nil when there is none.
   public func get(_ key: RecordKey) async throws -> Record? {
     let reply = try await database.call("get-\(form.name)", json: RecordEncoder.json(key))

@@ -125,6 +125,13 @@ import Transport
     let signed = try await node.reading(.signed).collection("item", of: Item.self)
     #expect(try await signed.list().reduce(into: []) { $0.append($1.count) } == [4])
     #expect(await code { try await node.once("d").perform("move", Move(id: 1, by: -9)) } == "REFUSED")
+    let replays = Atomic(0)
+    let note: @Sendable () -> Void = { replays.add(1, ordering: .relaxed) }
+    #expect(try await items.once("a", onReplay: note).put(Item(id: 1, owner: "ann"), if: .absent, wait: .signed).isNull)
+    #expect(try await client.once("b", onReplay: note).call("move", json: ["by": 2, "id": 1]).isNull)
+    #expect(await code { try await node.once("d", onReplay: note).perform("move", Move(id: 1, by: -9)) } == "REFUSED")
+    try await node.once("e", onReplay: note).perform("move", Move(id: 1, by: 2), wait: .signed)
+    #expect(replays.load(ordering: .relaxed) == 3)
     await node.stop()
   }
 

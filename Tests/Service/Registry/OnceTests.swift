@@ -91,7 +91,8 @@ import Testing
   }
 
   @Test func termsTravelInTheName() {
-    for terms in [CallTerms(), CallTerms(.fresh), CallTerms(id: id(1, 7)), CallTerms(.settled, id: id(2))] {
+    let keyed = [CallTerms(key: WriteKey("k")), CallTerms(.settled, id: id(2), key: WriteKey("k"))]
+    for terms in [CallTerms(), CallTerms(.fresh), CallTerms(id: id(1, 7)), CallTerms(.settled, id: id(2))] + keyed {
       for name in ["put-entry", "a/b/c/d/e/f"] {
         var method = terms.method(name)
         #expect(CallTerms(takenFrom: &method) == terms && method == name)

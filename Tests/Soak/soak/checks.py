@@ -108,9 +108,9 @@ def privacy(entries: Entries) -> Iterator[str]:
 
 
 def readiness(entries: Entries) -> Iterator[str]:
-    """A node that lacks a stage is not ready. One that is merely cut off or alone is, unless it knows that it is behind."""
+    """A node that lacks a stage is not ready. One that is merely cut off, slow or alone is, unless it knows that it is behind."""
     for entry in of(entries, "ready"):
-        if entry.key == "ok" if entry.data["harm"] else entry.key not in ("ok", "behind"):
+        if entry.key == "ok" if entry.data["harm"].startswith("killed") else entry.key not in ("ok", "behind"):
             yield f"gives a wrong answer for /ready: {entry}"
 
 

@@ -120,6 +120,12 @@ def partition(episode: Episode) -> Iterator[None]:
     links.cut = set()
 
 
+def fall_behind(episode: Episode) -> Iterator[None]:
+    episode.cluster.links.behind.add(episode.harm("behind").name)
+    yield
+    episode.cluster.links.behind.clear()
+
+
 def full_disk(episode: Episode) -> Iterator[None]:
     node = episode.harm("disk full")
     episode.cluster.disks.fill(node, episode.random)
@@ -293,6 +299,7 @@ EVENTS = [
     Event("late-deletion", 2, delete_late, lambda episode: all_are_new(episode) and not episode.cluster.links.cut
           and not episode.harmed and episode.cluster.scenario.database == "registry"),
     Event("partition", 6, partition, lambda episode: not episode.cluster.links.cut),
+    Event("behind", 4, fall_behind),
     Event("kill-all", 1, kill_all),
     Event("upgrade", 2, upgrade, old_nodes),
     Event("kill", 4, kill),

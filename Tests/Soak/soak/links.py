@@ -22,6 +22,7 @@ class Links:
         """`owners` gives the node of each process id."""
         self.cut: set[Link] = set()
         self.resets = False
+        self.behind: set[str] = set()  # the nodes whose links take two seconds longer
         self._delay = delay
         self._owners = owners
         self._loop = asyncio.new_event_loop()
@@ -91,7 +92,7 @@ class Links:
         async def receive() -> None:
             with suppress(OSError):
                 while data := await reader.read(1 << 16):
-                    await under_way.put((time.monotonic() + self._delay, data))
+                    await under_way.put((time.monotonic() + self._delay + 2 * bool(link & self.behind), data))
             await under_way.put((time.monotonic() + self._delay, b""))
 
         receiving = asyncio.create_task(receive())

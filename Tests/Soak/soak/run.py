@@ -110,7 +110,7 @@ class Run:
 
     def _choose_episodes(self, end: float) -> Iterator[list[str]]:
         # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
-        liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "upgrade")]
+        liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "behind", "upgrade")]
         while self.history.now() < end:
             events = [event for event in liked if event.possible(self._new_episode())]
             chosen = self.random.choices(events, [event.weight for event in events], k=self.random.choice([1, 1, 2, 2, 3]))
@@ -150,7 +150,7 @@ class Run:
 
     def _ask_who_is_ready(self, episode: Episode) -> None:
         for node in self.cluster.nodes:
-            if (harm := episode.harmed.get(node, "")) in ("", "killed order", "killed peers"):
+            if (harm := episode.harmed.get(node, "")) in ("", "behind", "killed order", "killed peers"):
                 response = self.cluster.http(node, "GET", "/ready", 30)
                 if response.status:
                     self.history.note("ready", node.name, response.json()["status"], harm=harm)

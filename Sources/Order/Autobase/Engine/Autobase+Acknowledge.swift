@@ -21,7 +21,9 @@ extension Autobase {
     if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
     let isChanging = info.indexers.count > linearizer.consensus.indexers.count
     let isPending = isChanging || isStalled && openValueCount > 0
-    let isTold = signsAhead && signatures.ahead?.covers(indexedInfo) == true
+    // Those that have voted are a quorum, and tell their signatures.
+    let isLeftToVoters = tip.endsWithViewChange && !hasVotedForFinalState
+    let isTold = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
     return lacksOwnSignature && !isIndexedStateSigned && !isTold
       || linearizer.shouldAcknowledge(ownLog.key, isPending: isPending)
   }
@@ -63,11 +65,18 @@ extension Autobase {
   /// The system core, and a length of a view beyond which the local writer has signed nothing.
   ///
   /// Nil when that says nothing about what is signed: the writer may have lost some of its log, or it has seen a change of the
-  /// indexers, after which others may sign without it.
+  /// indexers, after which others may sign without it. After a start it is nil until all is final that the writer had voted for,
+  /// since it may have signed that just before a power cut.
   package func signingBound(of name: String) throws -> Checkout? {
     guard let ownLog, !isRecovering, !ownLog.hasConflict, readers[ownLog.key]?.missing == nil,
       Set(info.indexers.map(\.key)) == Set(activeIndexers)
     else { return nil }
+    if !earlierVotes.areSigned {
+      var goal = earlierVotes.goal ?? SigningGoal([Checkout(key: ownLog.key, length: ownLog.length)])
+      let isReached = try goal.isReached(by: self)
+      earlierVotes = (goal, isReached)
+      guard isReached else { return nil }
+    }
     return Checkout(key: systemKey, length: indexedInfo.length(of: try view(name)))
   }
 

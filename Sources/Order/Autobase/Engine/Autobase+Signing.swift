@@ -32,18 +32,25 @@ extension Autobase {
   private func signAhead() throws {
     guard signsAhead, mayVote, signatures.own.digest?.value == systemKey,
       lacksOwnSignature, !isIndexedStateSigned, signatures.ahead?.covers(indexedInfo) != true,
-      tip.endsWithViewChange
+      tip.endsWithViewChange, hasVotedForFinalState
     else { return }
     signatures.ahead = try signedState(at: 1)
   }
 
-  /// What the local writer has signed and not yet written to its log, for the other members; empty if nothing. While all are up,
-  /// only as many signers tell theirs as the quorum needs, in the turns of the votes.
+  /// A signature that is ahead of the log may outlast its commit. After a power cut, only the vote in the log tells the signer
+  /// how far it may have signed: see ``signingBound(of:)``.
+  var hasVotedForFinalState: Bool {
+    ownLog.flatMap { linearizer.window($0.key) }.map(linearizer.consensus.hasVotedForLast) == true
+  }
+
+  /// What the local writer has signed and not yet written to its log, for the other members; empty if nothing. While all are up
+  /// and can sign, only as many tell theirs as the quorum needs, in the turns of the votes.
   package var toldSignatures: [UInt8] {
     guard let ahead = signatures.ahead, ahead.signedLength > signatures.signedLength else { return [] }
     let needed = Int(clamping: system.view.manifest.quorum) - signatures.sources.count { $0.hasLogged(indexedInfo) }
     let isOneAbsent = signatures.sources.contains { $0.differs || whereabouts.company.absent.contains($0.key) }
-    return answerTurn < needed || isOneAbsent ? ahead.message : []
+    let canAllSign = linearizer.consensus.indexers.allSatisfy(linearizer.consensus.hasVotedForLast)
+    return answerTurn < needed || isOneAbsent || !canAllSign ? ahead.message : []
   }
 
   /// Takes the ``toldSignatures`` of another writer. They must come from that writer, since they replace its earlier ones.

@@ -29,6 +29,7 @@ package final class Consensus {
   private var mergeCount: UInt64 = 0
   var watches: WatchList
   private var isDirty = false
+  private var lastYielded: (place: Int, length: UInt64)?
   /// Receives every group before it is yielded, with the merge that makes it final, or nil when the group is final by
   /// itself.
   var trace: ((_ group: [Node], _ merge: Node?) -> Void)?
@@ -71,7 +72,7 @@ package final class Consensus {
     }
     guard let place = node.writer.indexer, node.length > levels[place] else { return }
     let before = levels[place]
-    levels[place] = node.length
+    (levels[place], lastYielded) = (node.length, (place, node.length))
     guard indexers.count > 1 else { return }
     for i in oldest.indices where i != place {
       if let seen = oldest[i]?.node.clock[place], seen > before, seen <= node.length { oldest[i]?.blockers -= 1 }
@@ -79,6 +80,12 @@ package final class Consensus {
     oldest[place] = nil
     if let next = node.writer.node(node.length + 1) { setOldest(place, next) }
     watches.yielded(place, node.length)
+  }
+
+  /// Whether an indexer's log refers to the node that was yielded last. That of a majority does.
+  package func hasVotedForLast(_ window: WriterWindow) -> Bool {
+    guard let (place, length) = lastYielded else { return false }
+    return window.indexer == place || window.newest?.clock[place] ?? 0 >= length
   }
 
   /// The next group of final indexer nodes; empty when there is none.

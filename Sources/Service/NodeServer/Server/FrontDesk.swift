@@ -61,12 +61,12 @@ final class FrontDesk: RPCService, @unchecked Sendable {
     return node.answer(asked) { index in
       var call = calls[index]
       call.progress = asked[index].progress
-      return node.late(asked[index]) { [call] in
-        call.reply($0.mapError { RPCError($0) })
+      return node.late(asked[index]) { [call, progress = asked[index].progress] in
+        call.reply($0.mapError { RPCError($0, of: progress) })
       } postpone: { [call] in
         call.postpone()
       }
-    }.map { $0.map { RPCOutcome($0) } ?? .deferred }
+    }.enumerated().map { index, answer in answer.map { RPCOutcome($0, of: asked[index].progress) } ?? .deferred }
   }
 }
 
@@ -81,23 +81,24 @@ extension RegistryService.Call {
 }
 
 extension RPCOutcome {
-  fileprivate init(_ answer: NodeCalls.Answer) {
+  fileprivate init(_ answer: NodeCalls.Answer, of progress: CallProgress? = nil) {
     self =
       switch answer {
       case .success(let value): .value(value)
-      case .failure(let failure): .failure(RPCError(failure))
+      case .failure(let failure): .failure(RPCError(failure, of: progress))
       }
   }
 }
 
 extension RPCError {
   /// The error that the caller gets.
-  package init(_ failure: RegistryFailure) {
+  package init(_ failure: RegistryFailure, of progress: CallProgress? = nil) {
+    let context = progress?.isReplay == true ? CallTerms.replayedContext : nil
     self =
       switch failure {
       case .unknownMethod(let method): .unknownMethod(method)
       case .undecodable: .undecodable(Cause("\(failure)", code: failure.code))
-      default: .requestFailed(Cause("\(failure)", code: failure.code))
+      default: .requestFailed(Cause("\(failure)", code: failure.code, context: context))
       }
   }
 }

@@ -66,6 +66,18 @@ public struct Renaming: Sendable, Hashable {
   }
 }
 
+extension Renaming {
+  package static let method = "rename-entry"
+
+  /// What callers are told of a refusal in the common order, which knows only the position of the name that was in the way.
+  package static func refusal(_ code: String?, _ text: String) -> (code: FailureCode, text: String)? {
+    guard FailureCode(code) == .conditionFailed else { return nil }
+    return text.split(separator: " ").contains("changes[0]")
+      ? (.noSuchEntry, "There is no entry with the old name")
+      : (.nameTaken, "There already is an entry with the new name")
+  }
+}
+
 extension Renaming: CompactEncodable, CompactDecodable {
   /// Writes both names.
   public func encode(into writer: inout Writer) {

@@ -34,7 +34,6 @@ struct RecordRequests: Sendable {
 
   /// What the call found before it wrote. It is asked and answered on one thread.
   private final class Before: @unchecked Sendable {
-    /// A repeat finds nothing, since it does not look.
     var exists = true
   }
 
@@ -47,6 +46,12 @@ struct RecordRequests: Sendable {
     let (before, ensures) = (Before(), isPut && form.isEntries)
     let method = "\(ensures ? "ensure" : change.kind.rawValue)-\(collection.name)"
     let call = RegistryService.Call(named: method, right: right) { batch in
+      guard try batch.isNew(.changes([change], precondition: precondition)) else {
+        before.exists = !batch.wasMissing
+        if batch.wasMissing { _ = try checkConditions(nil) }
+        guard isPut || before.exists else { throw missing }
+        return
+      }
       let found = try batch.record(of: collection, key: key)
       before.exists = found != nil
       var decided = change
@@ -56,20 +61,31 @@ struct RecordRequests: Sendable {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
       guard isPut || found != nil else { throw missing }
-      if ensures, decided.condition == nil,
+      if ensures, decided.condition == nil, !batch.mustPutEqual,
         try found.map({ try collection.bytes($0) }) == collection.bytes(change.value)
       {
         return
       }
+      batch.wasMissing = found == nil
       try batch.append([decided])
     }
     var answer = WriteAnswer(terms: terms)
-    answer.lostRace = "another write of the \(form.name(key)) came first"
+    answer.explain = {
+      guard FailureCode($0.code) == .conditionFailed else { return $0 }
+      return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write of the \(form.name(key)) came first")
+    }
     return answer.step(call) {
       guard isPut else { return HTTPResponse(.noContent) }
       let status: HTTPStatus = before.exists ? .ok : .created
       return .json(try collection.json(change.value), status, ["ETag": try form.tag(change.value)])
     }
+  }
+
+  /// `If-Match` and `If-None-Match`, however they are spelled.
+  private var precondition: String {
+    ["If-Match", "If-None-Match"].compactMap { name in
+      request.fields[name].map { name + ":" + HTTPFields.items($0).map(EntityTag.bare).sorted().joined(separator: ",") }
+    }.joined(separator: ";")
   }
 
   /// Checks `If-Match` and `If-None-Match`.

@@ -12,8 +12,15 @@ package final class CallProgress: @unchecked Sendable {
   private var writer: Fixed32?
   /// The ``MajorityQuestion`` that the call waits for.
   var question: UInt64?
-  /// Whether it has waited for that in vain, since signing depends on indexers that do not answer.
+  var isAboutMembers = false
+  /// Whether it has waited for the answers in vain, since signing depends on indexers that do not answer.
   var hasGivenUpAsking = false
+  /// Whether the call has stored its write under an id, and waits for the outcome.
+  var hasStored = false
+  /// The node's own words for a refusal that it has stored like that.
+  var ownRefusal: RegistryFailure?
+  /// Whether the answer is that of an earlier call under the same key.
+  package internal(set) var isReplay = false
   /// For a call that writes: what it is about, and the operation if its method takes several.
   package internal(set) var names: [JSON] = []
   package internal(set) var operation: String?

@@ -33,29 +33,23 @@ enum MethodHandler: Sendable {
 
   /// The handlers of the other rows, which only the registry has.
   static let registry: [String: MethodHandler] = [
-    "put-entry": writing { (batch, entry: Entry) in try batch.appendEach([Change(.put, .entries, entry.value)]) },
+    "put-entry": writing { (batch, entry: Entry) in try batch.appendPlain(Change(.put, .entries, entry.value)) },
     "ensure-entry": writing(looksAtRecords: true) { (batch, entry: Entry) in
+      let change = Change(.put, .entries, entry.value)
+      guard try batch.isNew(.changes([change])) else { return }
       // Compare bytes: two texts can look the same and still differ.
-      guard try batch.entry(entry.name)?.encoded() != entry.encoded() else { return }
-      try batch.appendEach([Change(.put, .entries, entry.value)])
+      guard try batch.mustPutEqual || batch.entry(entry.name)?.encoded() != entry.encoded() else { return }
+      try batch.appendEach([change])
     },
-    "rename-entry": writing(looksAtRecords: true) { (batch, names: Renaming) in
-      guard var entry = try batch.entry(names.name) else {
-        throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry)
+    Renaming.method: writing(looksAtRecords: true) { (batch, names: Renaming) in
+      do { try batch.rename(names) } catch let refusal as WriteRefusal {
+        throw Renaming.refusal(refusal.code.rawValue, "\(WriteRefusal(stored: refusal.stored))").map {
+          RegistryFailure.refused($0.text, $0.code)
+        } ?? RegistryFailure(refusal)
       }
-      guard try batch.entry(names.newName) == nil else {
-        throw RegistryFailure.refused("There already is an entry \(names.newName)", .nameTaken)
-      }
-      entry.name = names.newName
-      if try RecordCollection.entries.flaw(of: entry.value) == nil && batch.renamesAsModel(names.name) {
-        return try batch.append(.renameModel(name: names.name, newName: names.newName), hasTicket: false)
-      }
-      try batch.appendEach([
-        Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value),
-      ])
     },
     "delete-entry": writing(looksAtRecords: true) { (batch, key: EntryName) in
-      try batch.appendEach([Change(.delete, .entries, RegistryView.key(key.name))])
+      try batch.appendPlain(Change(.delete, .entries, RegistryView.key(key.name)))
     },
     "get-entry": .read { service, call in
       EntryResult(try service.entries(call.terms.consistency).get((decode(call.value) as EntryName).name)).encoded()
@@ -72,6 +66,10 @@ enum MethodHandler: Sendable {
 
   /// The method of the registry that takes an operation about versions.
   static let changeModel = writing(looksAtRecords: true) { (batch, operation: ModelOperation) in
+    if case .asSeen(let seen) = operation, case .model(let inner)? = try? Definition.registry.carried(by: seen) {
+      try batch.claim(.model(inner))
+    }
+    guard try batch.isNew(.model(operation)) else { return }
     switch operation {
     case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", .badRequest)
     case .showMain: throw RegistryFailure.refused("Only a node makes a drive for main", .badRequest)
@@ -93,17 +91,21 @@ enum MethodHandler: Sendable {
   init(_ method: DatabaseMethod, of definition: Definition) {
     switch method {
     case .describe: self = .read { _, _ in definition.text }
-    case .write: self = Self.writingJSON { try $0.append(definition.changes($1), asOne: true) }
-    case .put(let collection):
-      self = Self.writingJSON { try $0.append([Change(.put, collection, collection.record($1))]) }
-    case .delete(let collection):
-      self = Self.writingJSON { try $0.append([Change(.delete, collection, collection.key($1))]) }
-    case .program(let program):
+    case .write, .put, .delete, .program:
       self = .write(
         { batch, bytes in
           // A caller that sends nothing takes the method for a command, and might repeat it.
-          guard !bytes.isEmpty else { throw RegistryFailure.undecodable("An operation takes JSON, at least {}") }
-          try batch.run(program, definition.types.stored(Self.json(bytes), program.requestType).bytes)
+          if case .program = method, bytes.isEmpty {
+            throw RegistryFailure.undecodable("An operation takes JSON, at least {}")
+          }
+          guard let request = try definition.writeRequest(Self.json(bytes), of: method), try batch.isNew(request)
+          else { return }
+          switch (request, method) {
+          case (.changes(let changes, _), .write): try batch.append(changes, asOne: true)
+          case (.changes(let changes, _), _): try batch.append(changes)
+          case (.program(let program, let bytes, _), _): try batch.run(program, bytes)
+          case (.model(let operation), _): try batch.append(operation)
+          }
         }, looksAtRecords: true)
     case .get(let collection):
       self = .read { service, call in
@@ -138,12 +140,6 @@ enum MethodHandler: Sendable {
     writing(looksAtRecords: true) { (batch, request: MemberRequest) in try batch.change(change, request) }
   }
 
-  private static func writingJSON(
-    _ handler: @escaping @Sendable (inout WriteBatch, JSON) throws -> Void
-  ) -> MethodHandler {
-    .write({ batch, bytes in try handler(&batch, json(bytes)) }, looksAtRecords: true)
-  }
-
   private static func decode<T: CompactDecodable>(_ bytes: [UInt8]) throws(RegistryFailure) -> T {
     do { return try T(decoding: bytes) } catch { throw .undecodable("\(error)") }
   }
@@ -157,6 +153,10 @@ enum MethodHandler: Sendable {
 }
 
 extension WriteBatch {
+  fileprivate mutating func appendPlain(_ change: Change) throws {
+    if try isNew(.changes([change])) { try appendEach([change]) }
+  }
+
   mutating func entry(_ name: String) throws -> Entry? {
     try record(of: .entries, key: RegistryView.key(name)).flatMap { Entry($0) }
   }

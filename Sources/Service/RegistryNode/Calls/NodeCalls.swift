@@ -281,7 +281,7 @@ package final class NodeCalls {
     let prospect = majority.prospect
     var confirmed: [LateCall] = []
     for (late, since) in take(&confirming) {
-      if late.call.progress?.question.map(majority.hasConfirmed) == true {
+      if late.call.progress.map(majority.hasConfirmed) == true {
         confirmed.append(late)
       } else if prospect == .hopeless || prospect == .poor && since + Self.majorityMilliseconds / 2 <= now() {
         late.call.progress?.hasGivenUpAsking = true

@@ -149,8 +149,8 @@ public final class RegistryService {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
-          try TermKeeper(service: self, call: calls[index]).write(operations, grant, to: &batch)
-          if let ticket = batch.ticket.take() { results[index] = .success(ticket.json.utf8()) }
+          results[index] = .success(
+            try TermKeeper(service: self, call: calls[index]).write(operations, grant, to: &batch))
         } catch
           where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
           || error is MembersInDoubt || error is MemberRefusal
@@ -194,7 +194,9 @@ public final class RegistryService {
         return reply
       }
     }
-    return results
+    return zip(calls, results).map { call, result in
+      result.mapError { TermKeeper(service: self, call: call).judging($0) }
+    }
   }
 
   // MARK: Reading
@@ -271,7 +273,7 @@ public final class RegistryService {
       if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
         // The audit log says what the caller has tried. A batch that only tries refuses it at its first name.
         var trial = WriteBatch(self, isReadingOnly: false, trying: node.records)
-        trial.begin(Grant(.read), notes: call.progress, id: nil)
+        trial.turn = WriteBatch.Turn(Grant(.read), notes: call.progress)
         try? node.base.reading { try operations(&trial, call.value) }
       }
       throw .refused("Not authorized", .notAuthorized)

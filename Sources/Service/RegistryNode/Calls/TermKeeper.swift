@@ -1,4 +1,5 @@
 import Autobase
+import JSON
 import Registry
 
 /// Holds a call to its ``CallTerms``: a repeated write counts once, and no final answer comes from an old state.
@@ -6,45 +7,50 @@ struct TermKeeper {
   let service: RegistryService
   let call: RegistryService.Call
 
+  private var terms: CallTerms { call.terms }
+
   /// Refuses terms that have no meaning for the method.
   func check(_ need: RegistryRights.Need) throws(RegistryFailure) {
-    let (terms, method) = (call.terms, call.method)
     guard terms != CallTerms() else { return }
     if need != .read, ![.local, .settled].contains(terms.consistency) {
-      throw .refused("\(method) writes, and only a read has a consistency", .badRequest)
+      throw .refused("\(call.method) writes, and only a read has a consistency", .badRequest)
     }
-    let changesRecords = need == .write && NodeMethod(rawValue: method) != .useInvitation
-    guard changesRecords || need == .read && terms.id == nil else {
-      throw .refused("\(method) changes no records, so it can be repeated as it is", .badRequest)
+    if terms.countsOnce, need != .write || NodeMethod(rawValue: call.method) == .useInvitation {
+      throw .refused("\(call.method) changes no records, and takes no idempotency key", .badRequest)
     }
   }
 
-  func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws {
-    if let id = call.terms.id, try batch.hasApplied(id) {
-      batch.ticket = nil
-      // Until the first one is signed, another order can give it another outcome.
-      var seen = SeenWrites(try service.records(.signed))
-      guard let outcome = try seen.outcome(of: id) else { throw untilSigned(.notSigned) }
-      guard case .refused(let refusal) = outcome else { return }
-      throw refusal
-    }
+  // MARK: Writes
+
+  /// - Returns: the reply.
+  func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws -> [UInt8] {
     guard let answer = try attempt(operations, grant, &batch) else {
-      if batch.isLeftToOrder { throw untilSigned(.notSigned) }
-      return
+      guard batch.turn.isLeftToOrder else { return batch.turn.ticket?.json.utf8() ?? [] }
+      throw untilDecided(nil)
     }
-    guard call.terms.consistency == .settled else { return try answer.get() }
-    try requireFresh()
-    if batch.isSigned { return try answer.get() }
-    var trial = WriteBatch(service, isReadingOnly: false, trying: try service.records(.signed))
-    guard let final = try attempt(operations, grant, &trial) else { throw untilSigned(.unjudged) }
-    try final.get()
+    if batch.turn.isRepeat {
+      if case .failure(let failure) = answer { throw call.progress?.ownRefusal ?? failure }
+      return call.progress?.isReplay == true ? CallTerms.replayedReply : []
+    }
+    var final = answer
+    if terms.consistency == .settled {
+      try requireFresh()
+      if !batch.isSigned {
+        var trial = WriteBatch(service, isReadingOnly: false, trying: try service.records(.signed))
+        guard let signed = try attempt(operations, grant, &trial) else { throw untilSigned(.unjudged) }
+        final = signed
+      }
+    }
+    guard case .failure(let failure) = final else { return [] }
+    throw try batch.noteRefusal() ? untilDecided(failure) : failure
   }
 
   /// - Returns: nil if the call has added an operation, or else its answer, which depends on the records.
   private func attempt(
     _ operations: MethodHandler.Operations, _ grant: Grant, _ batch: inout WriteBatch
   ) throws -> Result<Void, RegistryFailure>? {
-    batch.begin(grant, notes: service.notesNames ? call.progress : nil, id: call.terms.id)
+    batch.turn = WriteBatch.Turn(
+      grant, notes: service.notesNames ? call.progress : nil, keeper: terms == CallTerms() ? nil : self)
     do {
       if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
       try operations(&batch, call.value)
@@ -54,7 +60,22 @@ struct TermKeeper {
       guard FailureCode(failure.code)?.dependsOnRecords == true else { throw error }
       return .failure(failure)
     }
-    return batch.hasAdded ? nil : .success(())
+    return batch.turn.hasAdded ? nil : .success(())
+  }
+
+  /// The ids under which the write may have been noted. It gets the first one.
+  func ids(of request: WriteRequest, besideEarlierRelease: () throws -> Bool) throws -> [WriteID] {
+    let ids = [try terms.key?.id(of: request), terms.id].compactMap(\.self)
+    // A retry at such a member would not look for any other.
+    return try ids.count > 1 && besideEarlierRelease() ? ids.reversed() : ids
+  }
+
+  /// The notes about a write that the view has. Until that is signed, another order can give it another outcome.
+  func signedNotes(of id: WriteID) throws -> SeenWrites {
+    var seen = SeenWrites(try service.records(.signed))
+    guard try seen.outcome(of: id) != nil else { throw untilSigned(.notSigned) }
+    if let progress = call.progress { progress.isReplay = terms.key != nil && !progress.hasStored }
+    return seen
   }
 
   /// Has the call made again when all that the node has now is signed.
@@ -63,28 +84,53 @@ struct TermKeeper {
     return failure
   }
 
+  /// The same for a call that will then find its own id in the view.
+  private func untilDecided(_ refusal: RegistryFailure?) -> RegistryFailure {
+    call.progress?.hasStored = true
+    call.progress?.ownRefusal = refusal
+    return untilSigned(.notSigned)
+  }
+
+  // MARK: Fresh states
+
   /// Lets a read wait until the signed state is one that it may show.
   func requireState() throws {
     // Two methods wait for what their requests name.
-    guard call.terms.consistency == .fresh || call.terms.consistency == .settled, !RegistryMethod.waits(call.method)
+    guard terms.consistency == .fresh || terms.consistency == .settled, !RegistryMethod.waits(call.method)
     else { return }
-    if call.terms.consistency == .settled, try !(call.progress ?? CallProgress()).isSigned(by: service.node) {
+    if terms.consistency == .settled, try !(call.progress ?? CallProgress()).isSigned(by: service.node) {
       throw RegistryFailure.notSigned
     }
     try requireFresh()
   }
 
-  private func requireFresh() throws {
+  /// The failure, or the wait for a schema that may know the method and its fields.
+  func judging(_ failure: RegistryFailure) -> RegistryFailure {
+    guard FailureCode(failure.code)?.dependsOnSchema == true,
+      terms.consistency == .settled || terms.consistency == .fresh && !call.writes, !service.node.isKnownAsRegistry
+    else { return failure }
+    do { try requireFresh() } catch { return error }
+    return failure
+  }
+
+  /// Does nothing for a caller that has asked for no such state.
+  func requireFresh() throws(RegistryFailure) {
+    guard terms.consistency == .fresh || terms.consistency == .settled else { return }
     if let majority = service.majority, let progress = call.progress {
-      if progress.question.map(majority.hasConfirmed) == true { return }
+      if majority.hasConfirmed(progress) { return }
       if !progress.hasGivenUpAsking, majority.prospect != .hopeless {
         progress.question = progress.question ?? majority.join()
-        throw RegistryFailure.unconfirmed
+        throw .unconfirmed
       }
     }
-    guard call.terms.consistency == .fresh else { return }
-    throw RegistryFailure.refused(
+    guard terms.consistency == .fresh else { return }
+    throw .refused(
       "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
       .memberInDoubt)
   }
+}
+
+extension RegistryNode {
+  /// Whether the node is known to serve the registry, whose definition never changes.
+  package var isKnownAsRegistry: Bool { base.info.members > 0 && (try? definition().isRegistry) == true }
 }

@@ -12,26 +12,44 @@ import Registry
 /// It refuses operations that would not hold here, so that the caller learns of it and the log stays free of them, and
 /// operations that would crash the programs of other members. A call that is refused adds nothing.
 package struct WriteBatch {
-  private let service: RegistryService
+  /// What belongs to the call that has its turn.
+  struct Turn {
+    let grant: Grant
+    let notes: CallProgress?
+    /// Nil for a call without terms.
+    let keeper: TermKeeper?
+    /// Set by a write that another order of the log entries can still refuse.
+    var ticket: Ticket?
+    /// Whether the call has added an operation.
+    var hasAdded = false
+    /// Whether the call has added one that does not hold here, since its repeat at another node might.
+    var isLeftToOrder = false
+    /// Of a new write that counts once.
+    var id: WriteID?
+    var request: WriteRequest?
+    var (isRepeat, wasMissing) = (false, false)
+    /// Whether the call is `rename-entry`.
+    var isOfEntry = false
+
+    init(_ grant: Grant, notes: CallProgress? = nil, keeper: TermKeeper? = nil) {
+      (self.grant, self.notes, self.keeper) = (grant, notes, keeper)
+      notes?.names = []
+    }
+  }
+
+  var turn = Turn(Grant(.read))
   /// Whether another process is writing. The records are then unknown until it has finished.
-  private let isReadingOnly: Bool
+  let isReadingOnly: Bool
+  let gate: OperationGate
+  /// The ids that come from keys, of the writes that may be waiting.
+  var keyed: Set<WriteID> = []
+  private let service: RegistryService
   /// The operations that are not in the log yet.
   private var waiting: [OperationGate.Admitted] = []
   /// The same as callers have asked for them, until the records that they change are in `targets`.
   private var unread: [DatabaseOperation] = []
   private var targets: Set<[UInt8]> = []
-  private let gate: OperationGate
   private lazy var isShortOfRoom = node.store.tendReserve()
-  /// Set by a write that another order of the log entries can still refuse.
-  var ticket: Ticket?
-  /// Of the call that has its turn.
-  private var grant = Grant(.read)
-  private var notes: CallProgress?
-  private var id: WriteID?
-  /// Whether the call has added an operation.
-  private(set) var hasAdded = false
-  /// Whether the call has added one that does not hold here, since its repeat at another node might.
-  private(set) var isLeftToOrder = false
   /// The size of the last operation, if further writes of its series may join it.
   private var joinedSize: Int?
   /// Another state than the node's, in which the batch only finds out what calls would do.
@@ -39,8 +57,9 @@ package struct WriteBatch {
 
   private static let maximumJoinedSize = 256 << 10
 
-  private var records: DatabaseView { trial ?? node.records }
+  var records: DatabaseView { trial ?? node.records }
   private var node: RegistryNode { service.node }
+  private var notes: CallProgress? { turn.notes }
   private var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
   init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
@@ -50,21 +69,8 @@ package struct WriteBatch {
     (gate.isOpen, gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt)
   }
 
-  mutating func begin(_ grant: Grant, notes: CallProgress?, id: WriteID?) {
-    (self.grant, self.notes, self.id) = (grant, notes, id)
-    (ticket, hasAdded, isLeftToOrder) = (nil, false, false)
-    notes?.names = []
-  }
-
-  /// A call with an id is noted even if it has changed nothing, or its repeat at another node could undo newer writes.
-  mutating func end() throws { if id != nil, !hasAdded { try add([]) } }
-
-  /// Whether the call is in the view as it is before this batch.
-  func hasApplied(_ id: WriteID) throws -> Bool {
-    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
-    var seen = SeenWrites(records)
-    return try seen.outcome(of: id) != nil
-  }
+  /// Comes before an effect that depends on what the node has seen. It lets a caller that waits for signatures wait for the rest.
+  func requireFresh() throws { try turn.keeper?.requireFresh() }
 
   /// Whether the node's state has nothing that is not signed.
   var isSigned: Bool {
@@ -74,22 +80,25 @@ package struct WriteBatch {
   /// Adds all operations of a call.
   ///
   /// - Parameter hasTicket: whether another order can refuse them. They then need a log entry of their own.
-  private mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
+  mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
         "no space left for the store: the rest of its disk stays for deleting and voting",
         remedy: "delete or prune models, or give the node more space", isDamaged: false)
     }
-    let operations = try asked.map { try asSeen($0, hasTicket: hasTicket) }
+    let operations = try asked.map { try asSeen($0) }
     let admitted = try operations.map(gate.admit)
     unread += asked
-    defer { if hasTicket, hasAdded { issueTicket() } }
-    guard let id else {
+    defer { if hasTicket, turn.hasAdded { issueTicket() } }
+    guard let id = turn.id else {
       waiting += admitted
-      return hasAdded = true
+      return turn.hasAdded = true
     }
     var once = OnceOperation(id, messages: try operations.map { try $0.encoded() })
     var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
+    if turn.wasMissing {
+      once.writes += OnceOperation(WriteID(series: id.series, number: id.number + 1), messages: []).writes
+    }
     if !hasTicket, let before = joinedSize, before + size <= Self.maximumJoinedSize,
       case .once(let last)? = waiting.last?.operation, last.series == id.series
     {
@@ -97,20 +106,21 @@ package struct WriteBatch {
       waiting.removeLast()
     }
     waiting.append(try gate.admit(.once(once)))
-    (hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+    (turn.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
   }
 
   /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members
   /// that do not know how, gets the operation as it is.
-  private mutating func asSeen(_ operation: DatabaseOperation, hasTicket: Bool) throws -> DatabaseOperation {
+  private mutating func asSeen(_ operation: DatabaseOperation) throws -> DatabaseOperation {
     guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty,
       try records.definition().isRegistry
     else { return operation }
-    // A renaming loses nothing, so it is refused only where its caller can learn of that.
-    if case .model(.renameModel) = operation, !hasTicket { return operation }
+    // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
+    if case .model(.renameModel) = operation, turn.isOfEntry { return operation }
     try applyOperations(on: [])
     let notes = ModelNotes(records.bee)
     guard try !notes.isEmpty(), try gate.allKnowTrash() else { return operation }
+    try requireFresh()
     let version: VersionID? = if case .model(.deleteVersion(_, let id)) = operation { id } else { nil }
     let (sights, time) = (try names.map { try notes.sight(of: $0, version: version) }, node.store.context.clock())
     return .model(
@@ -119,20 +129,29 @@ package struct WriteBatch {
 
   /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
   private mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
-    do { try body(&self) } catch is WriteRefusal where id != nil { isLeftToOrder = true }
+    do { try body(&self) } catch is WriteRefusal where countsOnce { turn.isLeftToOrder = true }
   }
 
   /// Every write names here what it changes.
   private func claim(_ name: JSON) throws(RegistryFailure) {
     if name != .null { notes?.names.append(name) }
-    if let text = grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
+    if let text = turn.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
   }
 
   /// The name of a record is the first field of its key.
   private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
-    guard notes != nil || grant.prefixes != nil else { return }
+    guard notes != nil || turn.grant.prefixes != nil else { return }
     let first = collection.key.first?.path.split(separator: ".") ?? []
     try claim(first.reduce(try? collection.keyJSON(record)) { $0?[String($1)] } ?? .null)
+  }
+
+  func claim(_ request: WriteRequest) throws(RegistryFailure) {
+    switch request {
+    case .changes(let changes, _): for change in changes { try claim(change.value, of: change.collection) }
+    // In another order, the program may change other records.
+    case .program: try claim(.null)
+    case .model(let operation): for name in operation.names { try claim(.string(name)) }
+    }
   }
 
   /// Appends and applies the operations that wait, as one atomic batch.
@@ -140,7 +159,7 @@ package struct WriteBatch {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
     guard trial == nil else { return }
     let operations = waiting
-    (waiting, unread, targets) = ([], [], [])
+    (waiting, unread, targets, keyed) = ([], [], [], turn.id.map { [$0] } ?? [])
     do {
       if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
     } catch {
@@ -202,7 +221,6 @@ package struct WriteBatch {
 
   /// Adds the operation of a program, which must accept it as the records are now.
   mutating func run(_ program: Definition.Program, _ request: [UInt8]) throws {
-    // In another order, the program may change other records.
     try claim(.null)
     try flush()
     try check { batch in
@@ -232,13 +250,10 @@ package struct WriteBatch {
 
   /// Adds an operation about versions, which must hold as the view is now.
   ///
-  /// - Parameters:
-  ///   - seen: what the caller has seen, if it does not leave that to the node.
-  ///   - hasTicket: whether the caller can ask what has become of it.
-  mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil, hasTicket: Bool = true) throws {
-    notes?.operation = operation.kind.name
-    notes?.request = operation.json
-    for name in operation.names { try claim(.string(name)) }
+  /// - Parameter seen: what the caller has seen, if it does not leave that to the node.
+  mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil) throws {
+    if let notes, !turn.isOfEntry { (notes.operation, notes.request) = (operation.kind.name, operation.json) }
+    try claim(.model(operation))
     let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
     _ = try gate.admit(whole)
     // A publisher asks like this whether it may write, before it reads its files.
@@ -251,18 +266,34 @@ package struct WriteBatch {
       let rule = ModelRule(batch.records)
       try seen.map { try rule.check(operation, as: $0) } ?? rule.check(operation)
     }
-    try add([whole], hasTicket: hasTicket)
+    try add([whole], hasTicket: true)
   }
 
-  /// Whether an entry must be renamed by the operation that takes its versions along. Another node may be adding the
-  /// first one, so that is used for all entries once the registry has versions.
-  mutating func renamesAsModel(_ name: String) throws -> Bool {
+  /// Renames an entry, and takes its versions along.
+  mutating func rename(_ names: Renaming) throws {
+    let operation = ModelOperation.renameModel(name: names.name, newName: names.newName)
+    turn.isOfEntry = true
+    guard try isNew(.model(operation)) else { return }
+    try claim(.model(operation))
+    try requireFresh()
+    let (old, holder) = (try entry(names.name), try entry(names.newName))
+    let fits = (try? ModelOperation(decoding: operation.encoded())) != nil
+    if fits, countsOnce { return try append(operation) }
+    guard var entry = old else { throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry) }
+    guard holder == nil else { throw RegistryFailure.refused("There already is an entry \(names.newName)", .nameTaken) }
+    // Another member may be taking the name, or adding the first version. Only `rename-model` looks at that in the common order.
     let notes = ModelNotes(records.bee)
-    return try !notes.isEmpty() && (notes.has(name) || gate.doubtAboutPlainCalls() == nil)
+    if fits, try node.base.info.members > 1 || !notes.isEmpty(),
+      try notes.has(names.name) || gate.doubtAboutPlainCalls() == nil
+    {
+      return try append(operation)
+    }
+    entry.name = names.newName
+    try appendEach([Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value)])
   }
 
   private mutating func issueTicket() {
-    ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+    turn.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
   }
 
   private func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
@@ -301,6 +332,8 @@ package struct WriteBatch {
       throw RegistryFailure.refused("The writer's key has \(request.writer.bytes.count) bytes, not 32", .badKey)
     }
     notes?.names = [.string(KeyIdentifier.encode(key))]
+    turn.keeper?.call.progress?.isAboutMembers = true
+    try requireFresh()
     // The check must see the changes of earlier calls.
     try flush()
     var check = MemberCheck(node) { [service] in try (service.card?($0) ?? service.node.card(of: $0))?.parting != nil }

@@ -39,6 +39,12 @@ struct CardAuthor {
       SealedCard(writer: writer, sequence: sequence, statement: statement, signature: signature), registry: registry)
   }
 
+  func sign(_ content: Freshness.Answer, for asker: Fixed32) -> QuestionRelay.Answer {
+    var answer = QuestionRelay.Answer(asker: asker, writer: writer, content: content)
+    answer.signature = keyPair.sign(answer.signable(registry: registry))
+    return answer
+  }
+
   private struct Statement: CompactEncodable {
     let manifest: Manifest
     let server: Fixed32

@@ -15,7 +15,8 @@ public import Protomux
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
 /// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
 /// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
-/// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer.
+/// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer; 7 and 8 are
+/// the same by way of other nodes.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -57,7 +58,7 @@ public final class CardExchange {
   /// The offers of the peers, each link in only one of them, and who is not up.
   private(set) var company = Company()
   var onCompany: () -> Void = {}
-  var makeMark: () -> Checkout? = { nil }
+  var makeAnswer: (_ question: UInt64) -> Freshness.Answer? = { _ in nil }
   var onAnswer: (_ now: UInt64) -> Void = { _ in }
   /// What the next card of this node says about its addresses and its privacy.
   package var contact = Contact()
@@ -65,6 +66,7 @@ public final class CardExchange {
   var parting: Checkout?
   /// Since when nodes are up without a connection to this one, by their logs.
   private var detourTimes: [Fixed32: UInt64] = [:]
+  private var relay = QuestionRelay()
 
   /// - Parameter author: writes the cards of this node; nil for a node that only listens.
   init(registry: Fixed32, author: CardAuthor?, settings: Settings) {
@@ -203,6 +205,7 @@ public final class CardExchange {
     guard let time = renewalTime, time <= now else { return }
     renewalTime = now + settings.renewalMilliseconds
     knownMembers = nil
+    relay.forgetOldWays()
     renew(now)
     let offer = makeOffer()
     for peer in peers {
@@ -226,12 +229,39 @@ public final class CardExchange {
 
   func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(.signatures) { $0.raw(signatures) } } }
 
-  func ask(_ question: UInt64) { for peer in peers { peer.send(.question) { $0.uint(question) } } }
+  /// Also has the peers pass the question on, unless this node and those that answer it are a majority.
+  func ask(_ number: UInt64, of indexers: [Fixed32], now: UInt64) {
+    for peer in peers { peer.ask(number, now: now) }
+    let near = Set(peers.filter { $0.isResponsive(now) }.compactMap(\.remotePublicKey))
+    guard let asker = author?.writer,
+      indexers.count(where: { $0 == asker || table[$0].map { near.contains($0.card.server) } == true })
+        <= indexers.count / 2
+    else { return }
+    for peer in peers { peer.send(.farQuestion) { $0.value(QuestionRelay.Question(asker: asker, number: number)) } }
+  }
+
+  func received(_ question: QuestionRelay.Question, from source: CardPeer) {
+    guard question.asker != author?.writer, relay.admit(question, from: source) else { return }
+    for peer in peers where peer !== source { peer.send(.farQuestion) { $0.value(question) } }
+    guard let own = makeAnswer(question.number), let answer = author?.sign(own, for: question.asker) else { return }
+    source.send(.farAnswer) { $0.value(answer) }
+  }
+
+  func received(_ answer: QuestionRelay.Answer, now: UInt64) {
+    if answer.question.asker != author?.writer {
+      relay.way(back: answer.question)?.send(.farAnswer) { $0.value(answer) }
+    } else if let card = table[answer.writer]?.card, relay.take(answer, of: card, registry: registry) {
+      onAnswer(now)
+    }
+  }
 
   /// The last signatures that each connected writer has told.
   var signatures: [Fixed32: [UInt8]] { byWriter({ $0.signatures.isEmpty ? nil : $0.signatures }) { $1 } }
 
-  var answers: [Fixed32: Freshness.Answer] { byWriter(\.answer) { $0.question > $1.question ? $0 : $1 } }
+  var answers: [Fixed32: Freshness.Answer] {
+    func newer(_ a: Freshness.Answer, _ b: Freshness.Answer) -> Freshness.Answer { a.question > b.question ? a : b }
+    return byWriter(\.answer, choosing: newer).merging(relay.answers, uniquingKeysWith: newer)
+  }
 
   /// Only its card says which connections are a writer's.
   private func byWriter<T>(_ told: (CardPeer) -> T?, choosing choose: (T, T) -> T) -> [Fixed32: T] {

@@ -36,6 +36,10 @@ public final class CardPeer {
   private var sentOffer: Offer?
   private(set) var signatures: [UInt8] = []
   private(set) var answer: Freshness.Answer?
+  /// Since when a question has had no answer.
+  private var questionTime: UInt64?
+
+  private static let answerMilliseconds: UInt64 = 1_000
 
   init(
     _ exchange: CardExchange, carrier: any MuxCarrier, channel: MuxChannel, remotePublicKey: Fixed32?, expected: Fixed32
@@ -110,12 +114,24 @@ public final class CardPeer {
       exchange.noteCompany(now)
     case .question:
       var reader = Reader(payload.span.bytes)
-      guard let question = try? reader.uint(), let mark = exchange.makeMark() else { return }
-      send(.answer) { $0.value(Freshness.Answer(question: question, mark: mark)) }
+      guard let question = try? reader.uint(), let answer = exchange.makeAnswer(question) else { return }
+      send(.answer) { $0.value(answer) }
     case .answer:
-      answer = try? Freshness.Answer(decoding: Array(payload))
+      (answer, questionTime) = (try? Freshness.Answer(decoding: Array(payload)), nil)
       exchange.onAnswer(now)
+    case .farQuestion: (try? QuestionRelay.Question(decoding: Array(payload))).map { exchange.received($0, from: self) }
+    case .farAnswer: (try? QuestionRelay.Answer(decoding: Array(payload))).map { exchange.received($0, now: now) }
     }
+  }
+
+  func ask(_ question: UInt64, now: UInt64) {
+    questionTime = questionTime ?? now
+    send(.question) { $0.uint(question) }
+  }
+
+  /// A connection that drops all packets stays open for a minute.
+  func isResponsive(_ now: UInt64) -> Bool {
+    isOpen && standing == .equal && now < (questionTime ?? now) + Self.answerMilliseconds
   }
 
   private func receiveCards(_ payload: ArraySlice<UInt8>, areNews: Bool, _ now: UInt64) throws(ProtomuxError) {
@@ -188,4 +204,8 @@ enum CardMessage: UInt64 {
   case question = 5
   /// A `Freshness.Answer`.
   case answer = 6
+  /// A `QuestionRelay.Question`.
+  case farQuestion = 7
+  /// A `QuestionRelay.Answer`.
+  case farAnswer = 8
 }

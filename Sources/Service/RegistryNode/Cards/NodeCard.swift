@@ -26,6 +26,8 @@ public struct NodeCard: Sendable, Hashable {
   package let parting: Checkout?
 
   let sealed: SealedCard
+  /// The public key that signs its log.
+  let signer: Fixed32
 
   private static let maximumOperationCount = 256
   private static let maximumSoftwareCount = 64
@@ -53,6 +55,7 @@ public struct NodeCard: Sendable, Hashable {
       guard manifest.quorum == 1, manifest.signers.count == 1, manifest.key == sealed.writer,
         verifySignature(sealed.signature, of: signable, publicKey: manifest.signers[0].publicKey)
       else { return nil }
+      signer = manifest.signers[0].publicKey
     } catch {
       return nil
     }

@@ -11,6 +11,8 @@ struct Freshness {
   struct Answer: Equatable {
     let question: UInt64
     let mark: Checkout
+    /// That of the indexer's own log; 0 from release 0.2.0.
+    var logLength: UInt64 = 0
   }
 
   /// The newest question that a majority has confirmed.
@@ -55,7 +57,10 @@ extension Freshness.Answer: CompactCodable {
   func encode(into writer: inout Writer) {
     writer.uint(question)
     writer.value(mark)
+    writer.uint(logLength)
   }
 
-  init(from reader: inout Reader) throws(DecodingError) { (question, mark) = (try reader.uint(), try reader.value()) }
+  init(from reader: inout Reader) throws(DecodingError) {
+    (question, mark, logLength) = (try reader.uint(), try reader.value(), (try? reader.uint()) ?? 0)
+  }
 }

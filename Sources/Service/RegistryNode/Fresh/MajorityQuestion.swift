@@ -1,6 +1,7 @@
 import Autobase
 import ByteCoding
 import Corestore
+import Hypercore
 import Registry
 
 /// Asks the indexers how far they have got, on behalf of all calls that want a fresh state at one moment.
@@ -9,7 +10,7 @@ final class MajorityQuestion {
   enum Prospect: UInt64 {
     /// Those that answer are no majority.
     case hopeless
-    /// Whatever majority can sign now can answer, too.
+    /// Whatever majority is up can answer, too.
     case good
     /// The majority that is up needs one that does not answer, unless the node has just not heard of the others yet.
     case poor
@@ -38,11 +39,26 @@ final class MajorityQuestion {
     return asked + 1
   }
 
-  func hasConfirmed(_ question: UInt64) -> Bool { freshness.confirmed >= question }
+  func hasConfirmed(_ progress: CallProgress) -> Bool {
+    guard let question = progress.question, freshness.confirmed >= question else { return false }
+    return !progress.isAboutMembers || hasAppliedVotes(before: question)
+  }
+
+  /// A change of the members need not change the view, so no mark shows it. But a majority has voted for one that is final.
+  private func hasAppliedVotes(before question: UInt64) -> Bool {
+    let answers = driver.answers
+    let isSo = try? node.base.reading {
+      try node.base.activeIndexers.count { key in
+        guard let answer = answers[key], answer.question >= question else { return key == node.localKey }
+        return try node.base.member(key)?.length ?? 0 >= answer.logLength
+      } > node.base.activeIndexers.count / 2
+    }
+    return isSo == true
+  }
 
   func ask() {
     (asked, isDue) = (asked + 1, false)
-    own = node.mark.map { Freshness.Answer(question: asked, mark: $0) }
+    own = node.answer(to: asked)
     driver.ask(asked, at: now())
   }
 
@@ -59,10 +75,12 @@ final class MajorityQuestion {
 
 extension RegistryNode {
   /// What the node answers to a ``MajorityQuestion``. Another process may have signed with its key a moment ago.
-  var mark: Checkout? {
+  func answer(to question: UInt64) -> Freshness.Answer? {
     try? store.read {
       try base.refresh()
-      return try base.signingBound(of: RegistryView.name)
+      return try base.signingBound(of: RegistryView.name).map {
+        Freshness.Answer(question: question, mark: $0, logLength: base.local?.length ?? 0)
+      }
     }
   }
 }

@@ -65,6 +65,11 @@ package final class OperationGate {
   /// Whether deletions can spare later work, and go to the trash.
   func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
 
+  /// Whether the card of a member shows a release that knows no `WriteKey`. Those came with the operation `rewrite`.
+  func hasEarlierRelease() throws -> Bool {
+    try doubt(about: .rewrite([]))?.members.contains { try card?($0.key) ?? node.card(of: $0.key) != nil } == true
+  }
+
   private static let trash = DatabaseOperation.model(.emptyTrash(name: "", time: 0))
 
   /// The members because of which writes are refused whose callers have asked for nothing special.

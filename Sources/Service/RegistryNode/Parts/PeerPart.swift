@@ -71,7 +71,7 @@ final class PeerPart {
     }
     for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
     cards.exchange.onCompany = { [weak self] in self?.onNews() }
-    cards.exchange.makeMark = { [unowned node] in node.mark }
+    cards.exchange.makeAnswer = { [unowned node] in node.answer(to: $0) }
     cards.exchange.makeOffer = { [unowned self] in
       do { return try node.base.reading(node.base.offer) } catch {
         if !(error is LogError) { onFailure(error) }
@@ -110,14 +110,16 @@ final class PeerPart {
     let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
     // Readers open the logs of writers, too, but only nodes ask for announcements.
     let allSendCards = topic.peers.count(where: \.isOpen) <= exchange.peerCount
-    let able = indexers.filter { key in
+    func canAnswer(_ key: Fixed32) -> Bool {
       key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? allSendCards
     }
-    func areMajority(_ keys: [Fixed32]) -> Bool {
-      keys.count { exchange.presence(of: $0, now: now) != .silent } > indexers.count / 2
+    let up = indexers.filter { key in
+      key == node.localKey || (exchange.table[key] == nil ? !allSendCards : exchange.presence(of: key, now: now) == .up)
     }
-    guard able.count > indexers.count / 2 else { return .hopeless }
-    return areMajority(able) || !areMajority(indexers) ? .good : .poor
+    // Only a node that hears of a majority may go by its own state. Any other one goes on asking.
+    let half = indexers.count / 2
+    guard up.count > half, up.count(where: canAnswer) <= half else { return .good }
+    return indexers.count(where: canAnswer) > half ? .poor : .hopeless
   }
 
   /// Forgets the announcements, which the base has processed.

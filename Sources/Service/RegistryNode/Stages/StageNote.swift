@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 
 /// What a stage tells the others: the state that the parts of one process share in memory.
@@ -43,8 +44,10 @@ extension StageNote: CompactCodable {
     writer.uint(UInt64(answers.count))
     for (key, answer) in answers {
       writer.fixed32(key)
-      writer.value(answer)
+      writer.uint(answer.question)
+      writer.value(answer.mark)
     }
+    for (_, answer) in answers { writer.uint(answer.logLength) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -64,9 +67,11 @@ extension StageNote: CompactCodable {
     guard let question = try? reader.uint() else { return }
     (self.question, isShutOut) = (question, try reader.bool())
     prospect = MajorityQuestion.Prospect(rawValue: try reader.uint()) ?? .good
-    for _ in 0..<(try reader.count()) {
-      let key = try reader.fixed32()
-      answers[key] = try reader.value(Freshness.Answer.self)
+    var keys: [Fixed32] = []
+    for index in 0..<(try reader.count()) {
+      keys.append(try reader.fixed32())
+      answers[keys[index]] = Freshness.Answer(question: try reader.uint(), mark: try reader.value())
     }
+    for key in keys { answers[key]?.logLength = (try? reader.uint()) ?? 0 }
   }
 }

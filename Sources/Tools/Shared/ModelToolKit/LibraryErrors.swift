@@ -94,6 +94,16 @@ extension ModelFailure: ToolErrorConvertible {
     case .earlierChangeUnsigned(let waits):
       ToolError(
         .temporary, "an earlier change of the model waits for a majority, so this one was not made", hints: waits)
+    case .unconfirmed(let waits):
+      ToolError(
+        .temporary, "the node waits for a majority of the indexers to confirm its state: nothing has changed",
+        hints: waits)
+    case .missingBlock(let index, let isNodeRunning):
+      ToolError(
+        .temporary, "the store lacks block \(index) of the registry, which its node fetches from the others",
+        hint: isNodeRunning
+          ? "try again, or name another node with --server; `registry-admin status` tells whom it reaches"
+          : "start the node")
     case .alwaysOvertaken: ToolError(.temporary, "other changes of the model kept coming first", hint: "run it again")
     case .unsigned(let change, let silence, let waits):
       ToolError(

@@ -21,7 +21,7 @@ struct DeleteCommand: ParsableCommand {
 
   func run() throws {
     let access = try registry.open()
-    let signed = try access.read(naming: ModelName.plain(model))
+    let signed = try dryRun ? access.read(naming: ModelName.plain(model)) : access.readToChange()
     let (name, revision) = try signed.split(ModelName.plain(model))
     guard try signed.has(name) else { throw try signed.noVersions(name) }
     let chosen = try revision.map { try signed.id(of: name, $0) }

@@ -68,7 +68,7 @@ struct MirrorCommand: ParsableCommand {
 
   private func mirror(from hub: Upstream) throws {
     var access = try registry.open()
-    let first = try access.readFresh()
+    let first = try access.readToChange()
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
     let information = try hub.information(name, revision)

@@ -28,7 +28,7 @@ struct PinCommand: ParsableCommand {
     let nodes = try registry.peers.remoteNodes(as: registry.location)
     let (access, signed) = try registry.peers.asking(nodes) { nodes in
       let access = try registry.open(peersAreNodes: false, over: nodes)
-      return (access, try access.read())
+      return (access, try access.readToChange())
     }
     let name = try signed.has(name) ? name : ModelName.plain(name)
     let publisher = try version.publisher(of: name, access)

@@ -33,7 +33,7 @@ struct PruneCommand: ParsableCommand {
 
   func run() throws {
     let (access, name) = (try registry.open(), ModelName.plain(model))
-    let signed = try access.readFresh()
+    let signed = try dryRun ? access.readFresh() : access.readToChange()
     guard try signed.notes.has(name) else { throw try signed.noVersions(name) }
     let (history, named) = (try signed.history(of: name), Set(try signed.notes.refs(of: name).map(\.id)))
     let end = age.map { Int64(SystemClock.milliseconds()) - $0.milliseconds } ?? .max

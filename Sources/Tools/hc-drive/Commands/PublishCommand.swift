@@ -35,8 +35,8 @@ struct PublishCommand: ParsableCommand {
   func run() throws {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
+    let former = try formerDrive(access.readToChange())
     let publisher = try version.publisher(of: name, access)
-    let former = try formerDrive(access.read())
     let exclusions = Exclusions(choice, in: folder)
     let draft = try FolderDraft(
       folder, exclusions, followsLinks: followsLinks, of: name, branch: version.branch, registry.location, access

@@ -42,8 +42,7 @@ struct TagCommand: ParsableCommand {
 
   func run() throws {
     let (access, name) = (try registry.open(), ModelName.plain(model))
-    // An old state could also show that nothing needs to move.
-    _ = try SignedRegistry.catchUp(for: first, at: access.client)
+    try access.catchUp()
     var (target, hasTried) = (VersionID?.none, false)
     try access.retrying { signed -> Void? in
       let present = try signed.notes.ref(name, ref)

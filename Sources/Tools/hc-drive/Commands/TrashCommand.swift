@@ -22,7 +22,7 @@ struct TrashCommand: ParsableCommand {
 
   func run() throws {
     let access = try registry.open()
-    let signed = try access.readFresh()
+    let signed = try empties ? access.readToChange() : access.readFresh()
     let items = try model.map { try signed.requireTrash(ModelName.plain($0)) } ?? signed.notes.trash()
     signed.warnIfBehind()
     if empties, !items.isEmpty {
@@ -59,7 +59,7 @@ struct UndeleteCommand: ParsableCommand {
 
   func run() throws {
     let access = try registry.open()
-    let signed = try access.readFresh()
+    let signed = try access.readToChange()
     let all = try signed.requireTrash(ModelName.plain(model))
     let target = newName ?? all[0].name
     if let excess = target.isEmpty ? "name is empty" : RegistryMethod.excess("name", target) {

@@ -39,10 +39,7 @@ extension CallFailure {
   private static func status(of error: RPCError) -> ExitStatus {
     switch error.code {
     case .timeoutExceeded, .channelClosed, .channelDestroyed: return .temporary
-    case .unknownMethod:
-      // A node that knows the terms takes them off the name.
-      var name = error.message.split(separator: "'").dropFirst().joined()
-      if CallTerms(takenFrom: &name) != CallTerms() { return .incompatible }
+    case .unknownMethod where CallTerms(leftIn: error.message) != CallTerms(): return .incompatible
     default: break
     }
     guard let cause = error.cause else { return .integrity }

@@ -13,15 +13,23 @@ struct CallKind: Sendable {
   /// The method that is sent.
   let method: String
   let effect: Effect
-  /// Whether it is known to be a method of a database whose answer depends on the records.
+  /// Whether it is known to be a method of a database whose answer depends on the records or the members.
   var isAboutRecords = false
+  /// Gives the same bytes for requests that mean the same. A binary request has only one form.
+  var meaning: @Sendable ([UInt8]) -> [UInt8] = { $0 }
+
+  var changesMembers: Bool { RegistryMethod.named(method)?.need == .admin }
 }
 
 extension CallKind {
   /// The calls of a method of which only the name is known.
   init(_ method: String) {
-    let reads = method == DatabaseMethod.describe.name || RegistryMethod.named(method)?.need == .read
-    let isAboutEntries = RegistryMethod.named(method) != nil && NodeMethod(rawValue: method) == nil
-    self.init(method: method, effect: reads ? .reads : .mayWrite, isAboutRecords: isAboutEntries)
+    let known = RegistryMethod.named(method)
+    let reads = method == DatabaseMethod.describe.name || known?.need == .read
+    self.init(method: method, effect: reads ? .reads : .mayWrite)
+    isAboutRecords = changesMembers || known != nil && NodeMethod(rawValue: method) == nil
   }
+
+  /// A question that only a node answers whose state has all that was signed before.
+  init(fresh method: NodeMethod) { self.init(method: CallTerms(.fresh).method(method.rawValue), effect: .reads) }
 }

@@ -12,8 +12,10 @@ struct CallRequest: Sendable {
   var changes: [NamedChange] = []
   /// False when carrying the call out twice would change the result.
   var isRepeatable = true
-  /// With `--once`, once the call has its place among the others.
-  var id: WriteID?
+  /// With `--once`, its id and key, once the call has its place among the others.
+  var terms = CallTerms()
+  /// Whether the answer is that of an earlier run with the same key.
+  var isReplayed = false
   /// The line of standard input on which the request begins, counted from 1; 0 for any other request.
   var line: UInt64 = 0
   /// Why there is nothing to send: this item of a batch is not a valid request.

@@ -20,6 +20,8 @@ final class CallRunner {
   static let maximumByteCount = 8 << 20
   /// The most input that may wait, in units of ``CallEvent/requests(_:weight:)``.
   static let maximumInputWeight = 4 << 20
+  /// A little more than a node takes to say that it reaches no majority.
+  private static let majorityMilliseconds: UInt64 = 5_500
 
   let mailbox = Mailbox<CallEvent>(limit: maximumInputWeight)
   private let settings: CallSettings
@@ -32,6 +34,8 @@ final class CallRunner {
   private var inputEnd: Result<Void, ToolError>?
   private var kind = CallKind("")
   private var terms = RunTerms()
+  /// Whether the calls are, or prepare, writes that wait for signatures. They wait for a majority as long as the time allows.
+  private var awaitsMajority = false
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
@@ -60,6 +64,17 @@ final class CallRunner {
     return answered
   }
 
+  /// Asks a node that has all that was signed before.
+  ///
+  /// - Returns: nil where too few indexers can confirm that, as among JavaScript nodes and earlier releases.
+  func askFresh(_ method: NodeMethod) throws -> [UInt8]? {
+    let result = try call(CallKind(fresh: method), CallRequest(body: []), isQuestion: true).result
+    if case .failure(let error) = result, case let failure = CallFailure(error), failure.status == .temporary {
+      throw failure.toolError(settings)
+    }
+    return try? result.get()
+  }
+
   /// Makes the calls that are posted to the mailbox. Passes them with their results to `take`, in order, as many at a
   /// time as are ready.
   ///
@@ -71,6 +86,7 @@ final class CallRunner {
     take: ([Answered]) throws -> Void
   ) throws {
     (self.kind, inputEnd, terms) = (kind, nil, isQuestion ? RunTerms() : RunTerms(settings, kind))
+    awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
     while true {
@@ -141,13 +157,17 @@ final class CallRunner {
   private var sender: CallSender {
     CallSender(
       method: kind.method, consistency: terms.consistency, attemptMilliseconds: settings.attemptMilliseconds,
-      asksForStatus: terms.asksForSignatures, mailbox: mailbox, loop: loop)
+      asksForStatus: terms.asksForSignatures, sendsKey: terms.sendsKey,
+      questionMilliseconds: resendsStored ? settings.attemptMilliseconds : nil, mailbox: mailbox, loop: loop)
   }
+
+  /// Whether a write that one server has stored, and not got signed, goes to the next one.
+  private var resendsStored: Bool { terms.countsOnce && settings.servers.count > 1 && settings.retryCount > 0 }
 
   private func admit(_ now: UInt64) {
     var released = 0
     while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
-      window.admit(terms.identify(next.request, of: kind.method), deadline: now + settings.timeoutMilliseconds)
+      window.admit(terms.identify(next.request), deadline: now + settings.timeoutMilliseconds)
       released += next.weight
     }
     mailbox.release(released)
@@ -183,6 +203,9 @@ final class CallRunner {
       replied(number, result)
     case .told(let question, let connection, let answer):
       guard connection == link.number else { return }
+      if case .failure(let error) = answer, error.code == .timeoutExceeded {
+        return try linkFailed("not signed within \(settings.attemptMilliseconds) ms", .timeout)
+      }
       for (number, result, isDecided) in stored.told(question, answer, by: link.server) {
         if isDecided { window[number].ticket = nil }
         _ = window.answer(number, result)
@@ -212,17 +235,43 @@ final class CallRunner {
         try linkFailed("no answer within \(settings.attemptMilliseconds) ms", .timeout)
         return false
       }
+      if FailureCode(error.cause?.code) == .noMajority, try connection != link.number || triesAgain(number, error) {
+        return false
+      }
     }
     // A late reply: the call has its answer, or is on its way again.
     if terms.asksForSignatures, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
   }
 
+  /// Leaves a server that reaches no majority, and so has done nothing for this call.
+  private func triesAgain(_ number: Int, _ error: RPCError) throws(ToolError) -> Bool {
+    let hasTime = monotonicMilliseconds() + Self.majorityMilliseconds < window.deadline ?? 0
+    guard kind.effect == .reads || terms.countsOnce || window.inDoubt == [number],
+      link.hasAlternative || awaitsMajority && hasTime
+    else { return false }
+    window.rewind()
+    try linkFailed(error.cause?.message ?? error.message, .timeout)
+    return true
+  }
+
   private func replied(_ number: Int, _ result: Result<[UInt8], RPCError>) {
     link.answered()
-    guard case .success(var reply) = result else { return _ = window.answer(number, result) }
+    var reply: [UInt8]
+    switch result {
+    case .success(CallTerms.replayedReply) where terms.sendsKey:
+      window[number].isReplayed = true
+      return _ = window.answer(number, .success([]))
+    case .failure(var error):
+      if error.cause?.context == CallTerms.replayedContext {
+        window[number].isReplayed = true
+        error.cause?.context = nil
+      }
+      return _ = window.answer(number, .failure(error))
+    case .success(let bytes): reply = bytes
+    }
     var question = StoredWrites.Question.status
-    if kind.effect == .mayBeRefusedLater, !reply.isEmpty {
+    if !reply.isEmpty, kind.effect == .mayBeRefusedLater || kind.method == Renaming.method && terms.asksForSignatures {
       window[number].ticket = reply
       (question, reply) = (.outcome(ticket: reply), [])
     }
@@ -240,6 +289,7 @@ final class CallRunner {
     let server = link.server
     if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) { throw giveUp(.closed, text) }
     if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
+    if resendsStored { for write in stored.take(where: { _ in true }) { window.reopen(write.number) } }
     // Without a status, only their own server knows where they are in its log.
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
     leaveUnknown()

@@ -8,6 +8,9 @@ struct CallSender: Sendable {
   let consistency: Consistency
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
+  let sendsKey: Bool
+  /// For the questions about signatures; nil where another server would wait for the same ones.
+  let questionMilliseconds: UInt64?
   let mailbox: Mailbox<CallEvent>
   let loop: TransportLoop
 
@@ -20,7 +23,7 @@ struct CallSender: Sendable {
     // In one task, so that they leave together.
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
-        let terms = CallTerms(consistency, id: batch.ids.isEmpty ? nil : batch.ids[index])
+        let terms = CallTerms(consistency, id: batch.terms[index].id, key: sendsKey ? batch.terms[index].key : nil)
         client.call(terms.method(method), body, timeoutMilliseconds: limit) {
           mailbox.post(.finished(numbers[index], connection: connection, $0), from: loop)
         }
@@ -30,9 +33,8 @@ struct CallSender: Sendable {
     }
   }
 
-  /// Questions have no limit of their own: another server would wait for the same signatures.
   func ask(_ question: StoredWrites.Question, on client: RPCClient, _ connection: Int) {
-    client.call(question.call.method, question.call.request, timeoutMilliseconds: nil) {
+    client.call(question.call.method, question.call.request, timeoutMilliseconds: questionMilliseconds) {
       mailbox.post(.told(question, connection: connection, $0))
     }
   }

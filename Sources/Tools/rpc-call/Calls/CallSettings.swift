@@ -22,9 +22,10 @@ struct CallSettings: Sendable {
   /// Whether to say nothing of failed attempts.
   var isQuiet = false
 
-  /// A write that waits for a current state would let later ones of a stream pass it.
+  /// A write that waits for a fresh state could let later ones of a stream pass it. Changes of the members all wait, in order.
   func consistency(of kind: CallKind) -> Consistency {
-    waitsUntilSigned && kind.isAboutRecords && (kind.effect == .reads || !isStream) ? .settled : consistency
+    waitsUntilSigned && kind.isAboutRecords && (kind.effect == .reads || !isStream || kind.changesMembers)
+      ? .settled : consistency
   }
 
   /// The longest time for one attempt. With several servers, each attempt gets an equal share of the time limit.

@@ -60,8 +60,7 @@ struct CallWindow {
   struct Batch {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
-    /// For each call, or for none.
-    var ids: [WriteID] = []
+    var terms: [CallTerms] = []
     var deadline = UInt64.max
     var isRepeatable = true
     /// The number after the last call that was looked at.
@@ -74,7 +73,7 @@ struct CallWindow {
     for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.isOpen {
       batch.numbers.append(number)
       batch.bodies.append(slot.request.body)
-      if let id = slot.request.id { batch.ids.append(id) }
+      batch.terms.append(slot.request.terms)
       batch.deadline = min(batch.deadline, slot.deadline)
       batch.isRepeatable = batch.isRepeatable && slot.request.isRepeatable
     }
@@ -102,6 +101,9 @@ struct CallWindow {
 
   /// Sends a call no more, though it has no answer yet.
   mutating func store(_ number: Int) { slots[number - first].state = .stored }
+
+  /// Has a stored write sent again after the next ``rewind(marksRepeats:)``.
+  mutating func reopen(_ number: Int) { (slots[number - first].state, self[number].ticket) = (.open, nil) }
 
   /// Stores an answer. Returns false when the call has one already.
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {

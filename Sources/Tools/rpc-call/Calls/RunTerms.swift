@@ -1,3 +1,5 @@
+import ByteCoding
+import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
 
@@ -6,29 +8,40 @@ struct RunTerms {
   private(set) var consistency = Consistency.local
   /// Whether the caller itself asks for the signatures of what a server has answered.
   private(set) var asksForSignatures = false
+  /// Whether the user has chosen the key, and the servers are not known to be too old for that.
+  private(set) var sendsKey = false
+  private var kind = CallKind("")
   private var once: OnceKey?
   private var nextID: WriteID?
+  /// How often each request has come so far, by the hash of its meaning.
+  private var counts: [Fixed32: UInt64] = [:]
   private var hasUnrepeatable = false
-  /// The connection up to which the servers were asked for ``Consistency/settled``, which one of them did not know.
+  /// The connection up to which the servers were asked for terms that one of them did not know.
   private var outdatedConnection: Int?
 
   /// For a call that only prepares those of the user.
   init() {}
 
   init(_ settings: CallSettings, _ kind: CallKind) {
-    (consistency, once) = (settings.consistency(of: kind), settings.once)
+    (consistency, once, self.kind) = (settings.consistency(of: kind), settings.once, kind)
     asksForSignatures = settings.waitsUntilSigned && !(kind.effect == .reads && consistency == .settled)
+    sendsKey = once?.key != nil
   }
 
   var countsOnce: Bool { once != nil }
 
   /// Gives a request the next id, with which it can be repeated.
-  mutating func identify(_ request: CallRequest, of method: String) -> CallRequest {
+  mutating func identify(_ request: CallRequest) -> CallRequest {
     guard let once, request.problem == nil || nextID != nil else { return request }
     var request = request
-    request.id = nextID ?? WriteID(key: Array(once.text.utf8), method: method, request: request.body)
-    nextID = request.id
+    request.terms.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
+    nextID = request.terms.id
     nextID?.number += 1
+    if let key = once.key, request.problem == nil {
+      let hash = Blake2b.hash(kind.meaning(request.body))
+      request.terms.key = WriteKey(hash: key.hash, number: counts[hash, default: 0])
+      counts[hash, default: 0] += 1
+    }
     hasUnrepeatable = hasUnrepeatable || !request.isRepeatable
     request.isRepeatable = true
     return request
@@ -41,13 +54,25 @@ struct RunTerms {
   ///
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
-    guard error.code == .unknownMethod, consistency == .settled else { return false }
-    (consistency, asksForSignatures, outdatedConnection) = (.local, true, connection)
+    guard mayBeOfTerms(error), !isOutdated(error, on: connection) else { return false }
+    if sendsKey, CallTerms(leftIn: error.message).key != nil {
+      sendsKey = false
+    } else if consistency == .settled {
+      (consistency, asksForSignatures) = (.local, true)
+    } else {
+      return false
+    }
+    outdatedConnection = connection
     return true
   }
 
   /// Whether a refusal is of the terms that were given up.
   func isOutdated(_ error: RPCError, on connection: Int) -> Bool {
-    error.code == .unknownMethod && outdatedConnection.map { connection <= $0 } == true
+    mayBeOfTerms(error) && outdatedConnection.map { connection <= $0 } == true
+  }
+
+  /// Release 0.2.0 knows terms, and refuses them for a change of the members.
+  private func mayBeOfTerms(_ error: RPCError) -> Bool {
+    error.code == .unknownMethod || kind.changesMembers && FailureCode(error.cause?.code) == .badRequest
   }
 }

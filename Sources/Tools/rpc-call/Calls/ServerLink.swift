@@ -118,6 +118,9 @@ struct ServerLink {
     return nil
   }
 
+  /// Whether another server has not failed since the last answer.
+  var hasAlternative: Bool { settings.retryCount > 0 && rotation.failureCount + 1 < settings.servers.count }
+
   /// The error with which the tool ends when no server has answered.
   func noAnswer(_ text: String) -> ToolError {
     if isIntegrityFailure, rotation.isExhausted {

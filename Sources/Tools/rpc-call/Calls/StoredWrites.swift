@@ -6,7 +6,7 @@ import TransportToolKit
 
 /// The writes of `--wait-signed` that a server has stored, until one says that they are signed.
 ///
-/// They are never sent again. Any node can tell the outcome of a ticket. For the other writes, a status that their server
+/// Unless they count once, they are never sent again. Any node can tell the outcome of a ticket. For the other writes, a status that their server
 /// gave afterwards names a place in each log, and any node can tell when all up to there is signed.
 struct StoredWrites {
   enum Question: Hashable, Sendable {

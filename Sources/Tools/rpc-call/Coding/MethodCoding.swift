@@ -1,6 +1,7 @@
 import ByteCoding
 import CompactEncoding
 import JSON
+import RegistryCalls
 import SchemaJSON
 
 /// Converts the JSON of users to the requests of a method, and its replies back.
@@ -39,7 +40,12 @@ extension MethodCoding {
   func outcome(of call: CallRunner.Answered, keyText: (Fixed32) -> String) -> Result<JSON?, CallFailure> {
     if let problem = call.request.problem { return .failure(CallFailure(problem)) }
     switch call.result {
-    case .failure(let error): return .failure(CallFailure(error).naming(call.request.changes))
+    case .failure(let error):
+      var failure = CallFailure(error).naming(call.request.changes)
+      if kind.method == Renaming.method, let own = Renaming.refusal(failure.code, failure.message) {
+        (failure.code, failure.message) = (own.code.rawValue, own.text)
+      }
+      return .failure(failure)
     case .success(let reply): return Result { () throws(CallFailure) in try answer(reply, keyText: keyText) }
     }
   }

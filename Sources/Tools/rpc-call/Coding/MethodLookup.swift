@@ -17,6 +17,7 @@ final class MethodLookup {
   /// What a server has described; nil when none has.
   private var definition: Definition?
   private var hasNoAnswer = false
+  private var hasRefreshed = false
   private var connected: CallRunner?
 
   /// - Parameter hasRequest: whether there is a request for certain, which will show if the method is no command.
@@ -48,6 +49,8 @@ final class MethodLookup {
       // A mistake in a call of the registry is named even when no server runs.
       try describe(isQuiet: isOfRegistry || !fitsNothing)
       if try adopt() { return true }
+    } else if coding is DatabaseCoding, try refresh(), try adopt() {
+      return true
     }
     if fitsNothing, isMissing, suggestion != nil || isOfRegistry || hasVerb && !settings.servers.isEmpty {
       throw missing(.usage)
@@ -101,7 +104,27 @@ final class MethodLookup {
     }
   }
 
-  private func adopt() throws(ToolError) -> Bool {
+  /// A caller that asks for a fresh state is not told from a stale schema that a method or a field is unknown.
+  ///
+  /// - Returns: whether the schema has changed.
+  private func refresh() throws -> Bool {
+    guard settings.waitsUntilSigned || settings.consistency == .fresh, let old = definition, !old.isRegistry,
+      !exchange(&hasRefreshed, with: true)
+    else { return false }
+    connected = try runner()
+    guard let text = try connected?.askFresh(.describe), text != old.text else { return false }
+    definition = try? Definition(text: text)
+    return true
+  }
+
+  private func adopt() throws -> Bool {
+    // Any line of a batch may have a new field.
+    if settings.isStream || form.isAtomic { _ = try refresh() }
+    let first = Result { try adoptAsItIs() }
+    return try (try? first.get()) != true && refresh() ? adoptAsItIs() : first.get()
+  }
+
+  private func adoptAsItIs() throws(ToolError) -> Bool {
     isPresumed = false
     guard let definition, let method = definition.method(settings.method) else { return false }
     // The registry takes its own methods in their binary form.

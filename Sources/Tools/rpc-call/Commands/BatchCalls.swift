@@ -32,21 +32,14 @@ struct BatchCalls {
     }
   }
 
-  /// The node judges each request by its own state, which should not be an old one.
-  private func catchUp(_ runner: CallRunner) throws {
-    let kind = CallKind(method: CallTerms(.fresh).method(NodeMethod.status.rawValue), effect: .reads)
-    guard case .failure(let error) = try runner.call(kind, CallRequest(body: []), isQuestion: true).result,
-      FailureCode(error.cause?.code) == .noMajority
-    else { return }
-    Messages.warning("the node reaches no majority, so it may refuse a request because its records are old")
-  }
-
   private func send(_ first: InputPart, _ input: RequestInput) throws -> ExitStatus {
-    let runner = try lookup.runner()
-    if lookup.settings.waitsUntilSigned,
-      first.mayBeRefused || ["ensure-entry", "rename-entry"].contains(lookup.settings.method)
+    let (runner, settings) = (try lookup.runner(), lookup.settings)
+    // The node judges each request by its own state, which must not be a stale one.
+    if settings.waitsUntilSigned, first.hasCall,
+      first.mayBeRefused || settings.once?.key != nil
+        || ["ensure-entry", Renaming.method].contains(settings.method)
     {
-      try catchUp(runner)
+      _ = try runner.askFresh(.status)
     }
     var isSettled = false
     func readOn() throws(ToolError) {

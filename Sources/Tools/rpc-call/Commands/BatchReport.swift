@@ -65,6 +65,7 @@ struct BatchReport {
     }
     if let ticket = request.ticket { own += PendingWrite.members(ticket, keyText: options.text) }
     if request.isRepeated { own.append(("repeated", true)) }
+    if request.isReplayed { own.append(("replayed", true)) }
     // A field of a record may have any name.
     if coding is DatabaseCoding, (["ok"] + own.map(\.0)).contains(where: { content[$0] != .none }) {
       content = JSONObject([("record", .object(content))])

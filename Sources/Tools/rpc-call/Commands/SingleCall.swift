@@ -9,6 +9,7 @@ struct SingleCall {
   func run(_ source: SingleRequest) throws -> ExitStatus {
     var source = source
     let call = try call(&source)
+    call.request.noteReplay()
     var answer: JSON?
     switch lookup.coding.outcome(of: call, keyText: options.text) {
     case .success(let value): answer = value
@@ -54,7 +55,9 @@ struct RawCall {
   func run() throws -> ExitStatus {
     var reader = try RecordReader(path: "-", framing: .whole, limit: CallRequest.maximumSize)
     let body = try reader.next() ?? []
-    switch try CallRunner(settings).call(CallKind(settings.method), CallRequest(body: body)).result {
+    let call = try CallRunner(settings).call(CallKind(settings.method), CallRequest(body: body))
+    call.request.noteReplay()
+    switch call.result {
     case .failure(let error): throw CallFailure(error).toolError(settings)
     case .success(let reply):
       let output = Output.standard()
@@ -62,5 +65,11 @@ struct RawCall {
       try output.flush()
     }
     return .success
+  }
+}
+
+extension CallRequest {
+  fileprivate func noteReplay() {
+    if isReplayed { Messages.note("replayed: this request came before under this key, and keeps its first outcome") }
   }
 }

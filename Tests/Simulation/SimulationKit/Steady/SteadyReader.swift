@@ -8,6 +8,8 @@ final class SteadyReader {
   /// How long the fresh reads took that were answered, in microseconds.
   private(set) var times: [UInt64] = []
   private(set) var violation: Violation?
+  /// What a caller has heard to be signed. After a power cut, no running node may show that.
+  var least: Int64 = 0
   private unowned let world: World
 
   init(_ world: World) { self.world = world }
@@ -21,10 +23,12 @@ final class SteadyReader {
     (try? JSON(parsing: answer?.get() ?? []))?["value"]?.integer
   }
 
+  var highestSignedValue: Int64 {
+    world.nodes.compactMap { Self.value($0.process?.service.respond(to: [Self.call(.signed)])[0]) }.max() ?? 0
+  }
+
   func read(at node: SimulatedNode) {
-    let start = world.scheduler.now
-    let least =
-      world.nodes.compactMap { Self.value($0.process?.service.respond(to: [Self.call(.signed)])[0]) }.max() ?? 0
+    let (start, least) = (world.scheduler.now, max(least, highestSignedValue))
     node.post("is asked for a fresh read", isRoutine: true) { [unowned self] process in
       process.ask(Self.call(.fresh)) { [unowned self] answer in
         guard let value = Self.value(answer) else { return }

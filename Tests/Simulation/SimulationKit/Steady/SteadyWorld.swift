@@ -14,7 +14,7 @@ package final class SteadyWorld {
   private var generator: SeededGenerator
   /// The writes that a node has acknowledged and not seen signed yet, oldest first.
   private var open: [Int: [(time: UInt64, goal: SigningGoal)]] = [:]
-  private var (replyTimes, signingTimes): ([UInt64], [UInt64]) = ([], [])
+  private var (replyTimes, signingTimes, readTimes): ([UInt64], [UInt64], [UInt64]) = ([], [], [])
   /// The steps of the counter `total` that callers have sent, and that nodes have acknowledged.
   private var (sentCount, acknowledgedCount) = (0, 0)
   /// Until when a node need not see its writes signed.
@@ -42,7 +42,7 @@ package final class SteadyWorld {
     }
     return
       "\(plan): \(replyTimes.count) writes, answered in \(figures(replyTimes)), signed in \(figures(signingTimes)); "
-      + "fresh reads in \(figures(reader.times))"
+      + "fresh reads in \(figures(readTimes))"
   }
 
   private func live() throws {
@@ -67,6 +67,8 @@ package final class SteadyWorld {
       try Agreement(world).isReached() && open.values.allSatisfy(\.isEmpty)
     }
     try checkReplies()
+    readTimes = reader.times
+    for _ in 0..<3 { try Blackout(world: world, reader: reader, indexerCount: plan.indexerCount).run(&generator) }
   }
 
   private func found() throws {

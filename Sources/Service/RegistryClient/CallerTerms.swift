@@ -1,0 +1,47 @@
+package import JSON
+package import ProtomuxRPC
+package import RegistryCalls
+
+/// What a program has asked of all its calls.
+package struct CallerTerms: Sendable {
+  package var consistency = Consistency.local
+  /// Of writes that count once.
+  package var once: (key: String, onReplay: @Sendable () -> Void)?
+
+  package init() {}
+
+  /// Makes a call under these terms. A name that has terms already stays as it is.
+  ///
+  /// - Parameter send: calls a method by its name with the terms.
+  /// - Returns: nil for the repeat of a write.
+  package func call<Reply>(
+    _ name: String, _ request: @autoclosure () -> [UInt8], waits: Bool = false, isReplay: (Reply) -> Bool,
+    send: (String) async throws(RPCError) -> Reply
+  ) async throws(RPCError) -> Reply? {
+    guard !name.contains("/") else { return try await send(name) }
+    guard RegistryMethod.writes(name) else { return try await send(CallTerms(consistency).method(name)) }
+    var terms = CallTerms(waits ? .settled : .local)
+    guard let (key, onReplay) = once else { return try await send(terms.method(name)) }
+    (terms.id, terms.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
+    do {
+      let reply = try await send(terms.method(name))
+      guard isReplay(reply) else { return reply }
+      onReplay()
+      return nil
+    } catch {
+      if error.cause?.context == CallTerms.replayedContext { onReplay() }
+      guard error.code == .unknownMethod, CallTerms(leftIn: error.message).key != nil else { throw error }
+      terms.key = nil
+      return try await send(terms.method(name))
+    }
+  }
+
+  package func call(
+    _ name: String, json request: JSON, waits: Bool = false, send: (String) async throws(RPCError) -> JSON
+  ) async throws(RPCError) -> JSON {
+    // Each process lists a dictionary in another order, and must still come to the same id.
+    try await call(
+      name, request.sortedByName.utf8(), waits: waits, isReplay: { $0.utf8() == CallTerms.replayedReply }, send: send)
+      ?? .null
+  }
+}
