@@ -63,14 +63,14 @@ def web(node, method, path, body=None, key=None, token="admin"):
     return answer
 
 
-def tool(*words):
-    result = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    return Answer(result.returncode, result.stdout + result.stderr, "replayed" in result.stderr)
+def tool(*words, text=""):
+    result = subprocess.run(words, input=text, capture_output=True, text=True)
+    return Answer(result.returncode, result.stdout + result.stderr, "replayed" in result.stdout + result.stderr)
 
 
-def call(node, method, request, key=None):
+def call(node, method, request, key=None, form=None):
     return tool("rpc-call", "--server", Path(f"{node}.address").read_text().strip(), "--identity", "admin.key", "--wait-signed",
-                *["--idempotency-key", key] * bool(key), method, json.dumps(request))
+                *["--idempotency-key", key] * bool(key), method, form or json.dumps(request), text=json.dumps(request))
 
 
 def patiently(ask):
@@ -147,7 +147,9 @@ def record_cases(collection):
             node, verb, path.replace("NAME", name) + "?wait=signed", None if verb == "DELETE" else body, key)
 
     for method in requests:
-        add(f"rpc-call {method}", method, lambda name, node, body, key, method=method: call(node, method, body, key))
+        for form in [None, "--batch"] + ["--raw"] * (collection == "counter"):
+            add(f"rpc-call {method} {form or ''}".strip(), method,
+                lambda name, node, body, key, method=method, form=form: call(node, method, body, key, form))
         add(f"POST /calls/{method}", method, by_web("POST", f"/calls/{method}"))
     add("POST /write", "write", by_web("POST", "/write"))
     for path in [f"/{collection}/NAME"] + ["/entries/NAME"] * (collection == "entry"):
@@ -317,7 +319,7 @@ def main(collection):
     records, members = record_cases(collection), member_cases()
     models = model_cases() if collection == "entry" else {}
     cases = {**records, **members, **models}
-    for title in sorted(known_writes(collection == "entry") ^ cases.keys()):
+    for title in sorted(known_writes(collection == "entry") ^ {title.split(" --")[0] for title in cases}):
         print(f"{'no such write' if title in cases else 'no case'}: {title}")
     try_behind(records)
     if models:

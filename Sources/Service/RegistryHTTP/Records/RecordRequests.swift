@@ -46,7 +46,7 @@ struct RecordRequests: Sendable {
     let (before, ensures) = (Before(), isPut && form.isEntries)
     let method = "\(ensures ? "ensure" : change.kind.rawValue)-\(collection.name)"
     let call = RegistryService.Call(named: method, right: right) { batch in
-      guard try batch.isNew(.changes([change], precondition: precondition)) else {
+      guard try batch.isNew(meaning(of: change)) else {
         before.exists = !batch.wasMissing
         if batch.wasMissing { _ = try checkConditions(nil) }
         guard isPut || before.exists else { throw missing }
@@ -81,11 +81,13 @@ struct RecordRequests: Sendable {
     }
   }
 
-  /// `If-Match` and `If-None-Match`, however they are spelled.
-  private var precondition: String {
-    ["If-Match", "If-None-Match"].compactMap { name in
+  /// The change with `If-Match` and `If-None-Match`, however they are spelled.
+  private func meaning(of change: Change) -> WriteRequest {
+    let text = ["If-Match", "If-None-Match"].compactMap { name in
       request.fields[name].map { name + ":" + HTTPFields.items($0).map(EntityTag.bare).sorted().joined(separator: ",") }
     }.joined(separator: ";")
+    guard change.kind == .put, text == "If-None-Match:*" else { return .changes([change], precondition: text) }
+    return .changes([Change(.put, collection, change.value, if: .absent)])
   }
 
   /// Checks `If-Match` and `If-None-Match`.

@@ -117,10 +117,11 @@ package struct WriteBatch {
     else { return operation }
     // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
     if case .model(.renameModel) = operation, turn.isOfEntry { return operation }
+    guard try gate.allKnowTrash() else { return operation }
+    try requireFresh()
     try applyOperations(on: [])
     let notes = ModelNotes(records.bee)
-    guard try !notes.isEmpty(), try gate.allKnowTrash() else { return operation }
-    try requireFresh()
+    guard try !notes.isEmpty() else { return operation }
     let version: VersionID? = if case .model(.deleteVersion(_, let id)) = operation { id } else { nil }
     let (sights, time) = (try names.map { try notes.sight(of: $0, version: version) }, node.store.context.clock())
     return .model(

@@ -25,9 +25,16 @@ extension CallKind {
   /// The calls of a method of which only the name is known.
   init(_ method: String) {
     let known = RegistryMethod.named(method)
-    let reads = method == DatabaseMethod.describe.name || known?.need == .read
+    let isDescribe = method == DatabaseMethod.describe.name
+    let reads = isDescribe || known?.need == .read
     self.init(method: method, effect: reads ? .reads : .mayWrite)
-    isAboutRecords = changesMembers || known != nil && NodeMethod(rawValue: method) == nil
+    isAboutRecords = changesMembers || known != nil && NodeMethod(rawValue: method) == nil || isDescribe
+  }
+
+  /// The same for a request in bytes, which may be for any database. A command knows no terms, and is called again without them.
+  init(raw method: String) {
+    self.init(method)
+    isAboutRecords = isAboutRecords || [nil, .write].contains(NodeMethod(rawValue: method))
   }
 
   /// A question that only a node answers whose state has all that was signed before.

@@ -271,9 +271,11 @@ final class CallRunner {
     case .success(let bytes): reply = bytes
     }
     var question = StoredWrites.Question.status
-    if !reply.isEmpty, kind.effect == .mayBeRefusedLater || kind.method == Renaming.method && terms.asksForSignatures {
-      window[number].ticket = reply
-      (question, reply) = (.outcome(ticket: reply), [])
+    // A command would have refused the terms.
+    let isOfNode = terms.consistency == .settled || kind.method == Renaming.method && terms.asksForSignatures
+    if !reply.isEmpty, kind.effect == .mayBeRefusedLater || isOfNode && RegistryMethod.writes(kind.method) {
+      (window[number].ticket, question) = (reply, .outcome(ticket: reply))
+      if kind.effect == .mayBeRefusedLater { reply = [] }
     }
     guard terms.asksForSignatures else { return _ = window.answer(number, .success(reply)) }
     window.store(number)

@@ -20,7 +20,7 @@ struct DatabaseCoding: MethodCoding {
     (self.definition, self.method, self.form) = (definition, method, form)
     kind = CallKind(
       method: form.isPlain ? method.name : "write", effect: method.writes ? .mayBeRefusedLater : .reads,
-      isAboutRecords: method.writes || NodeMethod(rawValue: method.name) == nil
+      isAboutRecords: !RegistryMethod.waits(method.name)
     ) { (try? definition.writeRequest(JSON(parsingExactly: $0), of: form.isPlain ? method : .write)?.meaning()) ?? $0 }
     requestFields = Self.fields(of: method, definition.types)
     switch method {

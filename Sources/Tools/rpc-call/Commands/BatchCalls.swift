@@ -35,10 +35,8 @@ struct BatchCalls {
   private func send(_ first: InputPart, _ input: RequestInput) throws -> ExitStatus {
     let (runner, settings) = (try lookup.runner(), lookup.settings)
     // The node judges each request by its own state, which must not be a stale one.
-    if settings.waitsUntilSigned, first.hasCall,
-      first.mayBeRefused || settings.once?.key != nil
-        || ["ensure-entry", Renaming.method].contains(settings.method)
-    {
+    let (kind, isBlind) = (lookup.coding.kind, lookup.coding.kind.method == "put-entry" && settings.once?.key == nil)
+    if settings.waitsUntilSigned, first.hasCall, kind.isAboutRecords, kind.effect != .reads, !isBlind {
       _ = try runner.askFresh(.status)
     }
     var isSettled = false

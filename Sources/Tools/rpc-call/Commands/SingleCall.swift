@@ -55,7 +55,7 @@ struct RawCall {
   func run() throws -> ExitStatus {
     var reader = try RecordReader(path: "-", framing: .whole, limit: CallRequest.maximumSize)
     let body = try reader.next() ?? []
-    let call = try CallRunner(settings).call(CallKind(settings.method), CallRequest(body: body))
+    let call = try CallRunner(settings).call(CallKind(raw: settings.method), CallRequest(body: body))
     call.request.noteReplay()
     switch call.result {
     case .failure(let error): throw CallFailure(error).toolError(settings)

@@ -28,9 +28,6 @@ struct InputPart {
 
   var hasCall: Bool { requests.contains { $0.problem == nil } }
 
-  /// Whether a request has a condition, or is for a program.
-  var mayBeRefused: Bool { requests.contains { !$0.isRepeatable } }
-
   var hasProblem: Bool {
     if case .failure = end { return true }
     return requests.contains { $0.problem != nil }
