@@ -49,7 +49,7 @@ package struct SignedRegistry {
     }
     var log: any ReadableLog = try signed.length == 0 ? MemoryLog() : member.node.store.get(key: signed.key)
     if let core = log as? Hypercore, core.wholeLength < min(signed.length, core.length) {
-      log = PartialView(core, of: member)
+      log = PartialView(core, in: member.directory)
     }
     try self.init(log, at: min(signed.length, log.length), isBehind: isBehind) { name in
       try member.current { try $0.view.get(name) }

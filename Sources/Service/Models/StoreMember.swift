@@ -21,13 +21,13 @@ package struct StoreMember {
 
   /// - Parameter store: opened only to read.
   package init(_ store: Corestore, directory: String) throws {
-    (node, self.directory) = (try RegistryNode(store), directory)
+    (node, self.directory) = (try Self.explainingGaps(in: directory) { try RegistryNode(store) }, directory)
   }
 
   /// Reads the newest state, signed or not. The running node deletes what is unsigned as it goes on, so `body` must not
   /// keep any of that.
   package func current<R>(_ body: (RegistryNode) throws -> R) throws -> R {
-    try explainingGaps {
+    try Self.explainingGaps(in: directory) {
       try node.store.read {
         try node.base.reload()
         return try body(node)
@@ -36,9 +36,9 @@ package struct StoreMember {
   }
 
   /// Tells a missing block of the registry, which the node fetches, from one of a drive.
-  func explainingGaps<R>(_ read: () throws -> R) throws -> R {
+  static func explainingGaps<R>(in directory: String, _ read: () throws -> R) throws -> R {
     do { return try read() } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
-      throw ModelFailure.missingBlock(index, isNodeRunning: isRunning)
+      throw ModelFailure.missingBlock(index, isNodeRunning: NodeLock.holder(directory: directory) != nil)
     }
   }
 
