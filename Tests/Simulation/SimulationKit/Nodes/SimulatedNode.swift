@@ -100,7 +100,7 @@ final class SimulatedNode {
   ///
   /// - Parameter isPowerCut: whether the whole machine stops. Then commits that are not durable may be lost, and peers
   ///   are not told that their connections have ended.
-  func stop(isPowerCut: Bool) {
+  func stop(isPowerCut: Bool, losesAllItCan: Bool = false) {
     guard let process else { return }
     let now = world.scheduler.now
     incarnation += 1
@@ -108,7 +108,7 @@ final class SimulatedNode {
     isPaused = false
     withExtendedLifetime(process) { process.wiring.stop(isPowerCut: isPowerCut) }
     if isPowerCut {
-      let lost = disk.cutPower(at: now) { Int.random(in: 0...$0, using: &generator) }
+      let lost = disk.cutPower(at: now) { losesAllItCan ? 0 : Int.random(in: 0...$0, using: &generator) }
       world.note("\(name) loses power and \(lost) commits")
     } else {
       disk.endProcess(at: now)

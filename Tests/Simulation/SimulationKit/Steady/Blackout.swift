@@ -17,7 +17,7 @@ struct Blackout {
     var isSigned = false
     call("increment", (["name": "total"] as JSON).utf8(), at: writer) {
       call(RegistryMethod.waitSigned, [], at: writer) {
-        for node in world.nodes { node.stop(isPowerCut: true) }
+        for node in world.nodes { node.stop(isPowerCut: true, losesAllItCan: true) }
         isSigned = true
       }
     }
@@ -27,7 +27,7 @@ struct Blackout {
     let majority = others.shuffled(using: &generator).prefix(indexerCount / 2 + 1)
     for node in majority { try node.start() }
     let count = reader.times.count
-    try world.wait(seconds: 60, "fresh reads are answered after the power cut") {
+    try world.wait(seconds: 60, every: 10_000, "fresh reads are answered after the power cut") {
       if let violation = reader.violation { throw violation }
       for node in majority { reader.read(at: node) }
       return reader.times.count > count + majority.count
