@@ -73,7 +73,7 @@ extension Autobase {
     else { return nil }
     if !earlierVotes.areSigned {
       var goal = earlierVotes.goal ?? SigningGoal([Checkout(key: ownLog.key, length: ownLog.length)])
-      let isReached = try goal.isReached(by: self)
+      let isReached = try ownLog.length == 0 || goal.isReached(by: self)
       earlierVotes = (goal, isReached)
       guard isReached else { return nil }
     }
