@@ -73,7 +73,9 @@ extension Autobase {
     else { return nil }
     if !earlierVotes.areSigned {
       var goal = earlierVotes.goal ?? SigningGoal([Checkout(key: ownLog.key, length: ownLog.length)])
-      let isReached = try ownLog.length == 0 || goal.isReached(by: self)
+      // Right after a change of the indexers, a passive base has no graph by which to judge the goal.
+      let isAllFinal = try system.member(ownLog.key, at: indexedLength)?.length ?? 0 >= ownLog.length
+      let isReached = try isAllFinal || goal.isReached(by: self)
       earlierVotes = (goal, isReached)
       guard isReached else { return nil }
     }
