@@ -159,6 +159,38 @@ class Others(Case):
         self.fails("versions", published, entry("erase", 3, 2, 3, version="v"),
                    entry("download", 2, 4, 5, version="v", files={}, settled=True))
 
+    def test_a_branch_is_where_it_was_moved_last(self) -> None:
+        def shows(version: str | None, start: float = 4) -> Entry:
+            return entry("read-branch", 9, start, start + 1, version=version)
+
+        first, second = entry("branch", 1, 0, 1, version="v"), entry("branch", 2, 2, 3, version="w")
+        self.passes(first, second, shows(None, 0.5), shows("v", 2.5), shows("w", 1.5), shows("w"))
+        for wrong in (shows("v"), shows(None), shows("x"), shows("w", 0.5)):
+            self.fails("branches", first, second, wrong)
+        self.passes(entry("branch", 1, 0, 2.5, version="v"), second, shows("v"))
+        self.passes(entry("branch", 1, 0, 1, "unknown", version="v"), second, shows("w"), shows("v", 6))
+        self.passes(first, entry("branch", 2, 2, 3, "unknown", version="w"), shows("v"), shows("w", 6))
+        self.fails("versions", entry("branch", 1, 0, 1, "missing", version="v"))
+
+    def test_a_renamed_model_has_one_name(self) -> None:
+        def history(first: Outcome, second: Outcome, *names: str, weights: str = "aa") -> list[Entry]:
+            return [entry("publish", 1, 0, 1, version="v", files={"weights": "aa"}),
+                    entry("rename", 2, 2, 3, first, version="v", to="a"), entry("rename", 3, 4, 5, second, version="v", to="b"),
+                    *(Entry(4, "download", "n1", name, 6, 7, "done" if name in names else "missing",
+                            {"version": "v", "settled": True, "files": {"weights": weights}}) for name in ("key", "a", "b"))]
+
+        self.passes(*history("done", "refused", "a"))
+        self.passes(*history("unknown", "done", "b"))
+        for name in ("key", "a", "b"):
+            self.passes(*history("unknown", "unknown", name))
+        for names in ("", "key", "b", "key a"):
+            self.fails("renames", *history("done", "unknown", *names.split()))
+        self.fails("renames", *history("unknown", "unknown", "a", "b"))
+        self.fails("renames", *history("unknown", "refused", "b"))
+        self.fails("renames", *history("done", "done", "a", "b"))
+        self.fails("renames", *history("refused", "refused", "key"))
+        self.fails("downloads", *history("done", "refused", "a", weights="ab"))
+
     def test_a_stranger_gets_nothing_that_is_private(self) -> None:
         private = entry("scenario", 1, 0, 0, private=True)
         self.passes(entry("scenario", 1, 0, 0, private=False), entry("stranger", 2, 1, 2, got="a record"))

@@ -23,6 +23,7 @@ class Revision:
 class Knowledge:
     values: dict[str, str | None] = field(default_factory=dict)  # of each record, the last that was seen
     revisions: list[Revision] = field(default_factory=list)
+    renamed: list[Revision] = field(default_factory=list)  # under each name that they may have
     erased: set[str] = field(default_factory=set)
 
 

@@ -90,13 +90,44 @@ def versions(entries: Entries) -> Iterator[str]:
     for entry in of(entries, "erase"):
         if entry.outcome in ("done", "unknown"):
             erasures[entry.data["version"]].append(entry)
-    for entry in of(entries, "download", "tag", "erase", "undelete"):
+    renamed = {entry.data["version"] for entry in of(entries, "rename")}
+    for entry in of(entries, "download", "tag", "branch", "erase", "undelete"):
+        if entry.data["version"] in renamed:
+            continue
         before = [erasure for erasure in erasures[entry.data["version"]] if erasure.start < entry.end]
         settled = entry.data.get("settled")
         if entry.outcome == "missing" and not before and (settled or entry.data["sure"]):
             yield f"misses a version that was not deleted: {entry}"
         if entry.outcome == "done" and settled and any(erasure.outcome == "done" for erasure in before):
             yield f"gives a version that was deleted: {entry}"
+
+
+def branches(entries: Entries) -> Iterator[str]:
+    """A branch is where a move has put it, and no move that began after that one's answer is lost."""
+    moves = by_key(of(entries, "branch"))
+    for read in of(entries, "read-branch"):
+        if read.outcome == "done":
+            begun = [move for move in moves[read.key] if move.start < read.end]
+            last = max((move for move in begun if move.outcome == "done" and move.end < read.start),
+                       key=lambda move: move.start, default=None)
+            # A move without a yes may take effect at any later time.
+            possible = [move.data["version"] for move in begun if not last or move.outcome != "done" or move.end >= last.start]
+            if read.data["version"] not in possible + [None] * (not last):
+                yield f"shows what no move explains: {read}\n    after {last}"
+
+
+def renames(entries: Entries) -> Iterator[str]:
+    """In the end each node has a renamed model under exactly one name, which fits the answers."""
+    found = [entry for entry in of(entries, "download") if entry.data.get("settled") and entry.outcome != "unknown"]
+    for old, attempts in by_key(of(entries, "rename")).items():
+        done, unknown = ([entry.data["to"] for entry in attempts if entry.outcome == outcome] for outcome in ("done", "unknown"))
+        # Only another rename is a reason to refuse one, and two cannot both hold.
+        possible = [done] if done else [[name] for name in unknown + [old] * bool(unknown)]
+        sought = [entry for entry in found if entry.data["version"] == attempts[0].data["version"]]
+        for node in sorted({entry.node for entry in sought}):
+            names = [entry.key for entry in sought if entry.node == node and entry.outcome == "done"]
+            if len(names) != 1 or names not in possible:
+                yield f"{node} has {old} under the names {names}, after" + "".join(f"\n    {entry}" for entry in attempts)
 
 
 def privacy(entries: Entries) -> Iterator[str]:
@@ -150,6 +181,8 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "minority": minority,
     "downloads": downloads,
     "versions": versions,
+    "branches": branches,
+    "renames": renames,
     "privacy": privacy,
     "readiness": readiness,
     "signing": signing,

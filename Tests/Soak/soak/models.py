@@ -1,13 +1,15 @@
-"""Operations on models: publishing by hc-drive and by the hub's paths, tags, deletions and downloads."""
+"""Operations on models: publishing by hc-drive and by the hub's paths, tags, branches, renames, deletions and downloads."""
 
 import json
 import os
 from base64 import b64encode
 from contextlib import AbstractContextManager
+from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
+from typing import Any
 
 from .caller import Caller, Operation, Revision
 from .history import Entry
@@ -16,16 +18,18 @@ MODELS = ["soak/first", "soak/second"]
 # On both sides of the sizes at which the hub and the store treat a file differently.
 SIZES = [1_000, 70_000, 300_000, 1_100_000, 2_200_000]
 FILES = ["config.json", "weights"]
+# Each of the usual models has this one, so that moves meet.
+BRANCH = "stable"
 
 
 def hashes(files: dict[str, bytes]) -> dict[str, str]:
     return {path: sha256(content).hexdigest() for path, content in files.items()}
 
 
-def make_files(caller: Caller, entry: Entry) -> dict[str, bytes]:
+def make_files(caller: Caller, entry: Entry, ending: bytes = b"") -> dict[str, bytes]:
     """Each version has a file of its own. Some share their weights, which a deletion must then leave alone."""
     weights = Random(caller.random.choice([0, entry.id])).randbytes(caller.random.choice(SIZES))
-    files = dict(zip(FILES, [json.dumps({"soak": entry.id}).encode(), weights]))
+    files = dict(zip(FILES, [json.dumps({"soak": entry.id}).encode(), weights + ending]))
     entry.data["files"] = hashes(files)
     return files
 
@@ -73,6 +77,31 @@ def commit(caller: Caller) -> Entry:
     return entry
 
 
+def run_client(caller: Caller, entry: Entry, verb: str, *arguments: str) -> list[Any]:
+    """Runs Hugging Face's own client. The entry is done if that has printed something."""
+    result = caller.cluster.processes.run(
+        caller.cluster.tools, os.environ["HYPERTOOLS_CLIENT"], "-I", str(Path(__file__).with_name("hub_client.py")),
+        f"{caller.node.name}.http", caller.cluster.token, verb, entry.key, *arguments,
+        limit=10 + caller.timeout, user=caller.name)
+    lines = [json.loads(line) for line in result.output.splitlines() if line.endswith("]")]
+    entry.outcome, entry.data["by"] = "done" if lines else "unknown", f"huggingface_hub {verb}"
+    if result.status != 0:
+        entry.data["error"] = result.errors[-400:]
+    return lines
+
+
+def upload_by_xet(caller: Caller) -> Entry | None:
+    if caller.node.tools is not caller.cluster.tools:
+        return None
+    with caller.record("publish", caller.random.choice(MODELS)) as entry, TemporaryDirectory(dir=".") as folder:
+        # The client leaves out a file that `main` has, and sends one of up to 64 KiB within the commit.
+        for path, content in make_files(caller, entry, ending=Random(entry.id).randbytes(70_000)).items():
+            Path(folder, path).write_bytes(content)
+        for version, in run_client(caller, entry, "upload", folder):
+            note_version(caller, entry, version)
+    return entry
+
+
 def living(caller: Caller) -> list[Revision]:
     return [revision for revision in caller.known.revisions if revision.version not in caller.known.erased]
 
@@ -96,6 +125,56 @@ def tag(caller: Caller) -> Entry | None:
                         {"tag": name})
         if entry.outcome == "done":
             caller.known.revisions.append(Revision(revision.model, revision.version, name))
+    return entry
+
+
+def move_branch(caller: Caller) -> Entry | None:
+    versions = [revision for revision in living(caller) if revision.model in MODELS]
+    # With a member of an old release, a node may judge by a stale state.
+    if not versions or caller.cluster.scenario.old:
+        return None
+    revision = caller.random.choice(versions)
+    with caller.record("branch", revision.model, version=revision.version) as entry, TemporaryDirectory(dir=".") as store:
+        if caller.random.random() < 0.5:
+            caller.run(entry, {0: "done", 1: "missing"}, "hc-drive", "tag", revision.model, revision.version, BRANCH,
+                       "--store", store, *caller.access())
+        else:
+            caller.http(entry, {200: "done", 404: "missing"}, "POST", f"/api/models/{revision.model}/branch/{BRANCH}",
+                        {"startingPoint": revision.version, "overwrite": True})
+    return entry
+
+
+def read_branch(caller: Caller, model: str = "") -> Entry | None:
+    """The hub reads the signed view. After a fresh read, that has every move that was answered before."""
+    if caller.cluster.scenario.old:
+        return None
+    with caller.record("read-branch", model or caller.random.choice(MODELS)) as entry:
+        if caller.http(entry, {}, "GET", f"/entries/{entry.key}?consistency=fresh").status == 200:
+            response = caller.http(entry, {200: "done"}, "GET", f"/api/models/{entry.key}/refs")
+            if entry.outcome == "done":
+                entry.data["version"] = {ref["name"]: ref["targetCommit"] for ref in response.json()["branches"]}.get(BRANCH)
+    return entry
+
+
+def rename(caller: Caller) -> Entry | None:
+    """Two nodes in turn are asked to give a new model another name. At the end of the run, it is sought under all three."""
+    if caller.cluster.scenario.old:
+        return None
+    published = publish(caller, f"soak/draft-{caller.random.getrandbits(48):x}")
+    if published.outcome != "done":
+        return published
+    old, version = published.key, published.data["version"]
+    caller.known.renamed.append(Revision(old, version, version))
+    for node in caller.random.sample(caller.cluster.nodes, 2):
+        asker, new = replace(caller, node=node), f"{old}-{node.name}"
+        caller.known.renamed.append(Revision(new, version, version))
+        with asker.record("rename", old, version=version, to=new) as entry:
+            if caller.random.random() < 0.5:
+                # A repeat could be refused because the first has held.
+                asker.run(entry, {0: "done", 5: "refused"}, "rpc-call", *asker.access(), "--retries", "0", "--wait-signed",
+                          "rename-entry", json.dumps({"name": old, "newName": new}))
+            else:
+                asker.http(entry, {200: "done", 404: "refused"}, "POST", "/api/repos/move", {"fromRepo": old, "toRepo": new})
     return entry
 
 
@@ -157,7 +236,8 @@ def download(caller: Caller, revision: Revision | None = None, settled: bool = F
     with begin_download(caller, revision, settled) as entry:
         files = {}
         for path in FILES:
-            files[path] = caller.http(entry, {200: "done", 404: "missing"}, "GET",
+            # A former name can lead on to the present one.
+            files[path] = caller.http(entry, {200: "done", 302: "missing", 404: "missing"}, "GET",
                                       f"/{revision.model}/resolve/{revision.name}/{path}").body
             if entry.outcome != "done":
                 return entry
@@ -171,21 +251,18 @@ def fetch(caller: Caller) -> Entry | None:
     if not (revision := recent(caller)) or not caller.node.tools.knows("--consistency"):
         return None
     with caller.record("fetch", revision.model) as entry:
-        script = str(Path(__file__).with_name("hub_client.py"))
-        result = caller.cluster.processes.run(
-            caller.cluster.tools, os.environ["HYPERTOOLS_CLIENT"], "-I", script, f"{caller.node.name}.http", caller.cluster.token,
-            revision.model, "0.5", *FILES, limit=10 + caller.timeout, user=caller.name)
-        entry.data.update(cached=[json.loads(line) for line in result.output.splitlines() if line.endswith("]")])
-        entry.outcome = "done" if entry.data["cached"] else "unknown"
-        if result.status != 0:
-            entry.data["error"] = result.errors[-400:]
+        entry.data["cached"] = run_client(caller, entry, "fetch", "0.5", *FILES)
     return entry
 
 
 OPERATIONS = [
     Operation("publish", 2, publish, "registry"),
     Operation("commit", 2, commit, "registry"),
+    Operation("xet", 0.5, upload_by_xet, "registry"),
     Operation("tag", 2, tag, "registry"),
+    Operation("branch", 2, move_branch, "registry"),
+    Operation("read-branch", 4, read_branch, "registry"),
+    Operation("rename", 0.5, rename, "registry"),
     Operation("get", 3, get, "registry"),
     Operation("download", 8, download, "registry"),
     Operation("fetch", 0.5, fetch, "registry"),

@@ -4,7 +4,7 @@ import json
 import os
 import re
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from itertools import cycle
@@ -13,16 +13,21 @@ from random import Random
 from threading import Event as Flag
 
 from . import models, records, strangers
-from .caller import Caller, Knowledge, Operation, Revision
+from .caller import Caller, Knowledge
 from .changes import Changes
 from .cluster import Cluster, Stuck
 from .events import EVENTS, Episode, end_gently
+from .history import Entry
 from .node import Node
 from .processes import Tools
 
 OPERATIONS = records.OPERATIONS + models.OPERATIONS + strangers.OPERATIONS
 # The problems by which a node says that nothing is signed; see HEALTH in registry-admin(1).
 ALARMS = {"quorum", "stalled", "no-agreement", "store", "disk-full"}
+
+
+def is_answered(entry: Entry | None) -> bool:
+    return entry is None or entry.outcome != "unknown"
 
 
 class Run:
@@ -101,12 +106,10 @@ class Run:
 
     def _try_each_operation(self) -> None:
         """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster."""
-        def answered(operation: Operation, node: Node) -> Callable[[], bool]:
-            return lambda: (entry := operation.run(self._caller(node))) is None or entry.outcome != "unknown"
-
         for operation, node in zip(self.operations, cycle(self.cluster.nodes)):
             if all(other.tools.knows(operation.needs) for other in self.cluster.nodes):
-                self.cluster.wait("recovery", node, f"{operation.name} is answered", answered(operation, node))
+                self.cluster.wait("recovery", node, f"{operation.name} is answered",
+                                  lambda: is_answered(operation.run(self._caller(node))))
 
     def _choose_episodes(self, end: float) -> Iterator[list[str]]:
         # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
@@ -200,13 +203,13 @@ class Run:
         self._end_nodes()
 
     def _get_each_version(self) -> None:
-        def gives(node: Node, revision: Revision) -> bool:
-            entry = models.download(self._caller(node), revision, settled=True)
-            return entry is not None and entry.outcome != "unknown"
-
         for node in self.cluster.nodes:
-            for revision in self.known.revisions:
-                self.cluster.wait("recovery", node, f"it answers for {revision.name}", lambda: gives(node, revision))
+            for revision in self.known.revisions + self.known.renamed:
+                self.cluster.wait("recovery", node, f"it answers for {revision.model}@{revision.name}",
+                                  lambda: is_answered(models.download(self._caller(node), revision, settled=True)))
+            for model in models.MODELS if self.cluster.scenario.database == "registry" else []:
+                self.cluster.wait("recovery", node, f"it answers for the branch of {model}",
+                                  lambda: is_answered(models.read_branch(self._caller(node), model)))
 
     def _end_nodes(self) -> None:
         for node in self.cluster.nodes:
