@@ -463,7 +463,7 @@ let package = Package(
       dependencies: [
         "TestSupport", "JSON", "ByteCoding", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
         "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Replication", "Transport", "Registry",
-        "RegistryNode", "RegistryClient",
+        "RegistryNode", "RegistryClient", "DatabaseNode",
       ], path: "Tests/Tools/Processes", swiftSettings: settings),
     // The examples of docs/formats, and what comments cite of it.
     .testTarget(

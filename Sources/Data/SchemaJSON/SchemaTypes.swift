@@ -50,6 +50,8 @@ package struct SchemaTypes: Sendable {
     }
   }
 
+  package func kind(of type: String) -> TypeDefinition.Kind? { definitions[type]?.kind }
+
   /// Whether the schema does not define a type with this name itself.
   package func isPrimitive(_ type: String) -> Bool { definitions[type] == nil }
 

@@ -83,9 +83,14 @@ public struct RPCError: Error, Hashable, Sendable {
   public static let closed = RPCError(.channelClosed, "channel closed")
   /// The error of calls on a channel that this side destroyed.
   public static let destroyed = RPCError(.channelDestroyed, "channel destroyed")
+  /// The error of a call whose task was cancelled.
+  package static let cancelled = RPCError(.channelDestroyed, "the task was cancelled")
 }
 
 extension RPCError: CustomStringConvertible {
-  /// One line for people in the reference implementation's format: the code, a colon, the message.
-  public var description: String { code.map { "\($0.rawValue): \(message)" } ?? message }
+  /// One line for people: the code, a colon, the message. They are those of the cause if there is one, since that says more.
+  public var description: String {
+    let text = cause?.message ?? message
+    return (cause?.code ?? code?.rawValue).map { "\($0): \(text)" } ?? text
+  }
 }

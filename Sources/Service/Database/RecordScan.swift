@@ -46,8 +46,7 @@ package struct RecordScan: Sendable {
   ) throws -> Page? {
     guard work > 0 else { return nil }
     if let last { query.continueAfter(last) }
-    var found = try database.find(
-      query.index?.fullName ?? query.collection.fullName, query.bounds, reverse: query.reverse)
+    var found = try query.records(in: database)
     while let record = try found.next() {
       if records.count == query.limit || byteCount >= Self.maximumPageSize || checksLeft == 0 {
         return Page(records: records, last: last)

@@ -8,7 +8,7 @@ import NodeServer
 import Pipelines
 public import ProtomuxRPC
 import Registry
-import RegistryClient
+package import RegistryClient
 import RegistryNode
 import Synchronization
 public import Transport
@@ -25,7 +25,7 @@ public import Transport
 /// try await orders.put(Order(id: 17, customer: "ann"), wait: .signed)
 /// await node.stop()
 /// ```
-public final class DatabaseNode: DatabaseAccess {
+public final class DatabaseNode: DatabaseAccess, KnownDatabase {
   public struct Configuration: Sendable {
     /// The folder of the store, which is made if it is missing.
     public var directory: String
@@ -33,7 +33,10 @@ public final class DatabaseNode: DatabaseAccess {
     /// An empty store founds that database, unless it joins one; any other store must hold it.
     /// An empty store with neither founds a registry.
     public var schema: String?
-    /// A token of `registry-admin invite`. Later starts do not use it again.
+    /// Whether to change the database's schema if ``schema`` adds to it, as `registry-admin schema set` does. The start then waits
+    /// until that is signed, and new indexes are complete.
+    public var migrates = false
+    /// A token of ``DatabaseNode/invite(lifetime:votes:)`` or `registry-admin invite`. Later starts do not use it again.
     public var join: String?
     /// The handlers of operations, by the `NAME@VERSION` of their programs in the description.
     public var operations: [String: OperationHandler] = [:]
@@ -63,14 +66,15 @@ public final class DatabaseNode: DatabaseAccess {
   /// Where others reach the node: one for each address of ``Configuration/listen``, with the port that it has got.
   public let addresses: [PeerAddress]
 
-  private let host: NodeHost
+  package let jsonCalls = JSONCalls()
+  let host: NodeHost
   /// Nil once the node stops.
   private let running: Mutex<(loop: TransportLoop, stopper: Int32)?>
   private let end: Task<Void, Never>
   private let own: OwnCalls
 
-  /// How long a node that has joined waits to become a member.
-  private static let joiningTime = Duration.seconds(60)
+  /// How long a start waits to become a member, and for each signature of a migration.
+  static let patience = Duration.seconds(60)
 
   private init(
     _ host: NodeHost, _ own: OwnCalls, _ addresses: [TransportAddress], _ loop: TransportLoop, stopper: Int32,
@@ -94,7 +98,8 @@ public final class DatabaseNode: DatabaseAccess {
     {
       let rest =
         mismatch.isOtherDatabase
-        ? ", not the database of the schema" : " with another schema; `registry-admin schema set` changes it"
+        ? ", not the database of the schema"
+        : " with another schema; `migrates` or `registry-admin schema set` changes it"
       throw StartError(description: "the store holds \(mismatch.found.name)\(rest)")
     }
   }
@@ -111,14 +116,15 @@ public final class DatabaseNode: DatabaseAccess {
     }
     do {
       if node.host.joined != nil { try await node.awaitMembership() }
-      guard setup.founding != nil else { return node }
+      guard let description = setup.description else { return node }
+      if configuration.migrates { try await node.migrate(to: description, setup) }
       try await setup.compare(with: Definition(text: node.answer(NodeMethod.describe.rawValue, [])))
       guard configuration.isPrivate, try await node.call(NodeMethod.nodeStatus.rawValue)["private"] != true else {
         return node
       }
     } catch {
       await node.stop()
-      throw error
+      throw (error as? RPCError)?.orCancellation ?? error
     }
     // The schema has come only now, and it fits.
     await node.stop()
@@ -173,7 +179,10 @@ public final class DatabaseNode: DatabaseAccess {
       programs: HandlerPrograms(options.operations))
     if let invitation { try Joining(invitation).perform(for: node) }
     let found = node.base.info.members > 0 ? try? node.records.definition() : nil
-    if found != nil || setup.founding == nil { try setup.perform(on: node, holding: found) }
+    guard found != nil || setup.founding == nil else { return }
+    do { try setup.perform(on: node, holding: found) } catch let mismatch as NodeSetup.Mismatch
+      where options.migrates && !mismatch.isOtherDatabase
+    {}
   }
 
   /// Waits until the node has been added, and has the signed schema. A member that was removed since starts, too.
@@ -191,7 +200,7 @@ public final class DatabaseNode: DatabaseAccess {
       host.onTurn?()
     }
     let timer = Task {
-      try await Task.sleep(for: Self.joiningTime)
+      try await Task.sleep(for: Self.patience)
       sink.finish()
     }
     defer {
@@ -200,15 +209,17 @@ public final class DatabaseNode: DatabaseAccess {
     }
     for await _ in turns { return }
     try Task.checkCancellation()
-    let waits = try await call(NodeMethod.nodeStatus.rawValue, json: [:])["waiting"]?.array?.compactMap {
-      $0["text"]?.string
-    }
-    throw StartError(description: "the node is not a member yet; it waits for \((waits ?? []).joined(separator: "; "))")
+    throw await timeout("the node is not a member yet")
+  }
+
+  func timeout(_ text: String) async -> StartError {
+    let waits = try? await call(NodeMethod.nodeStatus.rawValue)["waits"]?.string
+    return StartError(description: "\(text); it waits for \(waits ?? "an unknown reason")")
   }
 
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try RegistryClient.json(ofReply: await answer(method, request.utf8()))
+    try await jsonCalls.call(method, request, send: answer)
   }
 
   /// - Throws: the refusal of the write, or one with the code `NOT_SIGNED` after 30 seconds. The write is stored then, and may
@@ -233,17 +244,30 @@ public final class DatabaseNode: DatabaseAccess {
   }
 
   private func answer(_ method: String, _ value: [UInt8]) async throws(RPCError) -> [UInt8] {
-    var call = RegistryService.Call(right: .write, method: method, value: value)
-    call.progress = CallProgress()
+    try await answer(RegistryService.Call(right: .admin, method: method, value: value))
+  }
+
+  /// A call that is cancelled before its turn does nothing.
+  func answer(_ call: RegistryService.Call) async throws(RPCError) -> [UInt8] {
+    guard !Task.isCancelled else { throw .cancelled }
+    let (results, sink) = AsyncStream<NodeCalls.Answer>.makeStream()
+    let isAbandoned = Shared(false)
+    var call = call
+    (call.progress, call.isAbandoned) = (CallProgress(), { isAbandoned.value.withLock { $0 } })
     own.count.add(1, ordering: .sequentiallyConsistent)
     defer { own.count.subtract(1, ordering: .sequentiallyConsistent) }
-    let result: NodeCalls.Answer = await withCheckedContinuation { [call, host] answered in
-      if !onLoop({ host.ask(call) { answered.resume(returning: $0) } }) {
-        answered.resume(returning: .failure(.stopping))
-      }
-    }
-    return try result.mapError { RPCError($0, of: call.progress) }.get()
+    if !onLoop({ [call, host] in host.ask(call) { sink.yield($0) } }) { sink.yield(.failure(.stopping)) }
+    for await result in results { return try result.mapError { RPCError($0, of: call.progress) }.get() }
+    isAbandoned.value.withLock { $0 = true }
+    throw .cancelled
   }
+}
+
+/// A value that a task and the node's thread both use.
+final class Shared<Value: Sendable>: Sendable {
+  let value: Mutex<Value>
+
+  init(_ value: Value) { self.value = Mutex(value) }
 }
 
 /// Makes the server wait at its end for the calls of this process, which no connection stands for.

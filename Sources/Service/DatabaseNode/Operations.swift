@@ -10,7 +10,7 @@ public import TypedRecords
 /// Every member runs it for every call, and again when the order changes. So it must give the same changes for the same request
 /// and records: no clock, no random numbers, no order of a `Set`. It runs on the node's thread, which does nothing else meanwhile.
 public struct OperationHandler: Sendable {
-  fileprivate let run: @Sendable (JSON, RecordForm, OperationContext) throws -> [RecordChange]
+  fileprivate let run: @Sendable (JSON, Shape, OperationContext) throws -> [RecordChange]
 
   /// - Parameter body: returns the changes, or throws an ``OperationRefusal``. Any other error refuses the call as a failure.
   public init<Request: Decodable & SendableMetatype>(
@@ -40,13 +40,14 @@ public final class OperationContext {
   /// The record with a key; nil when there is none.
   public func get<Record: Decodable>(_ key: RecordKey, in collection: String, as type: Record.Type) throws -> Record? {
     guard let read else { preconditionFailure("the operation has ended") }
-    let (form, key) = (try RecordForm(collection, in: definition), try RecordEncoder.json(key))
+    let shape = Shape(try definition.typedCollection(collection).type, in: definition.types)
+    let key = try shape.json(key)
     let record: JSON
     do { record = try read(.string(collection), key) } catch {
       failure = error
       throw error
     }
-    return record.isNull ? nil : try form.value(record)
+    return record.isNull ? nil : try shape.value(record, as: type)
   }
 }
 
@@ -78,7 +79,8 @@ final class HandlerPrograms: OperationPrograms {
       context.read = get
       defer { context.read = nil }
       return Result {
-        try RecordChange.json(handler.run(request, RecordForm(requestOf: program, in: definition), context))
+        let changes = try handler.run(request, Shape(program.requestType, in: definition.types), context)
+        return try RecordChange.json(changes, in: definition)
       }
     }
     if let failure = context.failure { throw failure }

@@ -83,6 +83,9 @@ package final class RecordCollection: Sendable {
 
   package func json(_ record: Value) throws(DecodingError) -> JSON { try types.json(record, type) }
 
+  /// The key of a record that may lack other fields.
+  package func key(in record: JSON) throws -> JSON { try keyJSON(types.value(record, keyType, isStrict: false)) }
+
   /// The key fields of a record.
   package func keyJSON(_ record: Value) throws(DecodingError) -> JSON { try types.json(record, keyType) }
 
@@ -136,7 +139,7 @@ extension SchemaTypes {
 
 extension JSON {
   /// The members of an object that may have only these.
-  func members(_ known: [String]) throws(FormError) -> JSONObject {
+  package func members(_ known: [String]) throws(FormError) -> JSONObject {
     guard let object else { throw FormError("expected an object with \(known.joined(separator: ", "))") }
     guard let unknown = object.keys.first(where: { !known.containsExactly($0) }) else { return object }
     throw FormError("there is no member \(unknown); there are: \(known.joined(separator: ", "))")

@@ -29,14 +29,20 @@ package struct WriteKey: Sendable, Hashable {
   package let hash: [UInt8]
   /// How many equal requests stand before this one in its batch.
   package var number: UInt64
+  /// Whether the hash is the series of the id already.
+  package var isResolved = false
 
   package init(hash: [UInt8], number: UInt64) { (self.hash, self.number) = (hash, number) }
+
+  /// For a caller that adds stored values to its request, so that a repeat is not the same request.
+  package init(resolved id: WriteID) { (hash, number, isResolved) = (id.series, id.number, true) }
 
   package init(_ text: String) { self.init(hash: WriteID.hash(Array(text.utf8)), number: 0) }
 
   /// The request is a part of it, so that a key that is used again by mistake swallows no other write.
   package func id(of request: WriteRequest) throws -> WriteID {
-    WriteID(series: WriteID.hash(hash, prefixed(number, []), try request.meaning()), number: 0)
+    guard !isResolved else { return WriteID(series: hash, number: number) }
+    return WriteID(series: WriteID.hash(hash, prefixed(number, []), try request.meaning()), number: 0)
   }
 }
 

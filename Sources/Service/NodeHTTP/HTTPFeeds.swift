@@ -75,7 +75,7 @@ final class HTTPFeeds {
       switch result {
       case .success(let events):
         // A fast client that begins far back would have the node to itself.
-        let takesTurn = events.count >= ChangeFeed.portionByteCount || events.suffix(3) == ChangeFeed.heartbeat[...]
+        let takesTurn = events.count >= ChangeCursor.portionByteCount || events.suffix(3) == ChangeFeed.heartbeat[...]
         client.isAsking = takesTurn
         if !events.isEmpty {
           client.isBehind = true

@@ -12,7 +12,7 @@ package struct NodeSetup: Sendable {
 
   /// The database that an empty store founds.
   package let founding: Definition?
-  private let description: Description?
+  package let description: Description?
   private let isPrivate: Bool
 
   package init(_ description: Description?, isPrivate: Bool) throws {

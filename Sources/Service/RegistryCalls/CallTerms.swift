@@ -2,6 +2,7 @@ import ByteCoding
 package import Definitions
 
 /// What a caller asks of a call beside its request: `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/]METHOD`.
+/// A resolved key has `id` in the place of `key`.
 ///
 /// The terms are a part of the method's name so that a node that does not know them does nothing, and says so.
 package struct CallTerms: Sendable, Hashable {
@@ -40,6 +41,7 @@ package struct CallTerms: Sendable, Hashable {
     }
     id = take("once").map { WriteID(series: $0.bytes, number: $0.number) }
     key = take("key").map { WriteKey(hash: $0.bytes, number: $0.number) }
+    key = key ?? take("id").map { WriteKey(resolved: WriteID(series: $0.bytes, number: $0.number)) }
     method = parts.joined(separator: "/")
   }
 
@@ -52,7 +54,7 @@ package struct CallTerms: Sendable, Hashable {
   package func method(_ name: String) -> String {
     guard self != CallTerms() else { return name }
     let once = id.map { "once/\(Hex.encode($0.series))/\($0.number)/" } ?? ""
-    let keyed = key.map { "key/\(Hex.encode($0.hash))/\($0.number)/" } ?? ""
+    let keyed = key.map { "\($0.isResolved ? "id" : "key")/\(Hex.encode($0.hash))/\($0.number)/" } ?? ""
     return (consistency == .local ? "" : "\(consistency)/") + once + keyed + name
   }
 }

@@ -1,5 +1,8 @@
+import CompactEncoding
 import Definitions
+import Hyperschema
 package import JSON
+package import SchemaJSON
 
 /// A method of a registry (docs/formats/databases.md §8.5, §9.4): a row of the table ``all``.
 public struct RegistryMethod: Sendable {
@@ -78,5 +81,31 @@ public struct RegistryMethod: Sendable {
 
   private static func write(_ name: String, _ request: String, need: RegistryRights.Need = .write) -> RegistryMethod {
     RegistryMethod(name: name, need: need, request: .type(request), reply: .nothing)
+  }
+}
+
+/// The binary methods, for callers that speak JSON.
+extension RegistryMethod {
+  private static let types = SchemaTypes(RegistrySpecification.callSchema)
+
+  package func bytes(ofRequest json: JSON) throws(FormError) -> [UInt8] {
+    guard case .type(let type) = content(of: json) else { return [] }
+    var json = json
+    // Entries name this member in another way.
+    if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
+      object["driveKey"] = nil as JSON?
+      object["key"] = key
+      json = .object(object)
+    }
+    return try Self.types.stored(json, type).bytes
+  }
+
+  /// An entry comes without the struct around it, and is null if there is none.
+  ///
+  /// - Returns: nil for a method whose reply is JSON already, or nothing.
+  package func json(ofReply bytes: [UInt8]) throws -> JSON? {
+    guard case .type(let type) = reply else { return nil }
+    let json = try Self.types.json(Self.types.encoding(type).decode(bytes), type)
+    return type == "@registry/entry-result" ? json["entry"] ?? .null : json
   }
 }

@@ -7,6 +7,8 @@ package struct CallerTerms: Sendable {
   package var consistency = Consistency.local
   /// Of writes that count once.
   package var once: (key: String, onReplay: @Sendable () -> Void)?
+  /// The id under that key, for a request to which the caller has added stored values.
+  package var resolvedID: WriteID?
 
   package init() {}
 
@@ -23,6 +25,7 @@ package struct CallerTerms: Sendable {
     var terms = CallTerms(waits ? .settled : .local)
     guard let (key, onReplay) = once else { return try await send(terms.method(name)) }
     (terms.id, terms.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
+    if let resolvedID { terms.key = WriteKey(resolved: resolvedID) }
     do {
       let reply = try await send(terms.method(name))
       guard isReplay(reply) else { return reply }

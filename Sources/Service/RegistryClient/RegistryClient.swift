@@ -8,7 +8,8 @@ public import Transport
 /// A connection to a node of a registry, or of another database.
 ///
 /// All methods throw an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
-/// `channelClosed`, after which it is unknown whether the call was carried out.
+/// `channelClosed`, after which it is unknown whether the call was carried out. That is unknown, too, when they end because
+/// their task is cancelled. The error's `kind` tells these apart.
 ///
 /// # RegistryClient
 ///
@@ -23,6 +24,7 @@ public struct RegistryClient: Sendable {
   public let connection: RPCClient
 
   package private(set) var terms = CallerTerms()
+  package let jsonCalls = JSONCalls()
 
   /// Makes a client on an existing connection.
   public init(_ connection: RPCClient) { self.connection = connection }
@@ -103,37 +105,33 @@ public struct RegistryClient: Sendable {
 
   /// Lets the node with this local key write. Needs the right `admin`.
   public func addWriter(_ key: Fixed32) async throws(RPCError) {
-    _ = try await connection.call("add-writer", WriterKey(key).encoded())
+    _ = try await connection.callUnlessCancelled("add-writer", WriterKey(key).encoded())
   }
 
   /// Takes the right to write from the node with this local key. Needs the right `admin`.
   public func removeWriter(_ key: Fixed32) async throws(RPCError) {
-    _ = try await connection.call("remove-writer", WriterKey(key).encoded())
+    _ = try await connection.callUnlessCancelled("remove-writer", WriterKey(key).encoded())
   }
 
   /// The same, with `force` also if the node differs, or too few indexers would be up to sign.
   public func addWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
-    _ = try await connection.call("add-writer", MemberRequest(key, isForced: force).encoded())
+    _ = try await connection.callUnlessCancelled("add-writer", MemberRequest(key, isForced: force).encoded())
   }
 
   /// The same, with `force` also if the node has the last copy of a version, or too few indexers would be up to sign.
   public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
-    _ = try await connection.call("remove-writer", MemberRequest(key, isForced: force).encoded())
+    _ = try await connection.callUnlessCancelled("remove-writer", MemberRequest(key, isForced: force).encoded())
   }
 
-  /// Calls a method whose request and reply are JSON, such as `get-order` of a database of your own.
+  /// Calls a method with JSON, such as `get-order` of a database of your own. A binary one is translated.
   ///
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
     try await terms.call(method, json: request) { (name) throws(RPCError) in
-      try Self.json(ofReply: await connection.call(name, request.utf8()))
-    }
-  }
-
-  package static func json(ofReply reply: [UInt8]) throws(RPCError) -> JSON {
-    do { return reply.isEmpty ? .null : try JSON(parsingExactly: reply) } catch {
-      throw RPCError(.decodeError, "the server's reply cannot be read: \(error)")
+      try await jsonCalls.call(name, request) { (name, bytes) throws(RPCError) in
+        try await connection.callUnlessCancelled(name, bytes)
+      }
     }
   }
 
@@ -143,7 +141,7 @@ public struct RegistryClient: Sendable {
   /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
   public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
     let (method, request) = Self.call(awaiting: reply)
-    _ = try await connection.call(method, request, timeoutMilliseconds: 60_000)
+    _ = try await connection.callUnlessCancelled(method, request, timeoutMilliseconds: 60_000)
   }
 
   /// The call that a node answers when the write with this reply is final.
@@ -156,7 +154,7 @@ public struct RegistryClient: Sendable {
 
   private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
     try await terms.call(method, request, isReplay: { $0 == CallTerms.replayedReply }) { (name) throws(RPCError) in
-      try await connection.call(name, request)
+      try await connection.callUnlessCancelled(name, request)
     } ?? []
   }
 

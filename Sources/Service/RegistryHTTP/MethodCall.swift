@@ -1,7 +1,5 @@
 import ByteCoding
-import CompactEncoding
 import HTTP
-import Hyperschema
 import JSON
 import Registry
 import RegistryNode
@@ -14,8 +12,6 @@ enum MethodCall {
   /// A method with binary requests and replies.
   case typed(RegistryMethod)
   case ofDefinition(DatabaseMethod)
-
-  private static let types = SchemaTypes(RegistrySpecification.callSchema)
 
   /// - Parameter definition: is asked only for a method that not every node has.
   init(_ name: String, commands: [String], definition: () throws -> Definition) throws {
@@ -75,27 +71,18 @@ enum MethodCall {
 
   private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {
     guard method.request != .nothing else { return [] }
-    var json = try JSONBody.parse(request, isFlat: true)
-    guard case .type(let type) = method.content(of: json) else { return [] }
-    // Entries name this member in another way.
-    if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
-      object["driveKey"] = nil as JSON?
-      object["key"] = key
-      json = .object(object)
-    }
-    do { return try types.stored(json, type).bytes } catch { throw Refusal.badRequest("\(method.name): \(error)") }
+    let json = try JSONBody.parse(request, isFlat: true)
+    do { return try method.bytes(ofRequest: json) } catch { throw Refusal.badRequest("\(method.name): \(error)") }
   }
 
   private func response(_ reply: [UInt8]) throws -> HTTPResponse {
     if case .ofDefinition(.get(let collection)) = self, reply == JSON.null.utf8() {
       throw Refusal(.notFound, "NO_SUCH_RECORD", "there is no such \(collection.name)")
     }
-    guard case .typed(let method) = self, case .type(let type) = method.reply else {
+    guard case .typed(let method) = self, let json = try method.json(ofReply: reply) else {
       return reply.isEmpty ? HTTPResponse(.noContent) : .json(reply)
     }
-    let json = try Self.types.json(Self.types.encoding(type).decode(reply), type)
-    guard type == "@registry/entry-result" else { return .json(json) }
-    guard let entry = json["entry"] else { throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no such entry") }
-    return .json(entry)
+    guard !json.isNull else { throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no such entry") }
+    return .json(json)
   }
 }

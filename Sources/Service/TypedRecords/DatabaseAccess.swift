@@ -13,10 +13,10 @@ public import RegistryClient
 /// for try await order in orders.list(index: "order-by-customer", eq: ["customer": "ann"]) { print(order.id) }
 /// ```
 ///
-/// Methods throw a ``RecordError`` when a type does not fit its records, and else the node's `RPCError`, whose `cause` has a
-/// code such as `CONDITION_FAILED`.
+/// Methods throw a ``RecordError`` when a type does not fit its records, a `CancellationError` when their task is cancelled,
+/// and else the node's `RPCError`, whose `kind` tells a failed condition from a lost node.
 public protocol DatabaseAccess: Sendable {
-  /// Calls a method whose request and reply are JSON.
+  /// Calls a method with JSON.
   func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON
 
   /// Returns when a write is final and holds.
@@ -25,11 +25,14 @@ public protocol DatabaseAccess: Sendable {
   func waitUntilSigned(_ reply: JSON) async throws(RPCError)
 }
 
-extension RegistryClient: DatabaseAccess {}
+/// Keeps the definition between calls.
+package protocol KnownDatabase { var jsonCalls: JSONCalls { get } }
+
+extension RegistryClient: DatabaseAccess, KnownDatabase {}
 
 /// When a write returns.
 public struct WriteWait: Hashable, Sendable {
-  fileprivate let isSigned: Bool
+  let isSigned: Bool
 
   /// When it is on the node's disk. In the final order, a condition, a unique index or an operation can still refuse it.
   public static let stored = WriteWait(isSigned: false)
@@ -42,8 +45,10 @@ extension DatabaseAccess {
   public func collection<Record: Codable & Sendable>(
     _ name: String, of type: Record.Type
   ) async throws -> Records<Record> {
-    let definition = try Definition(text: await call(NodeMethod.describe.rawValue, json: [:]).utf8())
-    return Records(self, try RecordForm(name, in: definition))
+    let access = TermedAccess(self)
+    return try await access.withDefinition { definition in
+      Records(access, try definition.typedCollection(name).name)
+    }
   }
 
   /// Makes all changes, or none.
@@ -51,13 +56,24 @@ extension DatabaseAccess {
   /// - Returns: the reply for ``waitUntilSigned(_:)``, as all writes do.
   @discardableResult
   public func write(_ changes: [RecordChange], wait: WriteWait = .stored) async throws -> JSON {
-    try await send(NodeMethod.write.rawValue, RecordChange.json(changes), wait)
+    try await TermedAccess(self).commit(changes, wait)
   }
 
   /// Calls an operation of the description.
   @discardableResult
   public func perform(_ operation: String, _ request: some Encodable, wait: WriteWait = .stored) async throws -> JSON {
-    try await send(operation, RecordEncoder.json(request), wait)
+    let access = TermedAccess(self)
+    var (json, isDescribed) = (JSON.null, true)
+    do {
+      json = try await access.withDefinition(wait) { definition in
+        isDescribed = definition.method(operation) != nil
+        return try Shape(method: operation, in: definition).json(request)
+      }
+    } catch is RecordError where !isDescribed {
+      // A command of the server may answer it.
+      json = try Shape.free.json(request)
+    }
+    return try await access.send(operation, json, wait)
   }
 
   /// The same database, whose reads show such a state.
@@ -76,42 +92,4 @@ extension DatabaseAccess {
     access.terms.once = (key, onReplay)
     return access
   }
-
-  func send(_ method: String, _ request: JSON, _ wait: WriteWait) async throws -> JSON {
-    guard wait.isSigned else { return try await call(method, json: request) }
-    let reply: JSON
-    do { reply = try await TermedAccess(self).call(method, json: request, waits: true) } catch
-      where error.code == .unknownMethod
-    {
-      // A node of an earlier release judges by its own state.
-      reply = try await call(method, json: request)
-    }
-    try await waitUntilSigned(reply)
-    return reply
-  }
-}
-
-private struct TermedAccess: DatabaseAccess {
-  let database: any DatabaseAccess
-  var terms = CallerTerms()
-
-  init(_ database: some DatabaseAccess) {
-    if let same = database as? TermedAccess {
-      self = same
-    } else {
-      (self.database, terms) = (database, (database as? RegistryClient)?.terms ?? CallerTerms())
-    }
-  }
-
-  func call(_ method: String, json request: JSON) async throws(RPCError) -> JSON {
-    try await call(method, json: request, waits: false)
-  }
-
-  func call(_ method: String, json request: JSON, waits: Bool) async throws(RPCError) -> JSON {
-    try await terms.call(method, json: request, waits: waits) { (name) throws(RPCError) in
-      try await database.call(name, json: request)
-    }
-  }
-
-  func waitUntilSigned(_ reply: JSON) async throws(RPCError) { try await database.waitUntilSigned(reply) }
 }

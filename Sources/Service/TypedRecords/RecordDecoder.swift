@@ -1,5 +1,8 @@
 import ByteCoding
+import CompactEncoding
+import FoundationEssentials
 import HypercoreCrypto
+import Hyperschema
 import JSON
 
 /// Reads a `Decodable` value from the JSON that a node gives.
@@ -7,8 +10,11 @@ struct RecordDecoder: Decoder {
   let codingPath: [any CodingKey]
   var userInfo: [CodingUserInfoKey: Any] { [:] }
   private let json: JSON
+  private let shape: Shape
 
-  init(_ json: JSON, at path: [any CodingKey] = []) { (self.json, codingPath) = (json, path) }
+  init(_ json: JSON, as shape: Shape, at path: [any CodingKey] = []) {
+    (self.json, self.shape, codingPath) = (json, shape, path)
+  }
 
   private func misfit(_ wanted: String) -> RecordError {
     RecordError(
@@ -16,24 +22,35 @@ struct RecordDecoder: Decoder {
   }
 
   func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-    guard let object = json.object else { throw misfit("an object") }
-    return KeyedDecodingContainer(Members(object: object, codingPath: codingPath))
+    var found = json.object
+    switch shape {
+    case .map, .free: if json.isNull { found = JSONObject() }
+    case .structure(let fields, _):
+      // An empty text is stored as none, and must not look like a misspelt name.
+      for field in fields where found?[field.name] == nil { found?[field.name] = .some(.null) }
+    default: break
+    }
+    guard let object = found else { throw misfit("an object") }
+    return KeyedDecodingContainer(Members(object: object, shape: shape, codingPath: codingPath))
   }
 
   func unkeyedContainer() throws -> any UnkeyedDecodingContainer {
     guard let items = json.isNull ? [] : json.array else { throw misfit("an array") }
-    return Items(items: items, codingPath: codingPath)
+    return Items(items: items, shape: shape.item, codingPath: codingPath)
   }
 
   func singleValueContainer() -> any SingleValueDecodingContainer { self }
 
   private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let object: JSONObject
+    let shape: Shape
     let codingPath: [any CodingKey]
     var allKeys: [Key] { object.keys.compactMap { Key(stringValue: $0) } }
 
     private func member(_ key: any CodingKey) throws -> RecordDecoder {
-      if let json = object[key.stringValue] { return RecordDecoder(json, at: codingPath + [key]) }
+      if let json = object[key.stringValue] {
+        return RecordDecoder(json, as: shape.member(key.stringValue), at: codingPath + [key])
+      }
       throw RecordError(
         "there is no such field; there are: \(object.keys.joined(separator: ", "))", at: codingPath + [key])
     }
@@ -41,6 +58,9 @@ struct RecordDecoder: Decoder {
     func contains(_ key: Key) -> Bool { object[key.stringValue] != nil }
     func decodeNil(forKey key: Key) throws -> Bool { try member(key).decodeNil() }
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value { try member(key).decode(type) }
+    // The protocol has its own functions for these two, which throw.
+    func decode(_ type: Int128.Type, forKey key: Key) throws -> Int128 { try member(key).decode(any: type) }
+    func decode(_ type: UInt128.Type, forKey key: Key) throws -> UInt128 { try member(key).decode(any: type) }
     func nestedContainer<Inner: CodingKey>(
       keyedBy type: Inner.Type, forKey key: Key
     ) throws -> KeyedDecodingContainer<Inner> {
@@ -55,6 +75,7 @@ struct RecordDecoder: Decoder {
 
   private struct Items: UnkeyedDecodingContainer {
     let items: [JSON]
+    let shape: Shape
     let codingPath: [any CodingKey]
     var currentIndex = 0
     var count: Int? { items.count }
@@ -63,7 +84,7 @@ struct RecordDecoder: Decoder {
     private mutating func next() throws -> RecordDecoder {
       guard !isAtEnd else { throw RecordError("expected more than \(items.count) items", at: codingPath) }
       defer { currentIndex += 1 }
-      return RecordDecoder(items[currentIndex], at: codingPath + [PathKey(intValue: currentIndex)])
+      return RecordDecoder(items[currentIndex], as: shape, at: codingPath + [PathKey(intValue: currentIndex)])
     }
 
     mutating func decodeNil() throws -> Bool { try !isAtEnd && items[currentIndex].isNull && next().decodeNil() }
@@ -82,7 +103,7 @@ extension RecordDecoder: SingleValueDecodingContainer {
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     let found: Any?
     if type == String.self {
-      found = json.isNull ? "" : json.string
+      found = json.isNull ? "" : json.string ?? nameOfCase
     } else if type == Bool.self {
       found = json.bool
     } else if type == Double.self {
@@ -90,7 +111,17 @@ extension RecordDecoder: SingleValueDecodingContainer {
     } else if type == Float.self {
       found = json.double.map { Float($0) }
     } else if type == [UInt8].self, let text = json.string {
-      found = Hex.decode(text) ?? (try? KeyIdentifier.decode(text))?.bytes
+      found = bytes(text)
+    } else if type == Data.self, let text = json.string {
+      found = (shape.primitive == .base64 ? Base64.decode(text) : bytes(text)).map { Data($0) }
+    } else if type == Date.self, try shape.countsMilliseconds(at: codingPath) {
+      found = (json.double ?? json.string.flatMap { Double($0) }).map { Date(timeIntervalSince1970: $0 / 1000) }
+    } else if type == URL.self, json.object == nil {
+      found = json.string.flatMap { URL(string: $0) }
+    } else if type == Decimal.self, json.object == nil {
+      // `Decimal` would take the digits at the start of any text.
+      let text = json.string ?? json.text()
+      found = text.allSatisfy("0123456789+-.eE".contains) && Double(text) != nil ? Decimal(string: text) : nil
     } else if let integer = type as? any FixedWidthInteger.Type {
       // Big integers come as text.
       found = (json.integer.map { "\($0)" } ?? json.exactNumber ?? json.string).flatMap { integer.init(decimal: $0) }
@@ -99,6 +130,16 @@ extension RecordDecoder: SingleValueDecodingContainer {
     }
     guard let value = found as? Value else { throw misfit("\(type)") }
     return value
+  }
+
+  private func decode<Value: Decodable>(any type: Value.Type) throws -> Value { try decode(type) }
+
+  private func bytes(_ text: String) -> [UInt8]? { Hex.decode(text) ?? (try? KeyIdentifier.decode(text))?.bytes }
+
+  /// A node takes the name of an enum's case, but gives its number.
+  private var nameOfCase: String? {
+    guard case .enumeration(let cases) = shape else { return nil }
+    return cases.first { JSON($0.value) == json }?.key
   }
 }
 

@@ -1,35 +1,37 @@
 import ByteCoding
-package import JSON
+import CompactEncoding
+import FoundationEssentials
+import Hyperschema
+import JSON
 
-/// Writes an `Encodable` value as the JSON that a node takes. `[UInt8]` is hex.
+/// Writes an `Encodable` value as the JSON that a node takes.
 ///
-/// Members are sorted by their names: those of a dictionary come in another order in each process, and all members of a database
+/// Members are sorted by their names, and so are sets: their order is another one in each process, and all members of a database
 /// must get the same bytes from an operation.
-package final class RecordEncoder: Encoder {
-  package let codingPath: [any CodingKey]
-  package var userInfo: [CodingUserInfoKey: Any] { [:] }
+final class RecordEncoder: Encoder {
+  let codingPath: [any CodingKey]
+  var userInfo: [CodingUserInfoKey: Any] { [:] }
   private enum Content {
     case value(JSON)
     case items([RecordEncoder])
     case members([String: RecordEncoder])
   }
   private var content = Content.members([:])
+  private let shape: Shape
 
-  private init(_ path: [any CodingKey] = []) { codingPath = path }
+  private init(_ shape: Shape, at path: [any CodingKey]) { (self.shape, codingPath) = (shape, path) }
 
-  package static func json(_ value: any Encodable) throws -> JSON {
-    let encoder = RecordEncoder()
-    try encoder.encode(value)
-    return encoder.json
+  convenience init(_ value: any Encodable, as shape: Shape) throws {
+    self.init(shape, at: [])
+    try encode(value)
   }
 
-  package static func json(_ key: RecordKey) throws -> JSON {
-    let encoder = RecordEncoder()
-    for (name, value) in key { try encoder.member(PathKey(stringValue: name)).encode(value) }
-    return encoder.json
+  convenience init(_ key: RecordKey, as shape: Shape) throws {
+    self.init(shape, at: [])
+    for (name, value) in key { try member(PathKey(stringValue: name)).encode(value) }
   }
 
-  private var json: JSON {
+  var json: JSON {
     switch content {
     case .value(let value): value
     case .items(let items): .array(items.map(\.json))
@@ -38,9 +40,36 @@ package final class RecordEncoder: Encoder {
     }
   }
 
+  /// What is stored, with the differences between the value that was read from it and this one. So all stays that their type
+  /// lacks, or would spell in another way.
+  func replacing(_ old: RecordEncoder, in stored: JSON) -> JSON {
+    guard json != old.json else { return stored }
+    switch (old.content, content) {
+    case (.members(let before), .members(let after)):
+      guard var object = stored.object else { return json }
+      for name in before.keys where after[name] == nil { object[name] = .none }
+      for (name, new) in after.sorted(by: { $0.key < $1.key }) {
+        object[name] = .some(before[name].map { new.replacing($0, in: object[name] ?? .null) } ?? new.json)
+      }
+      return .object(object)
+    case (.items(let before), .items(let after)):
+      guard let items = stored.array, items.count == before.count else { return json }
+      // Items may have moved. One that is not found has changed in its place, unless the list has grown or shrunk.
+      var places = Dictionary(grouping: before.indices.reversed()) { before[$0].json }
+      let found = after.map { places[$0.json]?.popLast() }
+      let left = after.count == before.count ? Set(places.values.joined()) : []
+      return .array(
+        after.indices.map { index in
+          found[index].map { items[$0] }
+            ?? (left.contains(index) ? after[index].replacing(before[index], in: items[index]) : after[index].json)
+        })
+    default: return json
+    }
+  }
+
   private func member(_ key: any CodingKey) -> RecordEncoder {
     guard case .members(var members) = exchange(&content, with: .members([:])) else { return member(key) }
-    let member = members[key.stringValue] ?? RecordEncoder(codingPath + [key])
+    let member = members[key.stringValue] ?? RecordEncoder(shape.member(key.stringValue), at: codingPath + [key])
     members[key.stringValue] = member
     content = .members(members)
     return member
@@ -49,20 +78,20 @@ package final class RecordEncoder: Encoder {
   private func item() -> RecordEncoder {
     guard case .items(var items) = exchange(&content, with: .items([])) else { return item() }
     defer { content = .items(items) }
-    items.append(RecordEncoder(codingPath + [PathKey(intValue: items.count)]))
+    items.append(RecordEncoder(shape.item, at: codingPath + [PathKey(intValue: items.count)]))
     return items[items.count - 1]
   }
 
-  package func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
+  func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedEncodingContainer<Key> {
     KeyedEncodingContainer(Members(parent: self))
   }
 
-  package func unkeyedContainer() -> any UnkeyedEncodingContainer {
+  func unkeyedContainer() -> any UnkeyedEncodingContainer {
     if case .items = content {} else { content = .items([]) }
     return Items(parent: self)
   }
 
-  package func singleValueContainer() -> any SingleValueEncodingContainer { self }
+  func singleValueContainer() -> any SingleValueEncodingContainer { self }
 
   private struct Members<Key: CodingKey>: KeyedEncodingContainerProtocol {
     let parent: RecordEncoder
@@ -70,6 +99,9 @@ package final class RecordEncoder: Encoder {
 
     func encodeNil(forKey key: Key) { parent.member(key).encodeNil() }
     func encode(_ value: some Encodable, forKey key: Key) throws { try parent.member(key).encode(value) }
+    // The protocol has its own functions for these two, which throw.
+    func encode(_ value: Int128, forKey key: Key) throws { try parent.member(key).encode(any: value) }
+    func encode(_ value: UInt128, forKey key: Key) throws { try parent.member(key).encode(any: value) }
     func nestedContainer<Inner: CodingKey>(keyedBy type: Inner.Type, forKey key: Key) -> KeyedEncodingContainer<Inner> {
       parent.member(key).container(keyedBy: type)
     }
@@ -96,26 +128,56 @@ package final class RecordEncoder: Encoder {
 }
 
 extension RecordEncoder: SingleValueEncodingContainer {
-  package func encodeNil() { content = .value(.null) }
+  func encodeNil() { content = .value(.null) }
 
-  package func encode<Value: Encodable>(_ value: Value) throws {
-    // By the type: a cast of the value would also take an empty array of anything for bytes.
-    if Value.self == [UInt8].self, let bytes = value as? [UInt8] {
-      content = .value(.string(Hex.encode(bytes)))
-    } else if let text = value as? String {
-      content = .value(.string(text))
-    } else if let flag = value as? Bool {
-      content = .value(.bool(flag))
-    } else if let number = value as? any BinaryInteger {
-      content = .value(try JSON(parsingExactly: Array(number.description.utf8)))
-    } else if let number = value as? Double ?? (value as? Float).map(Double.init) {
+  func encode<Value: Encodable>(_ value: Value) throws {
+    if let json = try simple(value) { return content = .value(json) }
+    try value.encode(to: self)
+    guard case .items(let items) = content, let width = (Value.self as? any Unordered.Type)?.width else { return }
+    let groups = stride(from: 0, to: items.count, by: width).map { items[$0...].prefix(width).map(\.json) }
+    let sorted = groups.map { ($0[0].utf8(), $0) }.sorted { $0.0.lexicographicallyPrecedes($1.0) }
+    content = .value(.array(sorted.flatMap(\.1)))
+  }
+
+  private func encode(any value: some Encodable) throws { try encode(value) }
+
+  /// Nil for a value that encodes itself. A cast of the value would also take an empty array of anything for bytes.
+  private func simple<Value>(_ value: Value) throws -> JSON? {
+    func finite(_ number: Double) throws(RecordError) -> Double {
       guard number.isFinite else { throw RecordError("\(number) is not a finite number", at: codingPath) }
-      content = .value(.double(number))
-    } else {
-      try value.encode(to: self)
+      return number
+    }
+    if Value.self == [UInt8].self, !shape.isList, let bytes = value as? [UInt8] { return .string(Hex.encode(bytes)) }
+    switch value {
+    case let text as String: return .string(text)
+    case let flag as Bool: return .bool(flag)
+    case let number as any BinaryInteger: return try JSON(parsingExactly: Array(number.description.utf8))
+    case let number as Double: return .double(try finite(number))
+    case let number as Float: return .double(try finite(Double(number)))
+    case _ where shape.isFree: return nil
+    case let date as Date where try shape.countsMilliseconds(at: codingPath):
+      let milliseconds = (try finite(date.timeIntervalSince1970) * 1000).rounded()
+      return Int64(exactly: milliseconds).map { .integer($0) } ?? .double(milliseconds)
+    case let data as Data where !shape.isList:
+      return .string(shape.primitive == .base64 ? Base64.encode(Array(data)) : Hex.encode(Array(data)))
+    case let url as URL: return .string(url.absoluteString)
+    case let number as Decimal:
+      try shape.requireKnown(at: codingPath)
+      if number.isNaN { _ = try finite(.nan) }
+      return shape.isNumber ? try JSON(parsingExactly: Array(number.description.utf8)) : .string(number.description)
+    default: return nil
     }
   }
 }
+
+/// A collection that encodes itself as a list, in an order of chance.
+private protocol Unordered {
+  /// How many items of the list belong together.
+  static var width: Int { get }
+}
+
+extension Set: Unordered { fileprivate static var width: Int { 1 } }
+extension Dictionary: Unordered { fileprivate static var width: Int { 2 } }
 
 /// A name or a place in the path of a value.
 struct PathKey: CodingKey {

@@ -6,35 +6,51 @@ public typealias RecordKey = [String: any Encodable & Sendable]
 
 /// The records of one collection. Unless told otherwise, reads show the node's present state, with writes that are not signed yet.
 public struct Records<Record: Codable & Sendable>: Sendable {
-  private let database: any DatabaseAccess
-  private let form: RecordForm
+  let database: TermedAccess
+  let name: String
 
-  init(_ database: any DatabaseAccess, _ form: RecordForm) { (self.database, self.form) = (database, form) }
+  init(_ database: some DatabaseAccess, _ name: String) { (self.database, self.name) = (TermedAccess(database), name) }
 
   /// The same records, whose reads show such a state.
-  public func reading(_ consistency: Consistency) -> Records { Records(database.reading(consistency), form) }
+  public func reading(_ consistency: Consistency) -> Records { Records(database.reading(consistency), name) }
 
   /// The same records, whose writes count once: the same write with the same key, at any node, has no further effect.
-  public func once(_ key: String) -> Records { Records(database.once(key), form) }
+  public func once(_ key: String) -> Records { Records(database.once(key), name) }
 
   /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
   public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> Records {
-    Records(database.once(key, onReplay: onReplay), form)
+    Records(database.once(key, onReplay: onReplay), name)
+  }
+
+  func withShape<R>(_ wait: WriteWait = .stored, _ body: (Shape) throws -> R) async throws -> R {
+    try await database.withDefinition(wait) { try body(Shape(collection: name, in: $0)) }
   }
 
   /// The record with a key; nil when there is none.
   public func get(_ key: RecordKey) async throws -> Record? {
-    let reply = try await database.call("get-\(form.name)", json: RecordEncoder.json(key))
-    return reply.isNull ? nil : try form.value(reply)
+    let reply = try await database.read("get-\(name)", withShape { try $0.json(key) })
+    return reply.isNull ? nil : try await withShape { try $0.value(reply, as: Record.self) }
   }
 
-  /// Adds a record, or replaces the one with its key.
+  /// Adds a record, or replaces the one with its key. Fields that the type lacks lose their values, unless the condition is
+  /// ``RecordChange/Condition/unchanged(_:)``.
   @discardableResult
   public func put(
     _ record: Record, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
   ) async throws -> JSON {
-    if let condition { return try await database.write([.put(record, in: form.name, if: condition)], wait: wait) }
-    return try await database.send("put-\(form.name)", RecordEncoder.json(record), wait)
+    if let condition { return try await database.commit([.put(record, in: name, if: condition)], wait) }
+    return try await database.send("put-\(name)", withShape(wait) { try $0.json(record) }, wait)
+  }
+
+  /// Changes the record with a key, and keeps the fields that the type lacks. If another write comes first, `body` runs again.
+  ///
+  /// - Returns: the new record.
+  /// - Throws: what `body` throws, and an error with the code `NO_SUCH_RECORD`.
+  @discardableResult
+  public func update(
+    _ key: RecordKey, wait: WriteWait = .signed, _ body: (inout Record) throws -> Void
+  ) async throws -> Record {
+    try await database.update(withShape { try $0.json(key) }, in: name, wait, body)
   }
 
   /// Deletes the record with a key, if there is one.
@@ -42,8 +58,8 @@ public struct Records<Record: Codable & Sendable>: Sendable {
   public func delete(
     _ key: RecordKey, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
   ) async throws -> JSON {
-    if let condition { return try await database.write([.delete(key, in: form.name, if: condition)], wait: wait) }
-    return try await database.send("delete-\(form.name)", RecordEncoder.json(key), wait)
+    if let condition { return try await database.commit([.delete(key, in: name, if: condition)], wait) }
+    return try await database.send("delete-\(name)", withShape { try $0.json(key) }, wait)
   }
 
   /// The records within bounds, in the order of their keys or of an index. They are fetched page by page.
@@ -51,11 +67,11 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     index: String? = nil, eq: RecordKey? = nil, gt: RecordKey? = nil, gte: RecordKey? = nil, lt: RecordKey? = nil,
     lte: RecordKey? = nil, reverse: Bool = false
   ) -> List {
-    List(records: self) {
+    List(records: self) { shape in
       var query = JSONObject([("reverse", .bool(reverse))])
       query["index"] = index.map { .string($0) }
       for case (let name, let bound?) in [("eq", eq), ("gt", gt), ("gte", gte), ("lt", lt), ("lte", lte)] {
-        query[name] = try RecordEncoder.json(bound)
+        query[name] = try shape.json(bound)
       }
       return query
     }
@@ -63,26 +79,53 @@ public struct Records<Record: Codable & Sendable>: Sendable {
 
   public struct List: AsyncSequence, Sendable {
     let records: Records
-    let query: @Sendable () throws -> JSONObject
+    var maximumCount = Int.max
+    let query: @Sendable (Shape) throws -> JSONObject
 
-    public func makeAsyncIterator() -> Iterator { Iterator(list: self) }
+    /// Only the first records of this list.
+    public func limit(_ count: Int) -> List {
+      List(records: records, maximumCount: Swift.max(0, Swift.min(count, maximumCount)), query: query)
+    }
+
+    /// The number of records, which the node counts.
+    public func count() async throws -> Int {
+      var (sum, after) = (0, JSON?.some(.null))
+      while let place = after, sum < maximumCount {
+        let reply = try await ask(after: place) { ["count": .object($0)] }
+        (sum, after) = (sum + Int(reply["count"]?.integer ?? 0), reply["next"])
+      }
+      return Swift.min(sum, maximumCount)
+    }
+
+    fileprivate func ask(after place: JSON, _ request: (inout JSONObject) -> JSON) async throws -> JSON {
+      var query = try await records.withShape(.stored, query)
+      if !place.isNull { query["after"] = place }
+      return try await records.database.read("list-\(records.name)", request(&query))
+    }
+
+    public func makeAsyncIterator() -> Iterator { Iterator(list: self, rest: maximumCount) }
 
     public struct Iterator: AsyncIteratorProtocol {
       let list: List
+      /// How many more records are wanted.
+      var rest: Int
       var page: ArraySlice<JSON> = []
       /// Where the next page begins: null at first, and nil after the last one.
       var after: JSON? = JSON.null
 
       public mutating func next() async throws -> Record? {
+        try Task.checkCancellation()
         while page.isEmpty {
-          guard let place = after else { return nil }
-          var query = try list.query()
-          if !place.isNull { query["after"] = place }
-          let reply = try await list.records.database.call("list-\(list.records.form.name)", json: .object(query))
+          guard let place = after, rest > 0 else { return nil }
+          let reply = try await list.ask(after: place) { [rest] query in
+            if rest < RecordQuery.defaultLimit { query["limit"] = .integer(Int64(rest)) }
+            return .object(query)
+          }
           page = (reply["records"]?.array ?? [])[...]
-          after = reply["next"]
+          (after, rest) = (reply["next"], rest - page.count)
         }
-        return try list.records.form.value(page.removeFirst())
+        let json = page.removeFirst()
+        return try await list.records.withShape { try $0.value(json, as: Record.self) }
       }
     }
   }

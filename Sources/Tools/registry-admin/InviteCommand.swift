@@ -59,23 +59,13 @@ struct InviteCommand: AuditedCommand {
         .temporary, "no node answers on this store", hint: "a new node joins through it, so start it first")
     }
     let hints = ["start it with --listen 0.0.0.0:9737, with --advertise HOST:PORT, or with --dht NODES"]
-    guard !live.addresses.isEmpty || !live.dht.isEmpty else {
+    guard live.canBeReached else {
       throw ToolError(.refused, "the node has no address at which a new one could reach it", hints: hints)
     }
     let (invitation, item) = try store.write {
       let node = try RegistryNode.forTool(store)
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
-      let keys = try Keys(node)
-      let invitation = Invitation(
-        registry: keys.base, checkpoint: keys.system, server: try RegistryNode.serverKey(in: store),
-        addresses: live.addresses, dht: live.dht, privacy: try node.privacy(),
-        secret: Array(Fixed32.random().bytes.prefix(16)))
-      var (all, now) = (try Invitations(of: node), SystemClock.milliseconds())
-      all.items.removeAll { $0.user == nil && $0.expiry + Self.memoryMilliseconds < now }
-      let item = all.add(
-        invitation.secret, expiry: now + UInt64(lifetime?.milliseconds ?? 86_400_000), isPlain: isPlain)
-      try all.save()
-      return (invitation, item)
+      return try node.invite(through: live, lifetime: UInt64(lifetime?.milliseconds ?? 86_400_000), isPlain: isPlain)
     }
     var object = object(item, state: "open")
     object["token"] = .string(invitation.token)
@@ -89,9 +79,6 @@ struct InviteCommand: AuditedCommand {
       "on the new node: `registry-admin run --join TOKEN`; it works once, until "
         + "\(timeText(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
   }
-
-  /// How long the bearer of an expired invitation is told so.
-  private static let memoryMilliseconds: UInt64 = 30 * 86_400_000
 
   private func withdraw(_ text: String, _ node: RegistryNode) throws -> Invitations.Item {
     var all = try Invitations(of: node)

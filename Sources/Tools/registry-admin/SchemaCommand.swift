@@ -62,7 +62,7 @@ extension SchemaCommand {
 
     func perform() throws {
       let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
-      let change = SchemaChange(command: self, directory: try location.resolve().path, milliseconds: time)
+      let change = SchemaJob(command: self, directory: try location.resolve().path, milliseconds: time)
       do { try change.perform(DescriptionFile.read(file)) } catch LogError.blockNotAvailable {
         throw ToolError(
           .temporary, "the node does not have all blocks of the database yet",

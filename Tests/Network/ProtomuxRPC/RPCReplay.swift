@@ -155,7 +155,7 @@ struct RPCReplay {
       case .success(let value): #expect(try matches(value, json), "\(name): call \(index + 1)")
       case .failure(let error):
         #expect(json["name"] == "RPCError")
-        #expect(error.description == (try json.text("message")))
+        #expect((error.code.map { "\($0.rawValue): " } ?? "") + error.message == (try json.text("message")))
         #expect(error.code?.rawValue == json["code"]?.string)
         #expect(error.cause?.message == json["cause"]?["message"]?.string)
         #expect(error.cause?.code == json["cause"]?["code"]?.string)

@@ -196,30 +196,18 @@ import Transport
     await node.stop()
   }
 
-  private func invitation(of node: DatabaseNode) throws -> String {
-    let own = try RegistryNode(Corestore(directory: configuration.directory))
-    let invitation = Invitation(
-      registry: own.base.key, checkpoint: own.base.systemKey, server: node.addresses[0].publicKey,
-      addresses: ["\(node.addresses[0].address)"], dht: "", privacy: try own.privacy(),
-      secret: Array(Fixed32.random().bytes.prefix(16)))
-    try own.store.write {
-      var all = try Invitations(of: own)
-      _ = all.add(invitation.secret, expiry: 1 << 50, isPlain: true)
-      try all.save()
-    }
-    return invitation.token
-  }
-
   @Test mutating func aNodeThatJoinsTurnsPrivateOnlyIfItsSchemaFits() async throws {
     configuration.listen = [.tcp(host: "127.0.0.1", port: 0)]
     let first = try await DatabaseNode.start(configuration)
     var other = configuration
-    (other.directory, other.join) = (folder.path + "/other", try invitation(of: first))
+    (other.directory, other.join) = (folder.path + "/other", try await first.invite(votes: false))
     (other.schema, other.isPrivate) = (Self.schema("other"), true)
     await #expect(throws: DatabaseNode.StartError.self) { try await DatabaseNode.start(other) }
     #expect(try !RegistryNode(Corestore(directory: other.directory)).privacy().isPrivate)
 
-    (other.directory, other.join, other.schema) = (folder.path + "/third", try invitation(of: first), Self.schema())
+    (other.directory, other.join, other.schema) = (
+      folder.path + "/third", try await first.invite(votes: false), Self.schema()
+    )
     let second = try await DatabaseNode.start(other)
     #expect(try await isPrivate(second))
     await second.stop()

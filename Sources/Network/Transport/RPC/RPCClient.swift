@@ -113,6 +113,24 @@ public final class RPCClient: Sendable {
     return try result.get()
   }
 
+  /// The same, until the task is cancelled. The server is then told not to begin the call.
+  package func callUnlessCancelled(
+    _ method: String, _ value: [UInt8], timeoutMilliseconds: UInt64 = 10_000
+  ) async throws(RPCError) -> [UInt8] {
+    guard !Task.isCancelled else { throw .cancelled }
+    let (results, sink) = AsyncStream<Result<[UInt8], RPCError>>.makeStream()
+    let call = SentCall()
+    connection.execute { [part] connection in
+      call.id = part.call(method, value, timeoutMilliseconds: timeoutMilliseconds, on: connection) { sink.yield($0) }
+    }
+    for await result in results { return try result.get() }
+    connection.execute { [part] connection in if let id = call.id { part.cancel(id, on: connection) } }
+    throw .cancelled
+  }
+
+  /// Belongs to the event loop.
+  private final class SentCall: @unchecked Sendable { var id: UInt64? }
+
   /// Calls a method and passes the reply to `completion` on the event loop. `completion` may make further calls without
   /// a change of thread. Calls made together are sent in one write.
   public func call(

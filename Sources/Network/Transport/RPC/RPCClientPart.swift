@@ -58,6 +58,14 @@ final class RPCClientPart: ConnectionPart, @unchecked Sendable {
     connection.setNeedsFlush()
   }
 
+  /// Forgets a call. Its completion is not called.
+  func cancel(_ id: UInt64, on connection: Connection) {
+    guard completions.removeValue(forKey: id) != nil else { return }
+    giveUp(id, on: connection)
+    endpoint?.cancel(id, on: &connection.mux)
+    closeIfDone(connection)
+  }
+
   func notify(_ method: String, _ value: [UInt8], on connection: Connection) {
     guard connection.closeReason == nil, !isClosing else { return }
     try? endpoint?.notify(method, value, on: &connection.mux)

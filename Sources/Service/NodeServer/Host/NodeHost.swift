@@ -130,7 +130,12 @@ package final class NodeHost: @unchecked Sendable {
         turn { driver.advance(at: loop.now) }
       }
     }
-    service.describe = { [unowned self] in try JSON.object(status().object(isPublic: true)).utf8() }
+    service.describe = { [unowned self] in
+      let status = try status()
+      var object = status.object(isPublic: true)
+      object["ready"] = .bool(status.obstacles.isEmpty)
+      return JSON.object(object).utf8()
+    }
     service.isSilent = { [unowned self] writer in
       guard !hasPeers else { return driver.cards.presence(of: writer, now: loop.now) == .silent }
       return askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true

@@ -35,7 +35,7 @@ struct RecordList: Sendable {
   /// What the address of the next page repeats.
   private let parameters: [(name: String, value: String)]
 
-  static let maximumCheckCount = 200_000
+  static let maximumCheckCount = RecordCount.maximumCheckCount
 
   init(
     _ form: RecordForm, _ query: Parameters, _ fields: HTTPFields, _ consistency: Consistency,

@@ -1,5 +1,6 @@
 import Autobase
 package import ByteCoding
+import Corestore
 import Hypercore
 import HypercoreCrypto
 
@@ -34,7 +35,7 @@ package struct Invitations {
 
   package func save() throws { try log?.setUserData(Self.storedName, Writer.bytes { $0.array(items) }) }
 
-  package mutating func add(_ secret: [UInt8], expiry: UInt64, isPlain: Bool) -> Item {
+  mutating func add(_ secret: [UInt8], expiry: UInt64, isPlain: Bool) -> Item {
     items.append(Item(hash: Blake2b.hash(secret), expiry: expiry, isPlain: isPlain))
     return items[items.count - 1]
   }
@@ -50,6 +51,33 @@ package struct Invitations {
     guard now < items[index].expiry else { throw refusal("The invitation has expired") }
     items[index].user = writer
     return items[index]
+  }
+}
+
+extension LiveStatus {
+  /// Whether a new node could find this one.
+  package var canBeReached: Bool { !addresses.isEmpty || !dht.isEmpty }
+}
+
+extension RegistryNode {
+  /// How long the bearer of an expired invitation is told so.
+  private static let memoryMilliseconds: UInt64 = 30 * 86_400_000
+
+  /// Gives out an invitation. Call it in a transaction.
+  ///
+  /// - Parameter lifetime: in milliseconds.
+  package func invite(
+    through live: LiveStatus, lifetime: UInt64, isPlain: Bool
+  ) throws -> (Invitation, Invitations.Item) {
+    let invitation = Invitation(
+      registry: base.key, checkpoint: base.systemKey, server: try Self.serverKey(in: store),
+      addresses: live.addresses, dht: live.dht, privacy: try privacy(), secret: Array(Fixed32.random().bytes.prefix(16))
+    )
+    var (all, now) = (try Invitations(of: self), SystemClock.milliseconds())
+    all.items.removeAll { $0.user == nil && $0.expiry + Self.memoryMilliseconds < now }
+    let item = all.add(invitation.secret, expiry: now + lifetime, isPlain: isPlain)
+    try all.save()
+    return (invitation, item)
   }
 }
 

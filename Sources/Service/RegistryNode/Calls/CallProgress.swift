@@ -7,6 +7,9 @@ import Registry
 /// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
 package final class CallProgress: @unchecked Sendable {
   private var scan: RecordScan?
+  private var counter: RecordCount?
+  /// The signed length at which the call has found no changes.
+  var knownLength: UInt64?
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
   private var writer: Fixed32?
@@ -42,6 +45,15 @@ package final class CallProgress: @unchecked Sendable {
       throw RegistryFailure.repliesAreLarge
     }
     return page
+  }
+
+  /// The same for the number of records.
+  func count(_ query: RecordQuery, in database: HyperDB, work: inout Int) throws -> JSON {
+    if counter == nil { counter = RecordCount(query, countsKeys: true) }
+    guard let reply = try counter?.answer(in: database, work: &work, where: { _ in true }) else {
+      throw RegistryFailure.repliesAreLarge
+    }
+    return reply
   }
 
   /// Makes ``isSigned(by:)`` wait for one write.
@@ -91,6 +103,9 @@ extension RegistryFailure {
     "Not writable: the registry is private, and its members do not let this node in", .notWritable)
 
   package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
+
+  /// A caller gets it only from a node that cannot hold the call any more.
+  static let noNews = RegistryFailure.refused("The node is stopping, and has no further changes", .stopping)
 
   package static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
 }

@@ -114,7 +114,12 @@ enum MethodHandler: Sendable {
       }
     case .list(let collection):
       self = .read { service, call in
-        let query = try RecordQuery(Self.json(call.value), of: collection)
+        let request = try Self.json(call.value)
+        if request["since"] != nil { return try service.changes(request, of: collection, for: call).utf8() }
+        if let counted = request["count"], request.object?.count == 1 {
+          return try service.count(RecordQuery(counted, of: collection), for: call).utf8()
+        }
+        let query = try RecordQuery(request, of: collection)
         return try service.page(query, for: call).json(for: query).utf8()
       }
     case .outcome:
@@ -141,7 +146,16 @@ enum MethodHandler: Sendable {
   }
 
   private static func decode<T: CompactDecodable>(_ bytes: [UInt8]) throws(RegistryFailure) -> T {
+    guard !isJSON(bytes) else { throw .undecodable("The request is JSON, but this method takes a binary one") }
     do { return try T(decoding: bytes) } catch { throw .undecodable("\(error)") }
+  }
+
+  /// Whether a request is a JSON object. Read as a binary one, its `{` would be the length of a name.
+  static func isJSON(_ bytes: [UInt8]) -> Bool {
+    guard let start = bytes.firstIndex(where: { ![9, 10, 13, 32].contains($0) }), bytes[start] == UInt8(ascii: "{")
+    else { return false }
+    // A name may be JSON, and its length look like a blank.
+    return (start == 0 || bytes[0] != bytes.count - 1) && (try? JSON(parsing: bytes)) != nil
   }
 
   /// No bytes stand for an object without members.

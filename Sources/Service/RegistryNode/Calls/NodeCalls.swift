@@ -37,6 +37,8 @@ package final class NodeCalls {
   package var patienceMilliseconds: UInt64 = 30_000
   /// How long they wait for a majority to confirm the state. Callers give up after ten seconds, and should hear the reason.
   private static let majorityMilliseconds: UInt64 = 5_000
+  /// How long they wait for changes, for the same reason.
+  private static let watchMilliseconds: UInt64 = 5_000
 
   private let driver: NodeDriver
   private let service: RegistryService
@@ -51,6 +53,8 @@ package final class NodeCalls {
   private var signing: [(late: LateCall, failure: RegistryFailure)] = []
   /// Each with the time at which it began to wait for a majority.
   private var confirming: [(late: LateCall, since: UInt64)] = []
+  /// Calls that wait for signed changes.
+  private var watching: [LateCall] = []
   private let majority: MajorityQuestion
   /// When to ask the majority again. An indexer may have had no connection, or no answer yet.
   private var questionTime: UInt64 = 0
@@ -216,6 +220,7 @@ package final class NodeCalls {
     retryFetching()
     answerSigned()
     answerConfirmed()
+    answerWatching()
   }
 
   private func hasTime(_ late: LateCall) -> Bool { late.start + patienceMilliseconds > now() }
@@ -242,6 +247,9 @@ package final class NodeCalls {
     case .failure(.unconfirmed) where !isStopping:
       confirming.append((late, now()))
       setAlarm(after: 0)
+    case .failure(.noNews) where !isStopping:
+      watching.append(late)
+      setAlarm(after: Self.watchMilliseconds)
     default: return false
     }
     return true
@@ -266,6 +274,10 @@ package final class NodeCalls {
     }
     answer([LateCall]())
     if !writing.isEmpty { setAlarm(after: Self.turnMilliseconds) }
+    answerWatching()
+    if let start = watching.map(\.start).min() {
+      setAlarm(after: Self.watchMilliseconds - min(Self.watchMilliseconds, now() - start))
+    }
     guard !confirming.isEmpty else { return }
     if majority.isDue || now() >= questionTime {
       questionTime = now() + Self.questionMilliseconds
@@ -295,6 +307,15 @@ package final class NodeCalls {
     if !confirmed.isEmpty { answer(confirmed) }
   }
 
+  private func answerWatching() {
+    guard !watching.isEmpty else { return }
+    let length = try? node.base.view(RegistryView.name).signedLength
+    for late in take(&watching) {
+      let waits = late.call.progress?.knownLength == length && late.start + Self.watchMilliseconds > now()
+      if waits { watching.append(late) } else { late.postpone() }
+    }
+  }
+
   private func retryFetching() {
     guard let first = fetching.first, !isRetrying else { return }
     // An attempt is expensive, and cannot succeed before the blocks have arrived.
@@ -310,6 +331,7 @@ package final class NodeCalls {
     isStopping = true
     for (late, failure) in take(&signing) { reply(late, .failure(failure)) }
     for (late, _) in take(&confirming) { reply(late, .failure(.stopping)) }
+    for late in take(&watching) { reply(late, .failure(.stopping)) }
   }
 
   /// Fails the calls that still wait at the very end. None of them has written anything.

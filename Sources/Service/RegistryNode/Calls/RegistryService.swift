@@ -199,49 +199,12 @@ public final class RegistryService {
     }
   }
 
-  // MARK: Reading
-
-  /// The records as a read shows them.
-  package func records(_ consistency: Consistency) throws -> DatabaseView {
-    guard consistency != .local, case let view = try node.base.view(RegistryView.name), view.signedLength < view.length
-    else { return node.records }
-    return try node.records.signed(view.signedLength)
-  }
-
-  package func entries(_ consistency: Consistency) throws -> RegistryView {
-    consistency == .local ? node.view : RegistryView(try records(consistency))
-  }
-
   /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
   /// Callers without a key share one amount.
   package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
     var work = shares[caller] ?? 512
     defer { shares[caller] = work }
     return try body(&work)
-  }
-
-  /// A page of records. A call that can be made again gets it in parts.
-  func page(
-    _ query: RecordQuery, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
-  ) throws
-    -> RecordScan.Page
-  {
-    let records = try records(call.terms.consistency)
-    try requireComplete(query, in: records)
-    let database = try records.database()
-    var all = Int.max
-    guard let progress = call.progress else {
-      return try CallProgress().page(query, in: database, work: &all, where: isWanted)
-    }
-    return try share(of: call.caller) { try progress.page(query, in: database, work: &$0, where: isWanted) }
-  }
-
-  /// Refuses a query whose answer would lack records.
-  package func requireComplete(_ query: RecordQuery, in records: DatabaseView? = nil) throws {
-    guard try (records ?? node.records).isIncomplete(for: query) else { return }
-    throw RegistryFailure.refused(
-      "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
-        + "running, run it again", .indexIncomplete)
   }
 
   private func handler(of call: Call) throws -> MethodHandler {
@@ -257,7 +220,7 @@ public final class RegistryService {
       throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")
     }
     let method = definition.method(call.method)
-    if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
+    if ofRegistry != nil, method == nil || !call.value.isEmpty && !MethodHandler.isJSON(call.value) {
       throw RegistryFailure.refused(
         "This is the database \(definition.name), not a registry; its methods take JSON: "
           + definition.methodNames.joined(separator: ", "), .otherSchema)

@@ -80,7 +80,7 @@ package struct WriteBatch {
   /// Adds all operations of a call.
   ///
   /// - Parameter hasTicket: whether another order can refuse them. They then need a log entry of their own.
-  mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
+  package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
         "no space left for the store: the rest of its disk stays for deleting and voting",
@@ -156,7 +156,7 @@ package struct WriteBatch {
   }
 
   /// Appends and applies the operations that wait, as one atomic batch.
-  mutating func flush() throws {
+  package mutating func flush() throws {
     guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
     guard trial == nil else { return }
     let operations = waiting

@@ -111,6 +111,8 @@ extension RegistryNode {
     try members().first { $0.key == key && !$0.member.isRemoved }?.member
   }
 
+  package func isWriter() throws -> Bool { try presentMember(localKey) != nil }
+
   /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.
   package func isPlainWriter(_ key: Fixed32) throws -> Bool {
     try !base.info.pendingIndexers.contains(key) && !base.info.indexers.contains { $0.key == key }

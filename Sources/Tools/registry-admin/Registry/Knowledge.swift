@@ -15,8 +15,6 @@ extension RegistryNode {
     return try forTool(store)
   }
 
-  func isWriter() throws -> Bool { try presentMember(localKey) != nil }
-
   /// The newest definition of a database of one's own.
   ///
   /// - Parameter refusal: the message for a registry.

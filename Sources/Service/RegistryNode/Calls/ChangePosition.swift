@@ -1,14 +1,14 @@
 import Autobase
 import HypercoreCrypto
 import Registry
-import RegistryNode
+package import SchemaJSON
 
 /// A place in the changes of a registry, for clients that come back later, perhaps to another node.
 ///
 /// `LENGTH-REGISTRY`, the length of the view and the first 8 digits of the registry's key, names a final place. While
 /// the order before the place can still change, `-HASH-SIGNED` follows: the hash of the view up to there, and the length
 /// that was final.
-struct ChangePosition: Equatable, CustomStringConvertible {
+package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
   private let length: UInt64
   /// Nil when a client named only a length.
   private let registry: String?
@@ -24,23 +24,27 @@ struct ChangePosition: Equatable, CustomStringConvertible {
     registry = Self.registry(node)
     tip =
       length <= view.signedLength
-      ? nil : Tip(hash: ViewState.hash(try view.treeHash(at: length)), signedLength: view.signedLength)
+      ? nil : Tip(hash: try Self.hash(at: length, of: view), signedLength: view.signedLength)
+  }
+
+  private static func hash(at length: UInt64, of view: View) throws -> String {
+    String("\(try view.treeHash(at: length))".prefix(16))
   }
 
   private static func registry(_ node: RegistryNode) -> String { String("\(node.base.key)".prefix(8)) }
 
   /// Reads a position, or a length as people write it.
-  init(_ text: String) throws(Refusal) {
+  package init(_ text: String) throws(FormError) {
     let parts = text.split(separator: "-", omittingEmptySubsequences: false).map(String.init)
     guard [1, 2, 4].contains(parts.count), let length = UInt64(parts[0]), length <= UInt64(Int64.max) else {
-      throw .badRequest("this is no length of the view and no id of an event: \(text)")
+      throw FormError("this is no length of the view and no id of an event: \(text)")
     }
     self.length = length
     registry = parts.count > 1 ? parts[1] : nil
     tip = parts.count == 4 ? UInt64(parts[3]).map { Tip(hash: parts[2], signedLength: $0) } : nil
   }
 
-  var description: String {
+  package var description: String {
     ["\(length)", registry, tip?.hash, tip.map { "\($0.signedLength)" }].compactMap(\.self).joined(separator: "-")
   }
 
@@ -51,7 +55,7 @@ struct ChangePosition: Equatable, CustomStringConvertible {
     // The server has another registry than before.
     guard registry == Self.registry(node) else { return (0, true) }
     if let tip {
-      if length <= view.length, ViewState.hash(try view.treeHash(at: length)) == tip.hash { return (length, false) }
+      if length <= view.length, try Self.hash(at: length, of: view) == tip.hash { return (length, false) }
       return tip.signedLength <= view.length ? (tip.signedLength, true) : nil
     }
     return length <= view.length ? (length, false) : nil

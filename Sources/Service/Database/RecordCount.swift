@@ -1,24 +1,25 @@
-import CompactEncoding
-import HyperDB
-import JSON
-import Registry
+package import CompactEncoding
+package import Definitions
+package import HyperDB
+package import JSON
 
 /// Counts the records of a selection: `{"count":N}`.
 ///
-/// After ``RecordList/maximumCheckCount`` records, the answer has the number so far, and `next`. Where the bounds alone
+/// After ``maximumCheckCount`` records, the answer has the number so far, and `next`. Where the bounds alone
 /// decide, it counts keys without reading their records, and gets about ``keysPerCheck`` times as far.
-struct RecordCount: ListScan {
+package struct RecordCount: ListScan {
   private var query: RecordQuery
   /// Whether all records within the bounds are wanted.
   private let countsKeys: Bool
   private var count = 0
-  private var checksLeft = RecordList.maximumCheckCount
+  private var checksLeft = maximumCheckCount
 
+  package static let maximumCheckCount = 200_000
   private static let keysPerCheck = 4
 
-  init(_ query: RecordQuery, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
+  package init(_ query: RecordQuery, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
 
-  mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
+  package mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
     // The list that somebody waits for may come later in the same batch.
     let spared = work / 2
     guard work > 0 else { return nil }

@@ -1,10 +1,11 @@
-import HyperDB
-import JSON
+package import Definitions
+package import HyperDB
+package import JSON
 import Registry
 
 extension ChangeIterator.Change {
   /// The change as `hdb-view history --json` and `hdb-view watch --json` print it.
-  func json(in definition: Definition) throws -> JSON {
+  package func json(in definition: Definition) throws -> JSON {
     func record() throws -> JSON {
       let form = try definition.collection(named: .string(collection))
       return try kind == .insert ? form.json(value) : form.keyJSON(value)

@@ -1,0 +1,62 @@
+import Autobase
+import CompactEncoding
+import JSON
+package import Registry
+
+/// What calls read, in the state that they have asked for.
+extension RegistryService {
+  /// The records as a read shows them.
+  package func records(_ consistency: Consistency) throws -> DatabaseView {
+    guard consistency != .local, case let view = try node.base.view(RegistryView.name), view.signedLength < view.length
+    else { return node.records }
+    return try node.records.signed(view.signedLength)
+  }
+
+  package func entries(_ consistency: Consistency) throws -> RegistryView {
+    consistency == .local ? node.view : RegistryView(try records(consistency))
+  }
+
+  /// A page of records. A call that can be made again gets it in parts.
+  func page(
+    _ query: RecordQuery, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
+  ) throws
+    -> RecordScan.Page
+  {
+    let records = try records(call.terms.consistency)
+    try requireComplete(query, in: records)
+    let database = try records.database()
+    var all = Int.max
+    guard let progress = call.progress else {
+      return try CallProgress().page(query, in: database, work: &all, where: isWanted)
+    }
+    return try share(of: call.caller) { try progress.page(query, in: database, work: &$0, where: isWanted) }
+  }
+
+  /// The same for their number.
+  func count(_ query: RecordQuery, for call: Call) throws -> JSON {
+    let records = try records(call.terms.consistency)
+    try requireComplete(query, in: records)
+    let database = try records.database()
+    var all = Int.max
+    guard let progress = call.progress else { return try CallProgress().count(query, in: database, work: &all) }
+    return try share(of: call.caller) { try progress.count(query, in: database, work: &$0) }
+  }
+
+  /// The next signed changes of a collection. If there are none, a call that can be made again waits for them once.
+  func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
+    var cursor = try ChangeCursor(request)
+    let before = cursor.position
+    let reply = try cursor.portion(of: collection, at: node)
+    guard cursor.position == before, let progress = call.progress, progress.knownLength == nil else { return reply }
+    progress.knownLength = try node.base.view(RegistryView.name).signedLength
+    throw RegistryFailure.noNews
+  }
+
+  /// Refuses a query whose answer would lack records.
+  package func requireComplete(_ query: RecordQuery, in records: DatabaseView? = nil) throws {
+    guard try (records ?? node.records).isIncomplete(for: query) else { return }
+    throw RegistryFailure.refused(
+      "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
+        + "running, run it again", .indexIncomplete)
+  }
+}

@@ -1,0 +1,58 @@
+public import JSON
+import RegistryCalls
+
+extension Records {
+  /// The signed changes of the collection, in their order. The sequence waits for more until its task is cancelled.
+  ///
+  /// - Parameter position: that of the last change that the program has handled, from any node. "0" is the beginning, and nil
+  ///   is now.
+  public func changes(after position: String? = nil) async throws -> Changes {
+    if let position { return Changes(records: self, position: position) }
+    let reply = try await database.read("list-\(name)", ["since": "now"])
+    return Changes(records: self, position: reply["next"]?["since"]?.string ?? "")
+  }
+
+  public struct Change: Sendable {
+    public enum Kind: Sendable {
+      case put(Record)
+      case delete(key: JSON)
+      /// The history before the position is gone, or of another database. Forget all records: each one that exists follows.
+      case reset
+    }
+
+    public let kind: Kind
+    /// Where to go on after this change.
+    public let position: String
+  }
+
+  public struct Changes: AsyncSequence, Sendable {
+    let records: Records
+    /// Where the sequence begins.
+    public let position: String
+
+    public func makeAsyncIterator() -> Iterator { Iterator(records: records, request: ["since": .string(position)]) }
+
+    public struct Iterator: AsyncIteratorProtocol {
+      let records: Records
+      var request: JSON
+      var page: ArraySlice<JSON> = []
+
+      public mutating func next() async throws -> Change? {
+        try Task.checkCancellation()
+        while page.isEmpty {
+          let reply = try await records.database.read("list-\(records.name)", request, .local)
+          (page, request) = ((reply["changes"]?.array ?? [])[...], reply["next"] ?? .null)
+        }
+        let change = page.removeFirst()
+        let value = change["value"] ?? .null
+        let kind: Change.Kind =
+          switch change["op"]?.string {
+          case "put": .put(try await records.withShape { try $0.value(value) })
+          case "del": .delete(key: value)
+          default: .reset
+          }
+        return Change(kind: kind, position: change["position"]?.string ?? "")
+      }
+    }
+  }
+}

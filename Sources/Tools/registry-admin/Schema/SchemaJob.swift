@@ -1,0 +1,122 @@
+import Autobase
+import Corestore
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+/// Carries out `schema set` at a store, and tells the operator.
+struct SchemaJob {
+  let command: SchemaCommand.Change
+  let directory: String
+  /// How long the indexers may take for each step.
+  let milliseconds: Int64
+
+  private struct Plan {
+    var change: SchemaChange
+    var additions: [Addition] = []
+    /// The collections that have, or may get, an incomplete index.
+    var incomplete: [String] = []
+
+    var definition: Definition { change.definition }
+    var isNew: Bool { change.operation != nil }
+  }
+
+  func perform(_ description: Description) throws {
+    let store = try command.location.openNode(isReadOnly: command.isDryRun)
+    func begin() throws -> (RegistryNode, Plan) {
+      let node = try RegistryNode.existing(in: store)
+      return (node, try start(description, node))
+    }
+    // One transaction from the checks to the commit, so that no other process changes the schema in between.
+    let (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
+    if !command.json {
+      let output = Output.standard()
+      for addition in plan.additions { try output.line("new \(addition.kind) \(SafeText.line(addition.name))") }
+      try output.flush()
+    }
+    plan.definition.warnOfMissingPrograms(in: directory)
+    guard !command.isDryRun else { return try report(plan, steps: 0) }
+    try report(plan, steps: finish(plan.change, node))
+  }
+
+  private func start(_ description: Description, _ node: RegistryNode) throws -> Plan {
+    let present = try node.ownDefinition(refusal: "the schema of a registry cannot be changed")
+    var plan: Plan
+    do { plan = Plan(change: try SchemaChange(description, after: present)) } catch let error as DescriptionError
+      where error.kind == .incompatible && present.version > 1
+    {
+      let hint =
+        "another node may have changed the schema: `registry-admin schema show` prints version \(present.version)"
+      throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])
+    }
+    if let operation = plan.change.operation {
+      guard try node.isWriter() else { throw Recovery.unwritable(node) }
+      let admitted = try OperationGate(node).admit(operation)
+      plan.additions = Addition.all(in: plan.definition, after: present)
+      if !command.isDryRun {
+        plan.change.ticket = try node.localKey.map { Ticket(writer: $0, length: try node.append([admitted])) }
+      }
+    }
+    plan.incomplete = try node.records.incompleteCollections().map(\.name)
+    return plan
+  }
+
+  /// - Returns: the number of `reindex` operations that it appended.
+  private func finish(_ change: SchemaChange, _ node: RegistryNode) throws -> Int {
+    var progress = Progress("filling indexes, step", always: command.showsProgress)
+    var patience = Patience(directory: directory, milliseconds: milliseconds)
+    var (change, steps) = (change, 0)
+    while true {
+      let step = try node.store.read {
+        try node.base.refresh()
+        return try change.step(at: node)
+      }
+      switch step {
+      case .done: return steps
+      case .lost:
+        throw ToolError(
+          .refused, "another change of the schema came first, so this one has no effect",
+          hint: "`registry-admin schema show` prints the present description: add your changes to it, and set it again")
+      case .reindex:
+        guard node.base.isWritable else { throw Recovery.unwritable(node) }
+        try node.append([OperationGate(node).admit(.reindex)])
+        steps += 1
+        progress.advance()
+        patience = Patience(directory: directory, milliseconds: milliseconds)
+      case .wait(let subject):
+        let isRunning = NodeLock.holder(directory: directory) != nil
+        if isRunning, patience.wait() { continue }
+        throw ToolError(
+          .temporary, "\(subject), but not signed yet",
+          hints: [
+            isRunning
+              ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
+              : "no node runs on this store, so the others do not hear of it: start it",
+            "then run this command again: it tells whether the change holds, and fills new indexes",
+          ])
+      }
+    }
+  }
+
+  private func report(_ plan: Plan, steps: Int) throws {
+    let (output, title) = (Output.standard(), plan.definition.title)
+    if command.json {
+      try output.line([
+        "name": .string(plan.definition.name), "version": .integer(Int64(plan.definition.version)),
+        "added": .array(plan.additions.map(\.json)), "appended": .bool(plan.change.ticket != nil),
+        "steps": .integer(Int64(steps)), "dryRun": .bool(command.isDryRun),
+      ])
+    } else if command.isDryRun {
+      try output.line(plan.isNew ? "would set the schema \(title)" : "The schema \(title), has all of that.")
+      if !plan.incomplete.isEmpty {
+        try output.line("would fill the new indexes of \(plan.incomplete.joined(separator: ", "))")
+      }
+    } else {
+      try output.line("The schema \(title), \(plan.isNew ? "" : "has all of that, and ")is signed.")
+      if steps > 0 { try output.line("All indexes are complete, after \(counted(steps, "step")).") }
+    }
+    try output.flush()
+  }
+}

@@ -1,0 +1,272 @@
+import ByteCoding
+import DatabaseNode
+import FoundationEssentials
+import HypercoreCrypto
+import JSON
+import ProtomuxRPC
+import RegistryCalls
+import RegistryClient
+import Synchronization
+import TestSupport
+import Testing
+import Transport
+
+/// What a program meets over the years: types that lack fields, new versions, failures, and other members.
+@Suite struct ProgramTests {
+  typealias Item = DatabaseNodeTests.Item
+  typealias Part = DatabaseNodeTests.Part
+  struct Label: Codable, Equatable { var label: String }
+  /// Of an earlier version of the program.
+  struct OldItem: Codable, Equatable { var id: UInt, owner: String, note: String?, parts: [Label] }
+
+  private let folder = TemporaryDirectory()
+  private let writer = KeyPair.random()
+  private let full = Item(
+    id: 1, owner: "ann", note: "n", count: 3, parts: [Part(size: 1, label: "a"), Part(size: 2, label: "b")], big: 9)
+
+  private func start(
+    _ name: String = "a", schema: String? = DatabaseNodeTests.schema(), join: String? = nil, migrates: Bool = false
+  ) async throws -> DatabaseNode {
+    var configuration = DatabaseNode.Configuration(directory: folder.path + "/" + name, schema: schema, join: join)
+    (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
+    (configuration.name, configuration.migrates) = (name, migrates)
+    return try await DatabaseNode.start(configuration)
+  }
+
+  private func door(_ node: DatabaseNode, isClient: Bool) async throws -> any DatabaseAccess {
+    isClient ? try await RegistryClient.connect(to: node.addresses[0], keyPair: writer) : node
+  }
+
+  private func failure(_ body: () async throws -> Void) async -> RPCError? {
+    await #expect(throws: RPCError.self) { try await body() }
+  }
+
+  @Test(arguments: [false, true]) func aRegistryTakesTypedRecords(isClient: Bool) async throws {
+    struct Model: Codable, Equatable { var name: String, driveKey: Data, type: String, description: String? }
+    let node = try await start(schema: nil)
+    let database = try await door(node, isClient: isClient)
+    let models = try await database.collection("entry", of: Model.self)
+    // The length of the name makes the JSON of its key look like a binary request.
+    let name = String(repeating: "n", count: 113)
+    let model = Model(
+      name: name, driveKey: Data(repeating: 7, count: 32), type: "gguf",
+      description: String(repeating: "small ", count: 14))
+    try await models.once("a").put(model, wait: .signed)
+    #expect(try await models.reading(.fresh).get(["name": name]) == model)
+    #expect(try await models.update(["name": name]) { $0.type = "onnx" }.type == "onnx")
+    try await models.once("a").put(model, wait: .signed)
+    #expect(try await models.list().reduce(into: []) { $0.append($1.type) } == ["onnx"])
+    #expect(try await database.call("status", json: [:])["writable"] == true)
+    #expect(await failure { _ = try await models.get(["nam": name]) }?.description.contains("no member nam") == true)
+    try await models.delete(["name": name], wait: .signed)
+    #expect(try await models.get(["name": name]) == nil)
+    await node.stop()
+  }
+
+  @Test func aBinaryMethodRefusesJSON() async throws {
+    let node = try await start(schema: nil)
+    let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)
+    let text = "{\"name\":\"\(String(repeating: "A small model, ", count: 40))\"}"
+    for method in ["put-entry", "ensure-entry", "rename-entry", "delete-entry", "get-entry"] {
+      for blank in ["", " ", "\n"] {
+        let error = await failure { _ = try await client.connection.call(method, Array((blank + text).utf8)) }
+        #expect(error?.description == "DECODING_ERROR: The request is JSON, but this method takes a binary one")
+      }
+    }
+    #expect(try await client.list().entries.isEmpty)
+    // Its length is the byte of a tab.
+    #expect(try await client.get("{\"id\":17}") == nil)
+    await node.stop()
+  }
+
+  @Test func anotherDatabaseMayHaveEntries() async throws {
+    let node = try await start(
+      schema: DatabaseNodeTests.schema().replacing(
+        "{\"name\": \"item\", \"schema", with: "{\"name\": \"entry\", \"schema"
+      ).replacing("\"collection\": \"@shop/item", with: "\"collection\": \"@shop/entry"))
+    let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)
+    try await client.call("put-entry", json: ["id": 1, "owner": "ann", "big": 0])
+    #expect(try await client.collection("entry", of: Item.self).get(["id": 1]) == Item(id: 1, owner: "ann"))
+    await node.stop()
+  }
+
+  @Test(arguments: [false, true]) func aTypeThatLacksFieldsKeepsThem(isClient: Bool) async throws {
+    let node = try await start()
+    let database = try await door(node, isClient: isClient)
+    let (items, olds) = (
+      try await database.collection("item", of: Item.self), try await database.collection("item", of: OldItem.self)
+    )
+    try await items.put(full)
+    let old = try #require(try await olds.get(["id": 1]))
+    try await items.update(["id": 1]) { $0.count = 4 }
+    let new = OldItem(id: 1, owner: "bob", note: nil, parts: [Label(label: "b"), Label(label: "a"), Label(label: "c")])
+    let replays = Atomic(0)
+    for _ in 1...2 {
+      try await olds.once("k") { replays.add(1, ordering: .relaxed) }.put(new, if: .unchanged(old), wait: .signed)
+      try await items.update(["id": 1]) { $0.count += 1 }
+    }
+    #expect(replays.load(ordering: .relaxed) == 1)
+    var wanted = Item(id: 1, owner: "bob", count: 6, parts: full.parts.reversed() + [Part(size: 0, label: "c")], big: 9)
+    #expect(try await items.get(["id": 1]) == wanted)
+
+    #expect(await failure { try await olds.put(new, if: .unchanged(old)) }?.kind == .conditionFailed)
+    let changed = try await olds.update(["id": 1]) { $0.parts[1].label = "z" }
+    wanted.parts[1].label = "z"
+    #expect(try await items.get(["id": 1]) == wanted)
+    #expect(await failure { try await olds.update(["id": 2]) { _ in } }?.cause?.code == "NO_SUCH_RECORD")
+    await #expect(throws: RecordError.self) { try await olds.once("k").update(["id": 1]) { _ in } }
+    try await olds.reading(.signed).delete(["id": 1], if: .unchanged(changed), wait: .signed)
+    #expect(try await items.get(["id": 1]) == nil)
+    await node.stop()
+  }
+
+  @Test func noUpdateIsLost() async throws {
+    let first = try await start()
+    let second = try await start("b", join: first.invite())
+    try await first.collection("item", of: Item.self).put(full, wait: .signed)
+    try await withThrowingTaskGroup(of: Item.self) { group in
+      for node in [first, second, first, second, first, second] {
+        group.addTask { try await node.collection("item", of: Item.self).update(["id": 1]) { $0.count += 1 } }
+      }
+      try await group.waitForAll()
+    }
+    #expect(try await second.collection("item", of: Item.self).reading(.fresh).get(["id": 1])?.count == 9)
+    await second.stop()
+    await first.stop()
+  }
+
+  @Test func datesOfEarlierProgramsStayWhereAFieldTookThem() async throws {
+    struct Timed: Codable, Equatable { var size: Date }
+    struct Holder: Codable, Equatable { var id: UInt = 1, owner = "", big = 0, count: Date, parts: [Timed] }
+    let node = try await start()
+    let date = Date(timeIntervalSince1970: 1_700_000_000.5)
+    let holder = Holder(count: date, parts: [Timed(size: date)])
+    try await node.write([.put(holder, in: "item")])
+    let json = try await node.call("get-item", json: ["id": 1])
+    #expect(json["count"] == 1_700_000_000_500 && json["parts"]?[0]?["size"] == 721_692_800.5)
+    #expect(try await node.collection("item", of: Holder.self).get(["id": 1]) == holder)
+    await node.stop()
+  }
+
+  @Test(arguments: [false, true]) func listsAreCountedAndLimited(isClient: Bool) async throws {
+    let node = try await start()
+    try await node.write((0..<2_500).map { .put(Item(id: $0, owner: $0 % 5 == 0 ? "ann" : "bob"), in: "item") })
+    let items = try await door(node, isClient: isClient).collection("item", of: Item.self)
+    #expect(try await items.list().count() == 2_500)
+    #expect(try await items.list(index: "by-owner", eq: ["owner": "ann"]).count() == 500)
+    #expect(try await items.list(gt: ["id": 9_000]).count() == 0)
+    for count in [0, 3, 100, 130] {
+      let list = items.list(reverse: true).limit(count)
+      #expect(try await list.reduce(into: []) { $0.append($1.id) } == (0..<UInt(count)).map { 2_499 - $0 })
+      #expect(try await list.count() == count)
+    }
+    await node.stop()
+  }
+
+  @Test(arguments: [false, true]) func changesGoOnFromAPosition(isClient: Bool) async throws {
+    func texts(_ changes: Records<Item>.Changes, _ count: Int) async throws -> [(text: String, position: String)] {
+      try await changes.prefix(count).reduce(into: []) { all, change in
+        switch change.kind {
+        case .put(let item): all.append((item.owner, change.position))
+        case .delete(let key): all.append((key.text(), change.position))
+        case .reset: all.append(("reset", change.position))
+        }
+      }
+    }
+    let node = try await start()
+    let items = try await door(node, isClient: isClient).collection("item", of: Item.self)
+    try await items.put(Item(id: 1, owner: "ann"), wait: .signed)
+    let changes = try await items.changes()
+    async let live = texts(changes, 3)
+    try await items.put(Item(id: 2, owner: "bob"), wait: .signed)
+    try await items.delete(["id": 1])
+    try await items.put(Item(id: 2, owner: "eve"))
+    let seen = try await live
+    #expect(seen.map(\.text) == ["bob", "{\"id\":1}", "eve"])
+    #expect(try await texts(items.changes(after: seen[0].position), 2).map(\.text) == ["{\"id\":1}", "eve"])
+    #expect(try await texts(items.changes(after: "0"), 2).map(\.text) == ["ann", "bob"])
+    #expect(try await texts(items.changes(after: "5-00000000"), 2).map(\.text) == ["reset", "ann"])
+    #expect(await failure { _ = try await texts(items.changes(after: "x"), 1) }?.kind == .fault)
+    let rest = Task { try await texts(items.changes(after: seen[2].position), 1) }
+    await node.stop()
+    #expect(await failure { _ = try await rest.value }?.kind == .unavailable)
+  }
+
+  @Test(arguments: [false, true]) func aCancelledTaskEndsAtOnce(isClient: Bool) async throws {
+    let (first, schema) = (try await start(), DatabaseNodeTests.schema())
+    let second = try await start("b", schema: schema, join: first.invite())
+    try await eventually("two indexers") { try await first.members().count(where: \.isIndexer) == 2 }
+    let items = try await door(first, isClient: isClient).collection("item", of: Item.self)
+    try await items.put(full, wait: .signed)
+    let changes = try await items.changes()
+    await second.stop()
+
+    let unsent = Task {
+      withUnsafeCurrentTask { $0?.cancel() }
+      await #expect(throws: CancellationError.self) { try await items.put(Item(id: 2, owner: "")) }
+      await #expect(throws: CancellationError.self) { for try await _ in items.list() {} }
+    }
+    _ = await unsent.value
+    let waits = [
+      Task { _ = try await items.put(Item(id: 3, owner: ""), wait: .signed) },
+      Task { for try await change in changes { Issue.record("\(change) is not signed") } },
+    ]
+    try await eventually("the write") { try await items.get(["id": 3]) != nil }
+    for task in waits {
+      task.cancel()
+      await #expect(throws: CancellationError.self) { try await task.value }
+    }
+    #expect(try await items.get(["id": 2]) == nil)
+    await first.stop()
+  }
+
+  @Test func theNextVersionChangesTheSchema() async throws {
+    struct NewItem: Codable, Equatable { var id: UInt, seen: Date? }
+    let next = DatabaseNodeTests.schema(more: #", {"name": "seen", "type": "date"}"#).replacing(
+      #""indexes": [{"name": "by-owner", "collection": "@shop/item", "key": ["owner"]}"#,
+      with: #""indexes": [{"name": "by-owner", "collection": "@shop/item", "key": ["owner"]},"#
+        + #"{"name": "by-note", "collection": "@shop/item", "key": ["note"]}"#)
+    let old = try await start()
+    let items = try await old.collection("item", of: Item.self)
+    let early = try await old.collection("item", of: NewItem.self)
+    try await old.write((1...600).map { .put(Item(id: $0, owner: "ann", note: "n"), in: "item") }, wait: .signed)
+    let new = try await start("b", schema: next, join: old.invite(), migrates: true)
+    let news = try await new.collection("item", of: NewItem.self)
+    #expect(try await news.list(index: "by-note", eq: ["note": "n"]).count() == 600)
+
+    let date = Date(timeIntervalSince1970: 1_700_000_000)
+    try await news.update(["id": 1]) { $0.seen = date }
+    try await items.update(["id": 1]) { $0.owner = "bob" }
+    #expect(try await early.get(["id": 1])?.seen == date)
+    await old.stop()
+    try await start(migrates: true).stop()
+    await new.stop()
+    let narrower = next.replacing("\"date\"", with: "\"uint\"")
+    let error = await #expect(throws: DatabaseNode.StartError.self) {
+      try await start("b", schema: narrower, migrates: true)
+    }
+    #expect(error?.description.contains("seen") == true)
+  }
+
+  @Test func membersAreInvitedListedAndRemoved() async throws {
+    let first = try await start()
+    let second = try await start("b", join: first.invite(votes: false))
+    try await eventually("its card") { try await first.members().allSatisfy { $0.isUp && $0.name != nil } }
+    let client = try await door(first, isClient: true)
+    let members = try await client.members().sorted { $0.name ?? "" < $1.name ?? "" }
+    #expect(members.map(\.name) == ["a", "b"] && members.map(\.isIndexer) == [true, false])
+    let health = try await client.health()
+    #expect(health.isReady && health.problems.isEmpty)
+    #expect(await failure { try await client.removeMember(members[1].key) }?.cause?.code == "NOT_AUTHORIZED")
+    #expect(await failure { try await first.removeMember(members[0].key) }?.cause?.code == "LAST_INDEXER")
+    #expect(await failure { _ = try await first.invite(lifetime: .zero) }?.kind == .fault)
+    try await first.removeMember(members[1].key, wait: .signed)
+    #expect(try await first.members() == [members[0]])
+    await second.stop()
+    await first.stop()
+
+    let hidden = try await DatabaseNode.start(.init(directory: folder.path + "/hidden"))
+    #expect(await failure { _ = try await hidden.invite() }?.description.hasSuffix("listen on TCP") == true)
+    await hidden.stop()
+  }
+}
