@@ -171,8 +171,10 @@ def rename(caller: Caller) -> Entry | None:
         with asker.record("rename", old, version=version, to=new) as entry:
             if caller.random.random() < 0.5:
                 # A repeat could be refused because the first has held.
-                asker.run(entry, {0: "done", 5: "refused"}, "rpc-call", *asker.access(), "--retries", "0", "--wait-signed",
-                          "rename-entry", json.dumps({"name": old, "newName": new}))
+                result = asker.run(entry, {0: "done"}, "rpc-call", *asker.access(), "--retries", "0", "--wait-signed",
+                                   "rename-entry", json.dumps({"name": old, "newName": new}))
+                if result.status == 5 and "NO_SUCH_ENTRY" in result.errors:
+                    entry.outcome = "refused"
             else:
                 asker.http(entry, {200: "done", 404: "refused"}, "POST", "/api/repos/move", {"fromRepo": old, "toRepo": new})
     return entry
