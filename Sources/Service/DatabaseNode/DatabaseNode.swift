@@ -219,7 +219,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
 
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try await jsonCalls.call(method, request, send: answer)
+    try await jsonCalls.call(method, request, to: Target(node: self))
   }
 
   /// - Throws: the refusal of the write, or one with the code `NOT_SIGNED` after 30 seconds. The write is stored then, and may
@@ -241,6 +241,14 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
   @discardableResult
   private func onLoop(_ body: @escaping @Sendable () -> Void) -> Bool {
     running.withLock { $0?.loop.execute(body) != nil }
+  }
+
+  private struct Target: CallTarget {
+    let node: DatabaseNode
+
+    func answer(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
+      try await node.answer(method, request)
+    }
   }
 
   private func answer(_ method: String, _ value: [UInt8]) async throws(RPCError) -> [UInt8] {

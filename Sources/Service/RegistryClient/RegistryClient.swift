@@ -129,9 +129,7 @@ public struct RegistryClient: Sendable {
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
     try await terms.call(method, json: request) { (name) throws(RPCError) in
-      try await jsonCalls.call(name, request) { (name, bytes) throws(RPCError) in
-        try await connection.callUnlessCancelled(name, bytes)
-      }
+      try await jsonCalls.call(name, request, to: connection)
     }
   }
 

@@ -51,8 +51,10 @@ public struct RecordChange: Sendable {
     }
     func whole(_ record: any Encodable) throws -> JSON {
       let given = try RecordEncoder(record, as: shape)
-      return present.map { given.replacing($0, in: stored ?? .null) } ?? given.json
+      return try present.map { try given.replacing($0, in: stored ?? .null) } ?? given.json
     }
+    // The lists differ, so the node will refuse it as it is.
+    if let read = condition?.record, (try? whole(read)) == nil { present = nil }
     var object =
       switch subject {
       case .put(let record): JSONObject([("put", .string(collection)), ("record", try whole(record))])

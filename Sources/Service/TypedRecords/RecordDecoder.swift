@@ -45,7 +45,11 @@ struct RecordDecoder: Decoder {
     let object: JSONObject
     let shape: Shape
     let codingPath: [any CodingKey]
-    var allKeys: [Key] { object.keys.compactMap { Key(stringValue: $0) } }
+    var allKeys: [Key] {
+      object.compactMap { name, value in
+        if case .structure = shape, value.isNull { nil } else { Key(stringValue: name) }
+      }
+    }
 
     private func member(_ key: any CodingKey) throws -> RecordDecoder {
       if let json = object[key.stringValue] {
@@ -98,18 +102,24 @@ struct RecordDecoder: Decoder {
 }
 
 extension RecordDecoder: SingleValueDecodingContainer {
-  func decodeNil() -> Bool { json.isNull }
+  func decodeNil() -> Bool {
+    // An enum that has no value reads as 0.
+    if case .enumeration = shape, json == 0, nameOfCase == nil { return true }
+    return json.isNull
+  }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     let found: Any?
+    // An optional field does not store 0 and false, also not as JSON.
+    let isNone = json.isNull && shape.isFree
     if type == String.self {
       found = json.isNull ? "" : json.string ?? nameOfCase
     } else if type == Bool.self {
-      found = json.bool
+      found = isNone ? false : json.bool
     } else if type == Double.self {
-      found = json.double
+      found = isNone ? 0 : json.double
     } else if type == Float.self {
-      found = json.double.map { Float($0) }
+      found = (isNone ? 0 : json.double).map { Float($0) }
     } else if type == [UInt8].self, let text = json.string {
       found = bytes(text)
     } else if type == Data.self, let text = json.string {
@@ -124,9 +134,15 @@ extension RecordDecoder: SingleValueDecodingContainer {
       found = text.allSatisfy("0123456789+-.eE".contains) && Double(text) != nil ? Decimal(string: text) : nil
     } else if let integer = type as? any FixedWidthInteger.Type {
       // Big integers come as text.
-      found = (json.integer.map { "\($0)" } ?? json.exactNumber ?? json.string).flatMap { integer.init(decimal: $0) }
+      let text = isNone ? "0" : json.integer.map { "\($0)" } ?? json.exactNumber ?? json.string
+      found = text.flatMap { integer.init(decimal: $0) }
     } else {
-      return try Value(from: self)
+      let value = try Value(from: self)
+      guard let number = json.double, Date(within: value, encodedAs: number) != nil,
+        try shape.countsMilliseconds(at: codingPath)
+      else { return value }
+      let seconds = try decode(any: Date.self).timeIntervalSinceReferenceDate
+      return try Value(from: RecordDecoder(.double(seconds), as: .free, at: codingPath))
     }
     guard let value = found as? Value else { throw misfit("\(type)") }
     return value

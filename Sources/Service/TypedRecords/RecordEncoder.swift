@@ -11,13 +11,13 @@ import JSON
 final class RecordEncoder: Encoder {
   let codingPath: [any CodingKey]
   var userInfo: [CodingUserInfoKey: Any] { [:] }
-  private enum Content {
+  enum Content {
     case value(JSON)
     case items([RecordEncoder])
     case members([String: RecordEncoder])
   }
-  private var content = Content.members([:])
-  private let shape: Shape
+  private(set) var content = Content.members([:])
+  let shape: Shape
 
   private init(_ shape: Shape, at path: [any CodingKey]) { (self.shape, codingPath) = (shape, path) }
 
@@ -37,33 +37,6 @@ final class RecordEncoder: Encoder {
     case .items(let items): .array(items.map(\.json))
     case .members(let members):
       .object(JSONObject(members.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }.map { ($0, $1.json) }))
-    }
-  }
-
-  /// What is stored, with the differences between the value that was read from it and this one. So all stays that their type
-  /// lacks, or would spell in another way.
-  func replacing(_ old: RecordEncoder, in stored: JSON) -> JSON {
-    guard json != old.json else { return stored }
-    switch (old.content, content) {
-    case (.members(let before), .members(let after)):
-      guard var object = stored.object else { return json }
-      for name in before.keys where after[name] == nil { object[name] = .none }
-      for (name, new) in after.sorted(by: { $0.key < $1.key }) {
-        object[name] = .some(before[name].map { new.replacing($0, in: object[name] ?? .null) } ?? new.json)
-      }
-      return .object(object)
-    case (.items(let before), .items(let after)):
-      guard let items = stored.array, items.count == before.count else { return json }
-      // Items may have moved. One that is not found has changed in its place, unless the list has grown or shrunk.
-      var places = Dictionary(grouping: before.indices.reversed()) { before[$0].json }
-      let found = after.map { places[$0.json]?.popLast() }
-      let left = after.count == before.count ? Set(places.values.joined()) : []
-      return .array(
-        after.indices.map { index in
-          found[index].map { items[$0] }
-            ?? (left.contains(index) ? after[index].replacing(before[index], in: items[index]) : after[index].json)
-        })
-    default: return json
     }
   }
 
@@ -133,6 +106,9 @@ extension RecordEncoder: SingleValueEncodingContainer {
   func encode<Value: Encodable>(_ value: Value) throws {
     if let json = try simple(value) { return content = .value(json) }
     try value.encode(to: self)
+    if case .value(.double(let number)) = content, let date = Date(within: value, encodedAs: number) {
+      return content = .value(try simple(date) ?? .double(number))
+    }
     guard case .items(let items) = content, let width = (Value.self as? any Unordered.Type)?.width else { return }
     let groups = stride(from: 0, to: items.count, by: width).map { items[$0...].prefix(width).map(\.json) }
     let sorted = groups.map { ($0[0].utf8(), $0) }.sorted { $0.0.lexicographicallyPrecedes($1.0) }

@@ -22,7 +22,14 @@ extension TermedAccess {
         return try await group.reduce(into: [:]) { $0[$1.0] = $1.1.isNull ? nil : $1.1 }
       }
       let json = try RecordChange.json(changes, in: definition, stored: stored)
-      return (json, keys.allSatisfy { json["changes"]?[$0.index]?["ifUnchanged"] == stored[$0.index] })
+      let holds = keys.allSatisfy { index, _, _ in
+        guard let collection = definition.collection(changes[index].collection), let found = stored[index],
+          let wanted = json["changes"]?[index]?["ifUnchanged"]
+        else { return false }
+        return wanted == found
+          || (try? collection.bytes(collection.record(wanted)) == collection.bytes(collection.record(found))) == true
+      }
+      return (json, holds)
     }
     if let key = terms.once?.key {
       // The first outcome stays, so there is only one attempt.

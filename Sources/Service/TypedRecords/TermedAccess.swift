@@ -72,6 +72,7 @@ struct TermedAccess: DatabaseAccess {
       let text = try await read(NodeMethod.describe.rawValue, [:], terms.consistency == .fresh ? .fresh : consistency)
       return try known?.definition ?? Definition(text: text.utf8())
     } catch let error as RPCError where error.code == .unknownMethod {
+      known?.assumeRegistry()
       return .registry
     }
   }

@@ -110,13 +110,65 @@ import Transport
     #expect(try await items.get(["id": 1]) == wanted)
 
     #expect(await failure { try await olds.put(new, if: .unchanged(old)) }?.kind == .conditionFailed)
-    let changed = try await olds.update(["id": 1]) { $0.parts[1].label = "z" }
-    wanted.parts[1].label = "z"
+    await #expect(throws: RecordError.self) { try await olds.update(["id": 1]) { $0.parts[1].label = "z" } }
+    let changed = try await olds.update(["id": 1]) { $0.parts.remove(at: 1) }
+    wanted.parts.remove(at: 1)
     #expect(try await items.get(["id": 1]) == wanted)
     #expect(await failure { try await olds.update(["id": 2]) { _ in } }?.cause?.code == "NO_SUCH_RECORD")
     await #expect(throws: RecordError.self) { try await olds.once("k").update(["id": 1]) { _ in } }
     try await olds.reading(.signed).delete(["id": 1], if: .unchanged(changed), wait: .signed)
     #expect(try await items.get(["id": 1]) == nil)
+    await node.stop()
+  }
+
+  private static let orders = """
+    {"namespace": "s", "collections": [{"name": "order", "schema": "@s/order", "key": ["id"]}], "types": [
+      {"name": "state", "enum": ["open", "paid"]},
+      {"name": "line", "fields": [{"name": "item", "type": "string"}, {"name": "count", "type": "uint"}, {"name": "price", "type": "uint"}]},
+      {"name": "order", "fields": [{"name": "id", "type": "uint", "required": true}, {"name": "at", "type": "date"},
+        {"name": "state", "type": "@s/state"}, {"name": "extra", "type": "json"}, {"name": "lines", "type": "@s/line", "array": true}]}]}
+    """
+
+  @Test func fieldsThatItemsLackStayWithTheirItems() async throws {
+    struct Line: Codable, Hashable { var item: String, count: Int }
+    struct Listed: Codable { var id: Int, lines: [Line] }
+    struct Bag: Codable { var id: Int, lines: Set<Line> }
+    let node = try await start(schema: Self.orders)
+    try await node.call(
+      "put-order", json: ["id": 1, "lines": [["item": "a", "price": 100], ["item": "b", "price": 200]]])
+    let orders = try await node.collection("order", of: Listed.self)
+    try await orders.update(["id": 1]) {
+      $0.lines = [Line(item: "b", count: 2), Line(item: "c", count: 3), Line(item: "a", count: 1)]
+    }
+    await #expect(throws: RecordError.self) { try await orders.update(["id": 1]) { $0.lines[2].item = "z" } }
+    await #expect(throws: RecordError.self) {
+      try await node.collection("order", of: Bag.self).update(["id": 1]) { $0.lines.insert(Line(item: "d", count: 1)) }
+    }
+    let lines = try await node.call("get-order", json: ["id": 1])["lines"]?.array ?? []
+    #expect(lines.map { $0["price"] } == [200, 0, 100] && lines.map { $0["count"] } == [2, 3, 1])
+    await node.stop()
+  }
+
+  /// It lets its value code itself.
+  @propertyWrapper struct Wrapper<Value: Codable & Equatable & Sendable>: Codable, Equatable {
+    var wrappedValue: Value
+    init(wrappedValue: Value) { self.wrappedValue = wrappedValue }
+    init(from decoder: any Decoder) throws { wrappedValue = try Value(from: decoder) }
+    func encode(to encoder: any Encoder) throws { try wrappedValue.encode(to: encoder) }
+  }
+
+  @Test func wrappedDatesAndValuesThatAreNotStoredComeBack() async throws {
+    enum State: String, Codable { case open, paid }
+    struct Order: Codable, Equatable {
+      var id = 1, extra = 0
+      @Wrapper var at = Date(timeIntervalSince1970: 1_700_000_000)
+      var state: State?
+    }
+    let node = try await start(schema: Self.orders)
+    let orders = try await node.collection("order", of: Order.self)
+    try await orders.put(Order())
+    #expect(try await node.call("get-order", json: ["id": 1])["at"] == 1_700_000_000_000)
+    #expect(try await orders.get(["id": 1]) == Order())
     await node.stop()
   }
 

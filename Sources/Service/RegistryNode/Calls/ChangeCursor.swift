@@ -61,24 +61,33 @@ package struct ChangeCursor {
 extension ChangeCursor {
   /// Reads the request of `list-C` for signed changes (docs/formats/databases.md §10.7).
   init(_ request: JSON) throws(FormError) {
-    _ = try request.members(["since", "cut"])
-    guard let text = request["since"]?.string else { throw FormError("expected a position, or now").inside("since") }
-    self.init(after: text == "now" ? nil : try ChangePosition(text))
-    (isOnlySigned, replayed) = (true, request["cut"]?.unsigned)
+    guard let text = try request.members(["since"])["since"]?.string else {
+      throw FormError("expected a position, or now").inside("since")
+    }
+    let parts = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
+    self.init(after: text == "now" ? nil : try ChangePosition(String(parts[0])))
+    (isOnlySigned, replayed) = (true, parts.dropFirst().first.flatMap { UInt64($0) })
   }
 
   /// The reply to it.
   mutating func portion(of collection: RecordCollection, at node: RegistryNode) throws -> JSON {
-    var changes: [JSON] = []
+    var changes: [(JSONObject, ChangePosition)] = []
     try read(node) { change, position in
-      guard var object = change.object, object["collection"].map({ $0 == .string(collection.fullName) }) ?? true
+      guard let object = change.object, object["collection"].map({ $0 == .string(collection.fullName) }) ?? true
       else { return 0 }
-      object["position"] = .string("\(position)")
-      changes.append(.object(object))
+      changes.append((object, position))
       return change.utf8().count
     }
-    var next = JSONObject([("since", .string(position?.description ?? "now"))])
-    next["cut"] = replayed.map { .integer(Int64(clamping: $0)) }
-    return ["changes": .array(changes), "next": .object(next)]
+    let items = changes.map { change, position in
+      var change = change
+      change["position"] = text(of: position)
+      return JSON.object(change)
+    }
+    return ["changes": .array(items), "next": ["since": position.map(text) ?? "now"]]
+  }
+
+  /// Before a cut, it names the cut, so that a reader who has begun anew can go on.
+  private func text(of position: ChangePosition) -> JSON {
+    .string("\(position)" + (replayed.flatMap { position.length < $0 ? "@\($0)" : nil } ?? ""))
   }
 }

@@ -9,7 +9,7 @@ package import SchemaJSON
 /// the order before the place can still change, `-HASH-SIGNED` follows: the hash of the view up to there, and the length
 /// that was final.
 package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
-  private let length: UInt64
+  let length: UInt64
   /// Nil when a client named only a length.
   private let registry: String?
   private let tip: Tip?

@@ -151,11 +151,10 @@ enum MethodHandler: Sendable {
   }
 
   /// Whether a request is a JSON object. Read as a binary one, its `{` would be the length of a name.
-  static func isJSON(_ bytes: [UInt8]) -> Bool {
-    guard let start = bytes.firstIndex(where: { ![9, 10, 13, 32].contains($0) }), bytes[start] == UInt8(ascii: "{")
-    else { return false }
-    // A name may be JSON, and its length look like a blank.
-    return (start == 0 || bytes[0] != bytes.count - 1) && (try? JSON(parsing: bytes)) != nil
+  private static func isJSON(_ bytes: [UInt8]) -> Bool {
+    // A request that is only a name, with its length before it, may happen to be JSON.
+    bytes.first { ![9, 10, 13, 32].contains($0) } == UInt8(ascii: "{") && bytes[0] != bytes.count - 1
+      && (try? JSON(parsing: bytes)) != nil
   }
 
   /// No bytes stand for an object without members.

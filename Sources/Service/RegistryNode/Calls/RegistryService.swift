@@ -220,7 +220,7 @@ public final class RegistryService {
       throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")
     }
     let method = definition.method(call.method)
-    if ofRegistry != nil, method == nil || !call.value.isEmpty && !MethodHandler.isJSON(call.value) {
+    if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
       throw RegistryFailure.refused(
         "This is the database \(definition.name), not a registry; its methods take JSON: "
           + definition.methodNames.joined(separator: ", "), .otherSchema)
