@@ -22,6 +22,8 @@ struct OpenDrive {
   private(set) var model: FoundModel?
   /// Nil unless a version of a model pins the files.
   private(set) var version: VersionCheck?
+  /// Why files of a version may be missing that the store's node would fetch.
+  private(set) var idleNode: ToolError?
 
   init(_ drive: Drive, in store: Corestore, text: String) {
     (self.drive, self.store, self.text, peers, lock) = (drive, store, text, nil, nil)
@@ -59,13 +61,22 @@ struct OpenDrive {
       ? StoreMember.lending(key, pinned?.version, options.location) : nil
     if let member, let named = peers, named.peers.isEmpty { peers?.peers = try member.peers(named.dht) }
     let hasPeers = searches || peers?.peers.isEmpty == false || member != nil
+    if !hasPeers, let pinned, let idle = try StoreMember(options.location), !idle.isRunning,
+      (try? idle.node.members().count) != 1
+    {
+      idleNode = ToolError(
+        .temporary, "the store does not have all of \(pinned.text) yet, and its node is not running",
+        hint: "start it, or name another with --server KEY@ADDRESS")
+    }
     store =
       try hasPeers
       ? options.location.open(create: true) : isChanging ? options.location.open() : options.location.openDrives()
     guard try hasPeers || store.has(key: key) else {
-      throw ToolError(
-        .negative, "the store does not have the drive \(reference.text)",
-        hint: "`hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))` fetches it; --dht NODES finds peers")
+      throw idleNode
+        ?? ToolError(
+          .negative, "the store does not have the drive \(reference.text)",
+          hint: "`hc-drive get --peer KEY@ADDRESS \(SafeText.word(reference.text))` fetches it; --dht NODES finds peers"
+        )
     }
     (text, lock, self.model) = (reference.text, nil, model)
     let drive = try Drive(key: key, in: store, encryptionKey: options.encryptionKey?.key())
@@ -83,7 +94,7 @@ struct OpenDrive {
     } else {
       self.peers = nil
     }
-    guard drive.log.length > 0 || drive.isOwn else { throw DriveError.nothingKnown }
+    guard drive.log.length > 0 || drive.isOwn else { throw idleNode ?? DriveError.nothingKnown }
     do {
       if let pin = pinned?.version.list, try !pin.isComparable(with: drive.log) {
         throw LogError.blockNotAvailable(index: pin.length, length: drive.log.length)
@@ -105,9 +116,10 @@ struct OpenDrive {
       }
       // Not every verb has the option.
       let remedy = peers == nil ? "`hc-drive ls --peer KEY@ADDRESS \(SafeText.word(text))`" : "--peer KEY@ADDRESS"
-      throw ToolError(
-        .negative, "the list of files of \(text) is not complete here",
-        hint: "\(remedy) fetches the rest from a peer")
+      throw idleNode
+        ?? ToolError(
+          .negative, "the list of files of \(text) is not complete here",
+          hint: "\(remedy) fetches the rest from a peer")
     }
     if isNewest, drive.log.fork > 0 { try fetchContentsHead() }
   }

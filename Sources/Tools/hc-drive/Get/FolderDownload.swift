@@ -21,7 +21,7 @@ struct FolderDownload {
     let freed = try deleting?.paths.reduce(0) { try $0 + UInt64(clamping: target.status(of: $1)?.st_size ?? 0) } ?? 0
     var result = try round(files, freed: freed) { missing, failure in
       guard let deleting else { return }
-      guard missing.isEmpty else { throw Self.shortage(missing, of: files, after: failure) }
+      guard missing.isEmpty else { throw Self.shortage(missing, of: files, after: failure ?? open.idleNode) }
       try deleting.run()
     }
     for file in result.damaged {
@@ -34,7 +34,7 @@ struct FolderDownload {
     }
     guard result.missing.isEmpty, result.damaged.isEmpty else {
       try open.warnOfLostFiles()
-      throw Self.shortage(result.missing + result.damaged, of: files, after: result.failure)
+      throw Self.shortage(result.missing + result.damaged, of: files, after: result.failure ?? open.idleNode)
     }
   }
 
