@@ -50,6 +50,8 @@ package struct WriteRefusal: Error, Sendable, Hashable, CustomStringConvertible 
     WriteRefusal(.refused, "it fails on this request", because: cause)
   }
 
+  package var isFailure: Bool { stored == Self.failure(nil).stored }
+
   package init(stored bytes: [UInt8]) {
     let words = bytes.split(separator: 32, maxSplits: 1).map { String(decoding: $0, as: UTF8.self) }
     self.init(words.first.flatMap { Code(rawValue: $0) } ?? .refused, words.dropFirst().first)

@@ -22,10 +22,11 @@ struct StageOptionsCommand: ParsableCommand {
     }
     // A value goes where its option goes. A word without one is left to the check.
     var isTaken = stage == "check"
-    let taken = words.filter { word in
+    var taken = words.filter { word in
       if word.hasPrefix("-"), word != "-" { isTaken = takes(String(word.prefix { $0 != "=" })) }
       return isTaken
     }
+    if stage == "check", words.contains(where: { $0.hasPrefix("--join") }) { taken.append("--joins") }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
   }
 

@@ -90,8 +90,12 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("calls-only"), help: "Be the stage of the store's node that answers calls, and no more.")
   var callsOnly = false
 
-  @Flag(name: .customLong("check"), help: "Only check the options, without opening the store or a socket.")
+  @Flag(name: .customLong("check"), help: "Only check the options, without changing the store or opening a socket.")
   var checksOnly = false
+
+  /// For the check before a store joins by a token, which may bring a DHT.
+  @Flag(name: .customLong("joins"), help: .private)
+  var joins = false
 
   @OptionGroup var readiness: ReadinessOptions
 
@@ -133,7 +137,7 @@ struct RPCServe: ToolCommand {
   func run() throws {
     let nodes = try callsOnly ? .none : dht.serverNodes()
     try requireNamedWriters(nodes)
-    try Daemon.check(listen, peers: peers, nodes: nodes)
+    if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
     try http.check(hasRights: node.rightsFile != nil)
     let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
     if checksOnly { return }
@@ -173,6 +177,7 @@ struct RPCServe: ToolCommand {
       try handlers(reporter), rights: rights, book: book, timeout: .milliseconds(timeout.milliseconds))
     defer { service.stop() }
     daemon.dht = (try nodes.isChosen || callsOnly ? nodes : dht.or(host?.joined?.dht).serverNodes(), udp.port)
+    try Daemon.check(listen, peers: peers, nodes: daemon.dht.nodes)
     if let web, let path, let host {
       let hub = Hub(directory: path, uploadByteCount: http.uploadByteCount, upstream: upstream, access: web.access)
       daemon.sideServer = { loop in

@@ -60,7 +60,7 @@ package struct WriteBatch {
   var records: DatabaseView { trial ?? node.records }
   private var node: RegistryNode { service.node }
   private var notes: CallProgress? { turn.notes }
-  private var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
+  var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
   init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
     (self.service, self.trial) = (service, trial)
@@ -129,12 +129,12 @@ package struct WriteBatch {
   }
 
   /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
-  private mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
+  mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
     do { try body(&self) } catch is WriteRefusal where countsOnce { turn.isLeftToOrder = true }
   }
 
   /// Every write names here what it changes.
-  private func claim(_ name: JSON) throws(RegistryFailure) {
+  func claim(_ name: JSON) throws(RegistryFailure) {
     if name != .null { notes?.names.append(name) }
     if let text = turn.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
   }
@@ -220,35 +220,6 @@ package struct WriteBatch {
     try add(changes.map { .change($0) })
   }
 
-  /// Adds the operation of a program, which must accept it as the records are now.
-  mutating func run(_ program: Definition.Program, _ request: [UInt8]) throws {
-    try claim(.null)
-    try flush()
-    try check { batch in
-      let changes = try batch.rule.changes(of: program, request, in: batch.records)
-      try batch.checkKeys(changes)
-      try batch.rule.check(changes, in: batch.records)
-      try batch.requireRepeatable(program, request, changes)
-    }
-    try add([.program(program, request: request)], hasTicket: true)
-  }
-
-  /// Once in the log, an answer that depends on the time or on chance would give each member a view of its own.
-  private func requireRepeatable(_ program: Definition.Program, _ request: [UInt8], _ changes: [Change]) throws {
-    let first = try DatabaseOperation.write(changes).encoded()
-    let isRepeatable = try rule.programs?.isRepeatable(program) {
-      do {
-        return try DatabaseOperation.write(rule.changes(of: program, request, in: records)).encoded() == first
-      } catch is WriteRefusal {
-        return false
-      }
-    }
-    guard isRepeatable == false else { return }
-    throw RegistryFailure.refused(
-      "The program \(program.fileName) is not deterministic: it has answered one request in two ways; put the time or a "
-        + "random value into the request instead", .notDeterministic)
-  }
-
   /// Adds an operation about versions, which must hold as the view is now.
   ///
   /// - Parameter seen: what the caller has seen, if it does not leave that to the node.
@@ -297,7 +268,7 @@ package struct WriteBatch {
     turn.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
   }
 
-  private func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
+  func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
     for change in changes {
       try claim(change.value, of: change.collection)
       guard change.kind == .put, let flaw = change.collection.flaw(of: change.value) else { continue }

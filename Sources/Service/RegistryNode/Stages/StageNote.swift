@@ -19,6 +19,8 @@ struct StageNote: Equatable {
   var answers: [Fixed32: Freshness.Answer] = [:]
   var isShutOut = false
   var prospect = MajorityQuestion.Prospect.good
+  /// When the stage last took a step, in seconds since the machine has started; 0 if it does not say.
+  var pulse: UInt64 = 0
 }
 
 extension StageNote: CompactCodable {
@@ -48,6 +50,7 @@ extension StageNote: CompactCodable {
       writer.value(answer.mark)
     }
     for (_, answer) in answers { writer.uint(answer.logLength) }
+    writer.uint(pulse)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -73,5 +76,6 @@ extension StageNote: CompactCodable {
       answers[keys[index]] = Freshness.Answer(question: try reader.uint(), mark: try reader.value())
     }
     for key in keys { answers[key]?.logLength = (try? reader.uint()) ?? 0 }
+    pulse = (try? reader.uint()) ?? 0
   }
 }

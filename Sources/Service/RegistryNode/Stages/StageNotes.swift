@@ -29,6 +29,13 @@ package final class StageNotes {
 
   private static let offset = 16
 
+  /// In seconds, by a clock that all stages share and that nobody sets.
+  static var uptime: UInt64 {
+    var time = timespec()
+    clock_gettime(CLOCK_MONOTONIC, &time)
+    return UInt64(time.tv_sec)
+  }
+
   /// Makes this process a stage of the node of a store.
   ///
   /// - Throws: as ``NodeLock/init(directory:)``.
@@ -41,7 +48,7 @@ package final class StageNotes {
   /// Writes the note of this stage. After a failure, the next call tries again.
   func write(_ note: StageNote) {
     var note = note
-    note.survey = survey
+    (note.survey, note.pulse) = (survey, Self.uptime)
     guard note != written else { return }
     let body = note.encoded()
     let bytes = Writer.bytes {
@@ -53,6 +60,7 @@ package final class StageNotes {
     var trifle = written
     trifle?.news.system = note.news.system
     trifle?.connectionCount = note.connectionCount
+    trifle?.pulse = note.pulse
     if trifle != note { StoreWatcher.wakeAll(in: directory) }
     written = note
   }

@@ -3,6 +3,7 @@ import JSON
 package import NodeServer
 package import RegistryNode
 import RegistryToolKit
+import StoreToolKit
 package import ToolKit
 package import Transport
 package import TransportToolKit
@@ -29,8 +30,15 @@ package struct Daemon {
   }
 
   /// Refuses addresses and peers that need a DHT when there is none.
-  package static func check(_ listen: [ListenAddress], peers: [ServerArgument], nodes: DHTNodes) throws {
-    guard !nodes.isChosen else { return }
+  ///
+  /// - Parameter location: of a store whose invitation may name one, if that is not among the nodes yet.
+  package static func check(
+    _ listen: [ListenAddress], peers: [ServerArgument], nodes: DHTNodes, at location: StoreLocation? = nil
+  ) throws {
+    guard !nodes.isChosen,
+      listen.contains(where: { $0.address == .dht }) || peers.contains(where: { $0.address == .dht })
+    else { return }
+    if let location, (try? RegistryNode(location.open(isReadOnly: true)).joined())?.dht.isEmpty == false { return }
     if listen.contains(where: { $0.address == .dht }) { throw ToolError.noDHT() }
     if let peer = peers.first(where: { $0.address == .dht }) { throw ToolError.noDHT(peer) }
   }

@@ -12,6 +12,8 @@ final class BlockSource: BlockOrigin {
   private(set) var fork: UInt64
   /// The record before the blocks.
   let record: StreamCore
+  /// The command that fetches what the logs of a base lack.
+  var fetchCommand: String?
   private let store: Corestore
   private var reader: BlockReader
   private var range: Range<UInt64>
@@ -66,6 +68,13 @@ final class BlockSource: BlockOrigin {
         }
       }
     } catch LogError.blockNotAvailable(let index, let length) where index < length {
+      if let fetchCommand {
+        throw ToolError(
+          .negative,
+          "block \(index) of \(text) is not stored here: a node that has joined later, or has compacted, lacks the "
+            + "beginning of the logs",
+          hint: "`\(fetchCommand)`, with the address of an older node, fetches the rest")
+      }
       throw ToolError(
         .negative, "block \(index) of \(text) is not stored here",
         hints: ["`hc-log replicate` fetches it from peers", "--range \(index + 1).. continues after it"])

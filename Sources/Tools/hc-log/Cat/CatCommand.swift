@@ -76,6 +76,11 @@ struct CatCommand: ParsableCommand {
     var sources = try store.read {
       try self.sources(base?.next().map { ($0, nil) } ?? log.map { (try $0.find(in: store), $0.text) }, selected, store)
     }
+    if writers {
+      let words = ["hc-log replicate --store", SafeText.word(try location.resolve().path), "--connect KEY@HOST:PORT"]
+      let command = (words + sources.map(\.text)).joined(separator: " ")
+      for source in sources { source.fetchCommand = command }
+    }
     guard let watcher else {
       for source in sources {
         try writer.open(source.record)

@@ -20,7 +20,7 @@ struct PeerStage: ParsableArguments {
 
   func run(_ command: ReplicateCommand) throws {
     let nodes = try command.dht.serverNodes()
-    try Daemon.check(command.listen, peers: command.connect, nodes: nodes)
+    try Daemon.check(command.listen, peers: command.connect, nodes: nodes, at: command.location)
     for item in command.listen { try item.address.checkPlace() }
     let reporter = Reporter(isVerbose: node.verbose, isJSON: command.options.json)
     var (daemon, configuration) = (try Daemon(reporter), try node.configuration(stage: .peers))
@@ -33,6 +33,7 @@ struct PeerStage: ParsableArguments {
     configuration.driver.sharedLogs = try node.sharedLogs(in: store)
     let host = try NodeHost(store, directory: command.location.resolve().path, configuration, reporter)
     daemon.dht = (try nodes.isChosen ? nodes : command.dht.or(host.joined?.dht).serverNodes(), command.udp.port)
+    try Daemon.check(command.listen, peers: command.connect, nodes: daemon.dht.nodes)
     try daemon.run(host, keyPair: host.keyPair, configuration) { command.readiness.announce() }
   }
 }

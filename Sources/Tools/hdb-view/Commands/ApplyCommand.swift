@@ -2,6 +2,7 @@ import ArgumentParser
 import CompactEncoding
 import Corestore
 import Hypercore
+import HypercoreCrypto
 import RecordStream
 import Registry
 import RegistryToolKit
@@ -56,11 +57,19 @@ struct ApplyCommand: ParsableCommand {
   private func apply(_ reader: inout StreamReader, in store: Corestore, _ builder: inout ViewBuilder?) throws {
     var progress = Progress("applied")
     var names: [Fixed32: String] = [:]
+    var first: Fixed32?
     while true {
       if let builder, !reader.isReady { try builder.pause() }
       guard let record = try reader.next() else { break }
       switch record {
       case .node(let node):
+        first = first ?? node.core
+        // Only the log of a single writer is in order by itself.
+        guard node.index != nil || node.core == first && node.heads.allSatisfy({ $0.key == first }) else {
+          throw ToolError(
+            .usage, "the log entries are of several writers, and not ordered",
+            hint: "`ab-linearize order --stdin` orders them: put it before this command")
+        }
         let opened = try builder ?? open(in: store)
         builder = opened
         if !names.isEmpty { opened.name(exchange(&names, with: [:])) }
