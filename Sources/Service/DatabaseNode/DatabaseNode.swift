@@ -99,7 +99,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
       let rest =
         mismatch.isOtherDatabase
         ? ", not the database of the schema"
-        : " with another schema; `migrates` or `registry-admin schema set` changes it"
+        : " with another schema; set migrates, or run `registry-admin schema set`"
       throw StartError(description: "the store holds \(mismatch.found.name)\(rest)")
     }
   }

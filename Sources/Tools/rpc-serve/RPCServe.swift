@@ -93,8 +93,7 @@ struct RPCServe: ToolCommand {
   @Flag(name: .customLong("check"), help: "Only check the options, without changing the store or opening a socket.")
   var checksOnly = false
 
-  /// For the check before a store joins by a token, which may bring a DHT.
-  @Flag(name: .customLong("joins"), help: .private)
+  @Flag(name: .customLong("joins"), help: "With --check: the store will join by a token, which may bring a DHT.")
   var joins = false
 
   @OptionGroup var readiness: ReadinessOptions
