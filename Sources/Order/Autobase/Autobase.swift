@@ -188,6 +188,13 @@ public final class Autobase {
   var earlierVotes: (goal: SigningGoal?, areSigned: Bool) = (nil, false)
   /// Whether the owner passes ``toldSignatures`` on.
   package var tellsSignatures = false
+  /// See ``Lockstep/followed``.
+  package var followed: Set<Fixed32>?
+  /// Whether the local writer also signs after values that have changed no view here. They may have changed one elsewhere, and
+  /// only signatures can show that.
+  package var signsAllValues = false
+  /// The blocks of the system view in which ``lacksSignatureOfValue`` has last looked, and what it has found.
+  var valueSearch: (core: Fixed32, range: Range<UInt64>, isFound: Bool)?
   /// Makes each change of the indexers a ``Handover``. It says whether an indexer is known never to confirm one.
   package var isExcusedFromHandovers: ((Fixed32) -> Bool)?
   /// See ``setAbstains(_:)``.

@@ -24,10 +24,30 @@ package protocol OperationPrograms: AnyObject {
 
   /// How often a program that was in use has turned out to be another one.
   var replacementCount: Int { get }
+
+  /// The programs that are there now; nil if that is unknown.
+  var list: ProgramList? { get }
+
+  /// From now on, an answer that takes long is awaited on another thread, and ``SlowProgram`` is thrown meanwhile.
+  func stopBlocking()
+
+  /// Whether such an answer is being awaited.
+  var isAwaited: Bool { get }
+}
+
+/// A program has not answered yet. Undo the step, and take it again later.
+package struct SlowProgram: Error, CustomStringConvertible {
+  package let description: String
+
+  package init(path: String) { description = "the program \(path) has not answered yet" }
 }
 
 extension OperationPrograms {
   package var replacementCount: Int { 0 }
+  package var list: ProgramList? { nil }
+  package var isAwaited: Bool { false }
+
+  package func stopBlocking() {}
 
   package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool { try again() }
 

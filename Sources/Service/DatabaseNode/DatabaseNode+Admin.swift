@@ -1,5 +1,6 @@
 import Autobase
 import Corestore
+import HypercoreCrypto
 import JSON
 import NodeServer
 import ProtomuxRPC
@@ -43,8 +44,28 @@ extension DatabaseNode {
       do { change = try SchemaChange(description, after: present) } catch {
         throw StartError(description: "the schema cannot be changed like that: \(error)")
       }
-      if let operation = change.operation { change.ticket = try Ticket(await append(operation)) }
+      if let operation = change.operation {
+        try await awaitPrograms(of: change.definition)
+        change.ticket = try Ticket(await append(operation))
+      }
       if try await finish(change) { return }
+    }
+  }
+
+  /// The other members may be starting with the new handlers at this moment, too.
+  private func awaitPrograms(of definition: Definition) async throws {
+    let deadline = ContinuousClock.now + .milliseconds(2 * ProgramShortage.lagMilliseconds)
+    while true {
+      let text = try await look { node in
+        try ProgramShortage(definition, at: node).text { key in
+          (try? node.card(of: key))?.name.description ?? KeyIdentifier.encode(key)
+        }
+      }
+      if text.isEmpty { return }
+      guard .now < deadline else {
+        throw StartError(description: "the schema names operations that not every member has yet: \(text)")
+      }
+      try await Task.sleep(for: .milliseconds(100))
     }
   }
 

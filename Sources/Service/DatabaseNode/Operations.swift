@@ -64,6 +64,8 @@ final class HandlerPrograms: OperationPrograms {
 
   init(_ handlers: [String: OperationHandler]) { self.handlers = handlers }
 
+  var list: ProgramList? { ProgramList(handlers.mapValues { _ in nil }) }
+
   func fingerprint(of program: Definition.Program) -> Fixed32? {
     handlers[program.fileName].map { _ in Self.fingerprint }
   }

@@ -93,6 +93,7 @@ public final class NodeDriver {
   var onAnswer: () -> Void = {}
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
+  private(set) var startTime: UInt64 = 0
   private var retryTime: UInt64?
   private var relapses = Relapses()
   /// Why invited nodes were not added. Each reason is reported once.
@@ -145,6 +146,8 @@ public final class NodeDriver {
     order?.onEvent = { [unowned self] in onEvent?($0) }
     order?.watch.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.watch.card = { [unowned self] in card(of: $0) }
+    order?.voter.card = { [unowned self] in card(of: $0) }
+    startTime = now
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.news = { [unowned self] in
@@ -187,8 +190,10 @@ public final class NodeDriver {
   /// Whether calls that write must wait, because the indexers take turns (`Lockstep`). Ask only when there are such calls,
   /// and again after each step and some milliseconds. Answer all that have waited in one batch: a turn is one append.
   package func holdsWrites(at now: UInt64) -> Bool {
-    guard let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.needs?.permit,
-      node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
+    let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.needs?.permit
+    // The stage for calls orders, too, when it appends.
+    node.base.followed = permit?.followed
+    guard let permit, node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
     else {
       holdTime = nil
       return false
@@ -310,6 +315,9 @@ public final class NodeDriver {
       lockedOutTime = since
       // The stages take turns all the time, each for about a millisecond.
       retryTime = now + (notes != nil && now < since + settings.turnMilliseconds ? 1 : settings.turnMilliseconds)
+    } catch let slow as SlowProgram {
+      retryTime = now + 100
+      note(RegistryFailure(CannotApply.program("\(slow)")))
     } catch let error as StoreError where error.category == .temporary {
       // Another process began to write at the same moment.
       retryTime = now + settings.turnMilliseconds

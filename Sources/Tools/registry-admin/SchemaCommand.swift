@@ -51,6 +51,9 @@ extension SchemaCommand {
     @Flag(help: "Print stable JSON, one object per line.")
     var json = false
 
+    @Flag(name: .customLong("force"), help: "Go on although members lack a program that the description names.")
+    var isForced = false
+
     @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is no terminal.")
     var showsProgress = false
 

@@ -300,6 +300,24 @@ import Transport
     #expect(error?.description.contains("seen") == true)
   }
 
+  @Test func aNewOperationWaitsForItsHandlerAtAllMembers() async throws {
+    let next = DatabaseNodeTests.schema().replacing(#""version": 1}"#, with: #""version": 2}"#)
+    func upgraded(_ name: String, join: String? = nil, migrates: Bool) async throws -> DatabaseNode {
+      var configuration = DatabaseNode.Configuration(directory: folder.path + "/" + name, schema: next, join: join)
+      (configuration.listen, configuration.name) = ([.tcp(host: "127.0.0.1", port: 0)], name)
+      configuration.operations["move@2"] = OperationHandler { (_: Label, _) in [] }
+      configuration.migrates = migrates
+      return try await DatabaseNode.start(configuration)
+    }
+    let old = try await start()
+    let token = try await old.invite()
+    let error = await #expect(throws: DatabaseNode.StartError.self) {
+      try await upgraded("b", join: token, migrates: true)
+    }
+    #expect(error?.description.hasSuffix("a lacks move@2") == true)
+    await old.stop()
+  }
+
   @Test func membersAreInvitedListedAndRemoved() async throws {
     let first = try await start()
     let second = try await start("b", join: first.invite(votes: false))

@@ -46,6 +46,12 @@ import Glibc
     }
   }
 
+  @Test(arguments: [63, 72] as [UInt64]) func twoSignBesideOneThatTakesNoTurns(seed: UInt64) {
+    #expect(throws: Never.self, "scripts/simulate --steady --seed \(seed) --minutes 0.08") {
+      try SteadyWorld(seed: seed, minutes: 0.08).run()
+    }
+  }
+
   /// An indexer that moves to the majority's state again and again must keep its turns, or the others wait for it.
   @Test func anOddIndexerKeepsItsTurns() {
     #expect(throws: Never.self, "scripts/simulate --steady --seed 461050 --minutes 0.1") {

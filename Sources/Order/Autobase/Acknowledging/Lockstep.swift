@@ -1,5 +1,5 @@
 package import AutobaseOrder
-import ByteCoding
+package import ByteCoding
 
 /// Makes the moment of silence without which no value becomes final (docs/adr/0040-indexers-take-turns.md).
 ///
@@ -12,6 +12,9 @@ import ByteCoding
 ///
 /// From any state, one of the two may append, and after one round trip the leader writes a node with nothing beside it. The logs
 /// are the only messages, and the links set the pace. A wrong guess about who takes part only delays votes.
+///
+/// A *stranger* is an indexer that takes no turns. If the others are a majority, they keep its nodes out of theirs for a
+/// while, as a slower link would: see ``followed``. If they need it, it leads, since following asks nothing of the leader.
 package struct Lockstep {
   package enum Turn: Equatable {
     /// The local writer may append at any time.
@@ -25,7 +28,12 @@ package struct Lockstep {
   }
 
   package private(set) var turn = Turn.free
-  /// When ``note(_:now:)`` may come to another result even if no log grows.
+  /// The writers whose new nodes the local one may take in, with all that these refer to; nil for all writers.
+  ///
+  /// Only the leader takes in a stranger's nodes, and only once those that it has linked are final. Until then, no node of those
+  /// who take turns sees one that competes with the leader's.
+  package private(set) var followed: Set<Fixed32>?
+  /// When ``note(_:now:isStranger:)`` may come to another result even if no log grows.
   package private(set) var nextDeadline: UInt64?
 
   private let (grace, patience): (UInt64, UInt64)
@@ -50,9 +58,9 @@ package struct Lockstep {
   /// Call it after each change of the graph.
   ///
   /// - Parameter sightings: nil while the local writer cannot vote.
-  package mutating func note(_ sightings: Sightings?, now: UInt64) {
+  package mutating func note(_ sightings: Sightings?, now: UInt64, isStranger: (Fixed32) -> Bool) {
     let before = turn
-    (turn, nextDeadline) = (.free, nil)
+    (turn, followed, nextDeadline) = (.free, nil, nil)
     guard let new = sightings, grace > 0, patience > 0 else { return }
     follow(new, wasOwn: before == .own, now: now)
     guard new.hasOpenValues else { return }
@@ -61,9 +69,20 @@ package struct Lockstep {
     guard goesOn || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
     quietTimes = quietTimes.filter { now < $0.value + patience }
     nextDeadline = quietTimes.values.min().map { $0 + patience }
-    turn = Self.turn(
-      new, among: new.indexers.indices.filter { $0 == new.own || quietTimes[new.indexers[$0].key] != nil },
-      goesOn: goesOn)
+    let (all, own) = (new.indexers, new.own)
+    let present = all.indices.filter { $0 == own || quietTimes[all[$0].key] != nil }
+    let strangers = all.indices.filter { $0 != own && isStranger(all[$0].key) }
+    let known = present.filter { !strangers.contains($0) }
+    guard known.count > all.count / 2 else {
+      // Several strangers may be nodes that have not heard of each other yet, and must come to the same leader.
+      let ordered = strangers.count == 1 ? present.filter(strangers.contains) + known : present
+      return turn = Self.turn(new, among: ordered, goesOn: goesOn)
+    }
+    turn = Self.turn(new, among: known, goesOn: goesOn)
+    guard turn == .own || turn == .others, !strangers.isEmpty,
+      own != known[0] || strangers.contains(where: { all[own].seen[$0] > all[$0].finalLength })
+    else { return }
+    followed = Set(all.indices.filter { !strangers.contains($0) }.map { all[$0].key })
   }
 
   private mutating func follow(_ new: Sightings, wasOwn: Bool, now: UInt64) {

@@ -19,14 +19,16 @@ extension Autobase {
     if isMoveUntold { return isWritable }
     guard isIndexer, !holdsBack else { return false }
     if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
-    let isChanging = info.indexers.count > linearizer.consensus.indexers.count
     let isPending = isChanging || isStalled && openValueCount > 0
     // Those that have voted are a quorum, and tell their signatures.
     let isLeftToVoters = tip.endsWithViewChange && !hasVotedForFinalState
     let isTold = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
-    return lacksOwnSignature && !isIndexedStateSigned && !isTold
+    return (isIndexedStateSigned ? lacksSignatureOfValue : lacksOwnSignature && !isTold)
       || linearizer.shouldAcknowledge(ownLog.key, isPending: isPending)
   }
+
+  /// Whether a new indexer has written its first node, which is not final yet.
+  private var isChanging: Bool { info.indexers.count > linearizer.consensus.indexers.count }
 
   /// Whether the logs lack signatures that were only told. Members that hear no messages, or come later, look for them there.
   var owesSignatures: Bool {
@@ -45,10 +47,23 @@ extension Autobase {
   /// For a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
   package var sightings: Sightings? {
     guard activeIndexerCount > 1, lifeCycle == .current, mayVote, let ownLog else { return nil }
-    return Sightings(of: ownLog.key, in: linearizer)
+    return Sightings(of: ownLog.key, in: linearizer, isChanging: isChanging)
   }
 
   var lacksOwnSignature: Bool { isIndexedSigner && !signatures.own.covers(indexedInfo) }
+
+  /// Whether a value is final that neither a quorum nor the local writer has signed: see ``signsAllValues``.
+  private var lacksSignatureOfValue: Bool {
+    let start = max(signedLength, signatures.signedLength)
+    guard signsAllValues, isIndexedSigner, start < indexedLength else { return false }
+    let range = start..<indexedLength
+    if let valueSearch, valueSearch.core == systemKey, valueSearch.range == range { return valueSearch.isFound }
+    // In doubt it signs, which costs only a vote.
+    let batches = try? appliedBatches(in: range, limit: 32)
+    let isFound = batches.map { $0.count == 32 || $0.contains { !$0.values.isEmpty } } ?? true
+    valueSearch = (systemKey, range, isFound)
+    return isFound
+  }
 
   /// Whether the local writer signs a final state at once, and writes that to its log a little later. Every connected node must
   /// hear of it otherwise.

@@ -38,7 +38,7 @@ extension Autobase {
   /// writers.
   private var hasNews: Bool {
     lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || signatures.hasNews || isStale
-      || readers.all.contains { !$0.isIdle && !$0.isFrozen || $0.hasMissingBlock }
+      || readers.all.contains { !$0.isIdle && !$0.isFrozen && $0.isWanted(followed) || $0.hasMissingBlock }
   }
 
   /// Runs `body` in a transaction, after making sure that memory and store agree.
@@ -159,7 +159,7 @@ extension Autobase {
     // Each round may apply the whole tip again, so short rounds beside a long tip would take quadratic time.
     let limit = max(options.nodesPerRound, options.isStepwise || linearizer.tipCount < 4_096 ? 0 : linearizer.tipCount)
     return try ReaderSet.load(
-      keys, into: linearizer, limit: limit, known: { readers.keys }, open: { try openReader($0) })
+      keys, into: linearizer, limit: limit, followed: followed, known: { readers.keys }, open: { try openReader($0) })
   }
 
   /// Turns queued values into nodes: one atomic batch, or separate nodes. An optimistic value always stands alone.

@@ -14,9 +14,15 @@ package struct SigningGoal: Sendable {
   }
 
   private var stage: Stage
+  private let value: Checkout?
 
-  /// - Parameter heads: the newest of the nodes to wait for, which need not have arrived yet.
-  package init(_ heads: [Checkout]) { stage = .final(heads: heads, lookedAt: nil) }
+  /// - Parameters:
+  ///   - heads: the newest of the nodes to wait for, which need not have arrived yet.
+  ///   - value: a node with a value that must also be in the signed part of the system view. If it has changed no view here,
+  ///     only that shows that it has changed none at the others. See ``Autobase/signsAllValues``.
+  package init(_ heads: [Checkout], value: Checkout? = nil) {
+    (stage, self.value) = (.final(heads: heads, lookedAt: nil), value)
+  }
 
   /// - Throws: `LogError.blockNotAvailable` while the records of members are missing after a fast-forward.
   package mutating func isReached(by base: Autobase) throws -> Bool {
@@ -34,7 +40,10 @@ package struct SigningGoal: Sendable {
       }
       stage = .signed(lengths: base.userViews.map { base.indexedInfo.length(of: $0) })
       return try isReached(by: base)
-    case .signed(let lengths): return zip(base.userViews, lengths).allSatisfy { $0.signedLength >= $1 }
+    case .signed(let lengths):
+      guard zip(base.userViews, lengths).allSatisfy({ $0.signedLength >= $1 }) else { return false }
+      guard let value, base.system.view.manifest.quorum > 0 else { return true }
+      return try base.system.member(value.key, at: base.signedLength)?.length ?? 0 >= value.length
     }
   }
 }

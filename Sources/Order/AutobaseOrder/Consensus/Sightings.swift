@@ -19,10 +19,12 @@ package struct Sightings: Equatable, Sendable {
   package let hasOpenValues: Bool
 
   /// Nil unless the writer is one of several indexers.
-  package init?(of writer: Fixed32, in linearizer: Linearizer) {
+  ///
+  /// - Parameter isChanging: whether a change of the indexers is open. It must become final as a value must.
+  package init?(of writer: Fixed32, in linearizer: Linearizer, isChanging: Bool) {
     let (windows, levels) = (linearizer.consensus.indexers, linearizer.consensus.levels)
     guard windows.count > 1, let own = linearizer.window(writer)?.indexer else { return nil }
-    (self.own, hasOpenValues) = (own, linearizer.tip.valueCount > 0)
+    (self.own, hasOpenValues) = (own, isChanging || linearizer.tip.valueCount > 0)
     indexers = windows.enumerated().map { place, window in
       let load = stride(from: levels[place] + 1, through: window.length, by: 1).first { length in
         guard let node = window.node(length) else { return false }

@@ -31,10 +31,12 @@ extension ReaderSet {
   /// A reader that waits for another writer is tried again only after that writer got new nodes. So the work is
   /// proportional to the number of nodes and references.
   ///
-  /// - Parameter open: returns the reader for a key; it must insert a new reader into this set.
+  /// - Parameters:
+  ///   - followed: the writers whose logs are read to the end, or nil for all. The other logs are read as far as these need them.
+  ///   - open: returns the reader for a key; it must insert a new reader into this set.
   package static func load(
-    _ ready: [Fixed32], into linearizer: Linearizer, limit: Int, known: () -> [Fixed32],
-    open: (Fixed32) throws -> WriterReader
+    _ ready: [Fixed32], into linearizer: Linearizer, limit: Int, followed: Set<Fixed32>? = nil,
+    known: () -> [Fixed32], open: (Fixed32) throws -> WriterReader
   ) throws -> Int {
     var ready = try ready.map { try open($0) }
     var waitedFor: [WriterReader] = []
@@ -42,7 +44,7 @@ extension ReaderSet {
     var taken = 0
     while let reader = ready.popLast(), taken < limit {
       let before = taken
-      loading: while taken < limit {
+      loading: while taken < limit, reader.isWanted(followed) {
         let count = known().count
         let outcome = try reader.loadBatch(into: linearizer, open: open)
         let keys = known()
@@ -52,6 +54,8 @@ extension ReaderSet {
         case .waits(let head, let other):
           // Another writer has seen this length, so the reader must stay open until these nodes arrive.
           other.announcedLength = max(other.announcedLength, head.length)
+          if !other.isWanted(followed) { ready.append(other) }
+          other.neededLength = max(other.neededLength, head.length)
           if other.waiters.isEmpty { waitedFor.append(other) }
           other.waiters.append(reader)
           break loading

@@ -31,6 +31,8 @@ package final class WriterReader {
   package let start: UInt64
   /// During loading: the readers of other writers that wait for nodes of this one.
   var waiters: [WriterReader] = []
+  /// The length up to which nodes that were read refer to this log.
+  var neededLength: UInt64 = 0
   /// The length of the log according to other peers or writers.
   package var announcedLength: UInt64 = 0
 
@@ -43,6 +45,11 @@ package final class WriterReader {
 
   /// Whether the whole log is in the graph.
   package var isIdle: Bool { window.length >= source.length }
+
+  /// - Parameter followed: as for ``ReaderSet/load(_:into:limit:followed:known:open:)``.
+  package func isWanted(_ followed: Set<Fixed32>?) -> Bool {
+    followed?.contains(key) ?? true || window.length < neededLength
+  }
 
   package enum Outcome {
     /// This many nodes were added.

@@ -120,6 +120,7 @@ package final class NodeHost: @unchecked Sendable {
     // From now on, all connections depend on this thread, so it must not block for long. Writers check first whether
     // another process is writing, so they rarely have to wait.
     node.store.patienceMilliseconds = Self.loopPatienceMilliseconds
+    node.application.programs?.stopBlocking()
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
     callAlarm = Alarm(on: loop) { [unowned self] _ in calls.expire() }
     calls.onDeadline = { [unowned self] in callAlarm?.set(calls.nextDeadline) }

@@ -89,6 +89,7 @@ final class ViewWatch {
     guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else {
       return
     }
+    base.signsAllValues = fingerprint != Fixed32()
     let stored = try node.viewRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true

@@ -57,9 +57,12 @@ package final class CallProgress: @unchecked Sendable {
   }
 
   /// Makes ``isSigned(by:)`` wait for one write.
-  func follow(_ ticket: Ticket) {
+  ///
+  /// - Parameter isCompared: whether the indexers sign it even if it changes nothing.
+  func follow(_ ticket: Ticket, isCompared: () throws -> Bool) rethrows {
     guard goal == nil else { return }
-    (goal, writer) = (SigningGoal([Checkout(key: ticket.writer, length: ticket.length)]), ticket.writer)
+    let entry = Checkout(key: ticket.writer, length: ticket.length)
+    (goal, writer) = (SigningGoal([entry], value: try isCompared() ? entry : nil), ticket.writer)
   }
 
   /// Makes ``isSigned(by:)`` wait for what a node had when it gave its status.

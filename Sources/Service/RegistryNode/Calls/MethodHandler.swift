@@ -125,7 +125,7 @@ enum MethodHandler: Sendable {
     case .outcome:
       self = .read { service, call in
         let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallProgress())
-        progress.follow(ticket)
+        try progress.follow(ticket) { try service.indexersSignAllValues() }
         guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
         try service.node.records.refusal(of: ticket).map {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)

@@ -58,6 +58,8 @@ package final class NodeCalls {
   private let majority: MajorityQuestion
   /// When to ask the majority again. An indexer may have had no connection, or no answer yet.
   private var questionTime: UInt64 = 0
+  /// When writes last waited for a program, which has a time limit of its own.
+  private var programTime: UInt64 = 0
   private var pending: PendingWrites?
   private var lateCount = 0
   /// Whether the node is stopping. It then hears no more votes.
@@ -147,8 +149,14 @@ package final class NodeCalls {
 
   /// Whether those of the calls that write, and the writes that wait already, cannot be answered now.
   private func mustWait(_ calls: some Sequence<RegistryService.Call>) -> Bool {
-    !driver.isOurTurn
+    !driver.isOurTurn || awaitsProgram()
       || (!writing.isEmpty || calls.contains(where: \.writes)) && driver.holdsWrites(at: now())
+  }
+
+  private func awaitsProgram() -> Bool {
+    guard node.application.programs?.isAwaited == true else { return false }
+    programTime = now()
+    return true
   }
 
   /// The writes that have waited, oldest first. They go ahead of new ones, or an old value would replace a newer one.
@@ -263,7 +271,8 @@ package final class NodeCalls {
   /// Repeats waiting calls that write once no other process is writing, and fails those that have waited too long.
   package func expire() {
     nextDeadline = nil
-    let end = writing.firstIndex { $0.start + writeMilliseconds > now() } ?? writing.count
+    _ = awaitsProgram()
+    let end = writing.firstIndex { max($0.start, programTime) + writeMilliseconds > now() } ?? writing.count
     if end > 0 {
       let expired = writing[..<end]
       writing.removeFirst(end)

@@ -77,6 +77,7 @@ extension RegistryFailure {
       self = .refused("\(doubt); when they know it, run `\(doubt.remedy)`", .memberInDoubt)
     case let refusal as MemberRefusal: self = .refused(refusal.textForCallers, refusal.code)
     case is LongWork: self = .busy("The node is ordering many log entries")
+    case is SlowProgram: self = .busy("\(error)")
     case is CannotApply: self = .refused("\(error)", .cannotApply)
     case AutobaseError.notWritable: self = .refused("\(error)", .notWritable)
     case is AutobaseError: self = .refused("\(error)", .autobaseError)

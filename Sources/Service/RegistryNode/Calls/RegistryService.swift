@@ -207,6 +207,12 @@ public final class RegistryService {
     return try body(&work)
   }
 
+  /// Whether the database has programs, and no indexer is of a kind that signs only changes.
+  func indexersSignAllValues() throws -> Bool {
+    try !node.definition().programs.isEmpty
+      && node.base.activeIndexers.allSatisfy { try $0 == node.localKey || (card ?? node.card)($0)?.habits != nil }
+  }
+
   private func handler(of call: Call) throws -> MethodHandler {
     if let handler = call.handler { return handler }
     if let handler = MethodHandler.common[call.method], call.method != "node-status" || describe != nil {

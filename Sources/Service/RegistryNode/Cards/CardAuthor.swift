@@ -29,10 +29,14 @@ struct CardAuthor {
   }
 
   /// A card with a higher sequence than every card seen so far.
-  mutating func write(_ contact: Contact = Contact(), parting: Checkout? = nil) -> NodeCard? {
+  mutating func write(_ contact: Contact = Contact(), parting: Checkout? = nil, habits: Habits? = nil) -> NodeCard? {
     sequence += 1
-    let end: [UInt8] = parting.map { [1] + $0.encoded() } ?? []
-    let statement = statement + confirmations.forCard.encoded() + contact.encoded() + end
+    var statement = statement + confirmations.forCard.encoded() + contact.encoded()
+    statement += parting.map { [1] + $0.encoded() } ?? [0]
+    if var habits {
+      if statement.count + habits.encoded().count > SealedCard.maximumStatementSize { habits.programs = nil }
+      statement += habits.encoded()
+    }
     let signature = keyPair.sign(
       SealedCard.signable(registry: registry, sequence: sequence, statement: statement))
     return NodeCard(

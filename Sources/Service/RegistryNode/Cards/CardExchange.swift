@@ -64,6 +64,7 @@ public final class CardExchange {
   package var contact = Contact()
   /// The same for ``NodeCard/parting``.
   var parting: Checkout?
+  var makeHabits: () -> Habits? = { nil }
   /// Since when nodes are up without a connection to this one, by their logs.
   private var detourTimes: [Fixed32: UInt64] = [:]
   private var relay = QuestionRelay()
@@ -177,7 +178,9 @@ public final class CardExchange {
 
   private func renew(_ now: UInt64) {
     lastRenewalTime = now
-    if let card = author?.write(contact, parting: parting) { table.put(card, isNews: true, now: now) }
+    if let card = author?.write(contact, parting: parting, habits: makeHabits()) {
+      table.put(card, isNews: true, now: now)
+    }
   }
 
   /// Returns the cards with a statement that has not been reported yet.

@@ -6,7 +6,7 @@ public import Registry
 /// What a node says about itself to the other nodes of its registry, signed with the key of the log that it writes.
 ///
 /// The statement is `manifest of that log ‖ server(32) ‖ string name ‖ string software ‖ uint count ‖ uint operation…
-/// ‖ confirmations ‖ contact ‖ [parting]` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
+/// ‖ confirmations ‖ contact ‖ parting ‖ habits` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
 /// any node can check the signature, even before the log has arrived.
 public struct NodeCard: Sendable, Hashable {
   /// The core key of the log that the node writes, its local key.
@@ -25,6 +25,8 @@ public struct NodeCard: Sendable, Hashable {
   /// The log entry of which the node has made something else than the majority; nil while it agrees.
   package let parting: Checkout?
 
+  /// Nil from a node of an earlier release.
+  let habits: Habits?
   let sealed: SealedCard
   /// The public key that signs its log.
   let signer: Fixed32
@@ -50,6 +52,7 @@ public struct NodeCard: Sendable, Hashable {
       confirmations = (try? reader.value()) ?? Confirmations()
       contact = try? reader.value()
       parting = (try? reader.bool()) == true ? try? reader.value() : nil
+      habits = try? reader.value()
       let signable = SealedCard.signable(
         registry: registry, sequence: sealed.sequence, statement: sealed.statement)
       guard manifest.quorum == 1, manifest.signers.count == 1, manifest.key == sealed.writer,

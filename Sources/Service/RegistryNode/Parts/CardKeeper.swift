@@ -31,6 +31,9 @@ final class CardKeeper {
     }
     exchange = CardExchange(registry: node.base.key, author: author, settings: settings.cards)
     exchange.parting = try? node.viewRecord().parting
+    exchange.makeHabits = { [unowned node] in
+      Habits(takesTurns: settings.writeDelayMilliseconds > 0, programs: node.application.programs?.list)
+    }
     for card in stored { exchange.remember(card) }
     exchange.members = { [unowned node] in
       Set(((try? node.base.reading { try node.members() }) ?? []).filter { !$0.member.isRemoved }.map(\.key))

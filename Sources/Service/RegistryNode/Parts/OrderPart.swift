@@ -21,6 +21,8 @@ final class OrderPart {
   /// The indexed length, and until when its last change shows that the node keeps up.
   private var progress: (length: UInt64, end: UInt64)
   private var countTime: UInt64?
+  /// Whether the last ordering has left out logs, and since when it may take them in: see ``Lockstep/followed``.
+  private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
   private var adoption = CutAdoption()
   private var seen: SeenMembers
   private var lookupCount: UInt64 = 0
@@ -59,7 +61,8 @@ final class OrderPart {
 
   /// When ``advance(at:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
-    [node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, watch.nextDeadline].compactMap(\.self).min()
+    [node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, deferral.end, watch.nextDeadline]
+      .compactMap(\.self).min()
   }
 
   // MARK: Steps
@@ -104,6 +107,8 @@ final class OrderPart {
   func settle(at now: UInt64) throws {
     try watch.follow(at: now)
     try voter.update(at: now)
+    let isDeferring = node.base.followed != nil
+    deferral = (deferral.isOn || isDeferring, deferral.isOn && !isDeferring ? now : nil)
     let isAdopting = try adoption.step(node.base)
     try counter.step(node)
     countTime = counter.isCounting || isAdopting ? now + settings.turnMilliseconds : nil
@@ -115,6 +120,7 @@ final class OrderPart {
     let hints = news.announcementCount == hinted.count ? news.hints.filter { !hinted.hints.contains($0) } : news.hints
     if !hints.isEmpty { try node.base.hint(hints) }
     for (writer, message) in news.signatures { node.base.hear(signatures: message, from: writer) }
+    deferral = (node.base.followed != nil, nil)
     try node.base.advance()
     if !hints.isEmpty { hinted = (Set(news.hints), news.announcementCount) }
   }

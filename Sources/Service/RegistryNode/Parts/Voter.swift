@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Hypercore
 
 /// Decides when an indexer appends: it votes at the random times of an `Acknowledger`, or takes turns in a `Lockstep`.
@@ -7,9 +8,12 @@ final class Voter {
   struct Permit: Equatable {
     let length: UInt64
     let delayMilliseconds: UInt64
+    /// See ``Lockstep/followed``.
+    var followed: Set<Fixed32>?
   }
 
   var areWritesHeld: () -> Bool = { false }
+  var card: (Fixed32) -> NodeCard? = { _ in nil }
   /// Nil while calls may append at any time.
   private(set) var permit: Permit?
 
@@ -20,6 +24,8 @@ final class Voter {
   private var catchingUp = CatchingUp()
   /// Until when the node's turn is left to the calls that have waited for it. They may all be refused.
   private var reservedTime: UInt64 = 0
+  /// Whether each indexer takes no turns, and until when that holds. A stage reads cards from the store, which takes a while.
+  private var strangers: [Fixed32: (isStranger: Bool, end: UInt64)] = [:]
 
   private static let reservedMilliseconds: UInt64 = 50
 
@@ -54,17 +60,26 @@ final class Voter {
   /// Call it after each change of the base.
   func update(at now: UInt64) throws {
     try acknowledger.update(now: now)
-    lockstep.note(base.sightings, now: now)
+    lockstep.note(base.sightings, now: now) { isStranger($0, now) }
+    base.followed = lockstep.followed
     let before = permit
     switch lockstep.turn {
     case .free, .owed:
       permit = nil
       if before != nil { acknowledger.resume(now: now) }
     case .own:
-      permit = Permit(length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds)
-      if permit != before { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
-    case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds)
+      permit = Permit(
+        length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: base.followed)
+      if permit?.length != before?.length { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
+    case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: base.followed)
     }
+  }
+
+  private func isStranger(_ indexer: Fixed32, _ now: UInt64) -> Bool {
+    if let known = strangers[indexer], now < known.end { return known.isStranger }
+    let isStranger = card(indexer).map { $0.habits?.takesTurns == false } ?? true
+    strangers[indexer] = (isStranger, now + 250)
+    return isStranger
   }
 
   /// Votes if that is due and helps. Call ``update(at:)`` before and after.

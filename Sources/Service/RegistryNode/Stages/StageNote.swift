@@ -51,6 +51,9 @@ extension StageNote: CompactCodable {
     }
     for (_, answer) in answers { writer.uint(answer.logLength) }
     writer.uint(pulse)
+    let followed = needs?.permit?.followed ?? []
+    writer.uint(UInt64(followed.count))
+    for key in followed { writer.fixed32(key) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -77,5 +80,8 @@ extension StageNote: CompactCodable {
     }
     for key in keys { answers[key]?.logLength = (try? reader.uint()) ?? 0 }
     pulse = (try? reader.uint()) ?? 0
+    var followed: Set<Fixed32> = []
+    for _ in 0..<((try? reader.count()) ?? 0) { followed.insert(try reader.fixed32()) }
+    if !followed.isEmpty { needs?.permit?.followed = followed }
   }
 }

@@ -103,6 +103,8 @@ public struct LiveStatus: Sendable {
   var standstill: UInt64?
   /// See ``CardExchange/isShutOut``. Only the node itself needs it, so it is in no answer.
   var isShutOut = false
+  /// The same for whether the node has started only seconds ago.
+  var isStarting = false
   /// Why the node cannot apply the next operation.
   var programProblem: String?
   /// Nil while the registry has no versions, and the node follows no drives.

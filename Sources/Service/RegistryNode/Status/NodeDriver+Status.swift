@@ -33,6 +33,7 @@ extension NodeDriver {
       let waited = signing.standstill(at: now)
       if waited >= settings.cards.voteMilliseconds { live?.standstill = waited }
       live?.isShutOut = isShutOut
+      live?.isStarting = now < startTime + 10_000
       return try NodeStatus(node, live: live, others: others)
     }
     do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }

@@ -105,7 +105,7 @@ extension NodeStatus {
   /// Whether the node knows that it lacks much of what is signed.
   ///
   /// A peer must say that it has signed more, so not all nodes can be behind at once; and signed heads must bear that out, since
-  /// a peer can say anything.
+  /// a peer can say anything. After a start these signs arrive one by one, and the first is enough.
   var lagWait: NodeWait? {
     guard let live, let view else { return nil }
     // A damaged block keeps only few reads from their answers.
@@ -115,10 +115,15 @@ extension NodeStatus {
       return NodeWait(.behind, "a peer with the rest of the view, without which it cannot answer reads")
     }
     let (log, far) = (live.logs.first { $0.key == view.key }, view.length + Self.lagCount)
-    let unordered = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen }
-      .reduce(0) { $0 + $1.length - min($1.length, max($1.orderedLength, $1.member?.length ?? 0)) }
+    let unordered = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen }.reduce(UInt64(0)) {
+      sum, writer in
+      let announced = live.isStarting ? live.logs.first { $0.key == writer.key }?.remoteLength : nil
+      let length = max(writer.length, min(announced ?? 0, 1 << 48))
+      return sum + length - min(length, max(writer.orderedLength, writer.member?.length ?? 0))
+    }
     let isClaimed = log?.knownLength ?? 0 > far || live.logs.contains { $0.role == "fast-forward" }
-    guard isClaimed, unordered > Self.lagCount || log?.length ?? 0 > far else { return nil }
+    let isShown = unordered > Self.lagCount || log?.length ?? 0 > far
+    guard live.isStarting ? isShown || log?.knownLength ?? 0 > far : isShown && isClaimed else { return nil }
     return NodeWait(.behind, "to catch up: the others have signed much more than it has")
   }
 

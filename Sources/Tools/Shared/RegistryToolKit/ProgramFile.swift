@@ -4,7 +4,9 @@ import Corestore
 import Glibc
 import HypercoreCrypto
 import JSON
+import Pipelines
 import Registry
+import Synchronization
 import ToolKit
 
 /// One executable of hdb-program(5), its process, and what is known of its behaviour. Another file gets another object.
@@ -22,6 +24,28 @@ final class ProgramFile {
   /// The lines on which it hangs, by their hash. Each new order of the log entries would wait for it again.
   private var hangs: [Fixed32: WriteRefusal] = [:]
   private var trials: [String: Trial] = [:]
+  /// How long the thread waits for a line before it leaves that to a ``Probe``; nil for the whole time limit.
+  private var patience: Duration?
+  private var probe: Probe?
+
+  /// Asks for a slow answer on another thread, to find out whether it comes at all.
+  private final class Probe: @unchecked Sendable {
+    /// Only that thread uses it, until there is an outcome.
+    let twin: ProgramFile
+    let outcome = Mutex<(failure: Failure?, time: Duration)?>(nil)
+
+    init(_ twin: ProgramFile) { self.twin = twin }
+
+    func run() {
+      twin.interrupt()
+      let start = ContinuousClock.now
+      var failure = twin.failureOfReplay()
+      if failure?.isTimeout == true { failure = twin.failureOfReplay() }
+      let time = ContinuousClock.now - start
+      twin.interrupt()
+      outcome.withLock { $0 = (failure, time) }
+    }
+  }
 
   /// How far an operation is known to be deterministic.
   private enum Trial { case failed, acrossProcesses, acrossSeconds }
@@ -31,9 +55,11 @@ final class ProgramFile {
     /// Whether the program runs, so that the request is the cause.
     let isOfRequest: Bool
     var isTimeout = false
+    /// Whether only the ``patience`` has run out.
+    var isSlow = false
   }
 
-  /// How long a program may take for a line. The node answers nobody meanwhile.
+  /// How long a program may take for a line.
   private static let timeoutMilliseconds: Int64 = 10_000
 
   /// - Parameter user: the words before the path that run it as another user.
@@ -43,42 +69,86 @@ final class ProgramFile {
     command = (["exec"] + user + [word]).joined(separator: " ")
   }
 
+  private init(twinOf other: ProgramFile) {
+    (path, identity, command, lines, process) = (other.path, other.identity, other.command, other.lines, other.process)
+    other.process = nil
+  }
+
   func interrupt() { process = nil }
+
+  func stopBlocking() { patience = .seconds(1) }
+
+  var isAwaited: Bool { probe?.outcome.withLock { $0 == nil } ?? false }
 
   /// - Throws: as `OperationPrograms.answer`.
   func exchange(_ line: JSON) throws -> JSON {
+    try endProbe()
     if line["operation"] != nil { lines = [] }
     lines.append(line.utf8() + [10])
     if !hangs.isEmpty, let refusal = hangs[Blake2b.hash(lines)] {
       interrupt()
       throw refusal
     }
-    if let answer = try? ask(lines.count - 1) { return answer }
-    // The process may have been killed, or have ended since its last answer. Only a second failure is the program's.
     do throws(Failure) {
-      for index in lines.indices.dropLast() { _ = try ask(index) }
-      return try ask(lines.count - 1)
+      do { return try ask(lines.count - 1) } catch {
+        guard !error.isSlow else { throw error }
+        // The process may have been killed, or have ended since its last answer. Only a second failure is the program's.
+        return try replay()
+      }
     } catch {
-      guard error.isOfRequest else {
-        let flaw = WindowsText.flaw(ofScriptIn: path).map { "; \($0)" } ?? ""
-        throw CannotApply.program("the program \(path)\(error.text)\(flaw)")
-      }
-      let refusal = WriteRefusal.failure("it" + error.text)
-      if error.isTimeout {
-        // Only requests that are not final come again, and few of them fit into the time in which they wait.
-        if hangs.count >= 4_096 { hangs.removeAll() }
-        hangs[Blake2b.hash(lines)] = refusal
-      }
-      throw refusal
+      guard error.isSlow else { throw verdict(error, on: lines) }
+      let new = Probe(ProgramFile(twinOf: self))
+      do { try WorkerThread.detach(new.run) } catch { new.run() }
+      probe = new
+      throw SlowProgram(path: path)
     }
+  }
+
+  /// Gives all lines of the operation to a new process.
+  private func replay() throws(Failure) -> JSON {
+    for index in lines.indices.dropLast() { _ = try ask(index) }
+    return try ask(lines.count - 1)
+  }
+
+  private func failureOfReplay() -> Failure? {
+    do { _ = try replay() } catch { return error }
+    return nil
+  }
+
+  private func endProbe() throws {
+    guard let probe else { return }
+    guard let (failure, time) = probe.outcome.withLock({ $0 }) else { throw SlowProgram(path: path) }
+    self.probe = nil
+    guard let failure, failure.isTimeout || !failure.isOfRequest else {
+      // Otherwise a step with many slow operations would begin again for each of them.
+      return patience = patience.map { $0 + time * 2 }
+    }
+    if case let error as CannotApply = verdict(failure, on: probe.twin.lines) { throw error }
+  }
+
+  private func verdict(_ failure: Failure, on lines: [[UInt8]]) -> any Error {
+    guard failure.isOfRequest else {
+      let flaw = WindowsText.flaw(ofScriptIn: path).map { "; \($0)" } ?? ""
+      return CannotApply.program("the program \(path)\(failure.text)\(flaw)")
+    }
+    let refusal = WriteRefusal.failure("it" + failure.text)
+    if failure.isTimeout {
+      // Only requests that are not final come again, and few of them fit into the time in which they wait.
+      if hangs.count >= 4_096 { hangs.removeAll() }
+      hangs[Blake2b.hash(lines)] = refusal
+    }
+    return refusal
   }
 
   /// A failure ends the process.
   private func ask(_ index: Int) throws(Failure) -> JSON {
+    var isSlow = false
     do throws(ApplyProgramError) {
       if process == nil { process = try ProgramExchange(command, timeoutMilliseconds: Self.timeoutMilliseconds) }
       try process?.send(lines[index], wait: "its answer")
-      answer = try process?.next(wait: "its answer") ?? []
+      isSlow =
+        patience.map { $0 < .milliseconds(Self.timeoutMilliseconds) && process?.isDone(within: $0) == false } ?? false
+      if !isSlow { answer = try process?.next(wait: "its answer") ?? [] }
     } catch {
       let text = error.problem + (error.lastLines.last.map { "; it wrote: \($0)" } ?? "")
       let hasRead = process.take()?.hasRead == true
@@ -89,6 +159,7 @@ final class ProgramFile {
       case .ended, .nonsense, .notDeterministic: throw Failure(text: text, isOfRequest: hasRead)
       }
     }
+    if isSlow { throw Failure(text: "", isOfRequest: false, isSlow: true) }
     if let json = try? JSON(parsingExactly: answer), json.object != nil, process?.hasMore == false { return json }
     interrupt()
     // A first line may be a greeting, which the program prints on this machine whatever it is asked.

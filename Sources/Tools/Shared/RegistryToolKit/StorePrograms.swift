@@ -5,6 +5,7 @@ import Hypercore
 package import JSON
 package import Registry
 package import RegistryNode
+import ToolKit
 
 /// Runs the programs of operations from a folder; see hdb-program(5).
 ///
@@ -12,7 +13,10 @@ package import RegistryNode
 package final class StorePrograms: LinePrograms {
   private let folder: String
   private var files: [String: ProgramFile] = [:]
+  /// Those of the last ``list``, which need not be in use.
+  private var listed: [String: ProgramFile] = [:]
   package private(set) var replacementCount = 0
+  private var blocks = true
 
   /// A file with this ending takes the place of a program, whatever its hash. Operations that are in the logs name the old pin
   /// for good, so a new description cannot help them.
@@ -39,6 +43,23 @@ package final class StorePrograms: LinePrograms {
 
   package func fingerprint(of program: Definition.Program) -> Fixed32? { try? file(of: program).hash }
 
+  package var list: ProgramList? {
+    let names = Set(
+      System.names(in: folder).filter { $0.contains("@") }.map { name in
+        name.hasSuffix(Self.mendedEnding) ? String(name.dropLast(Self.mendedEnding.count)) : name
+      })
+    let found = names.compactMap { name in (try? file(named: name, known: listed[name])).map { (name, $0) } }
+    listed = Dictionary(uniqueKeysWithValues: found.filter { $1.hash != nil })
+    return ProgramList(listed.mapValues { $0.path.hasSuffix(Self.mendedEnding) ? nil : $0.hash })
+  }
+
+  package func stopBlocking() {
+    blocks = false
+    for file in files.values { file.stopBlocking() }
+  }
+
+  package var isAwaited: Bool { files.values.contains(where: \.isAwaited) }
+
   /// Why an executable that is there will not be run.
   package func flaw(of program: Definition.Program) -> String? {
     (try? anyFile(of: program)).flatMap { flaw(of: $0, as: program) }
@@ -58,24 +79,35 @@ package final class StorePrograms: LinePrograms {
   }
 
   private func anyFile(of program: Definition.Program) throws -> ProgramFile {
-    var path = folder + "/" + program.fileName
+    let old = files[program.fileName]
+    let new: ProgramFile
+    do { new = try file(named: program.fileName, known: old) } catch {
+      throw CannotApply.program("the operation \(program.operation) needs the executable \(error.text)")
+    }
+    guard new !== old else { return new }
+    files[program.fileName] = new
+    if !blocks { new.stopBlocking() }
+    // The hash of the new file is read now, since it may be gone when the next one comes.
+    if case let hash = new.hash, let old, old.hash != hash { replacementCount += 1 }
+    return new
+  }
+
+  private struct Missing: Error { let text: String }
+
+  /// - Returns: `known` if the file is still the same.
+  private func file(named name: String, known: ProgramFile?) throws(Missing) -> ProgramFile {
+    var path = folder + "/" + name
     if access(path + Self.mendedEnding, F_OK) == 0 { path += Self.mendedEnding }
     var (file, owner) = (stat(), stat())
     guard stat(path, &file) == 0, access(path, X_OK) == 0 else {
-      throw CannotApply.program(
-        "the operation \(program.operation) needs the executable \(path): \(String(cString: strerror(errno)))")
+      throw Missing(text: "\(path): \(String(cString: strerror(errno)))")
     }
     let identity = [Int(truncatingIfNeeded: file.st_ino), file.st_ctim.tv_sec, file.st_ctim.tv_nsec]
-    if let known = files[program.fileName], known.identity == identity, known.path == path { return known }
+    if let known, known.identity == identity, known.path == path { return known }
     // Otherwise the owner of a store could make root run anything.
     let isForeign = geteuid() == 0 && stat(folder + "/..", &owner) == 0 && owner.st_uid != 0
     let user = isForeign ? ["setpriv", "--reuid=\(owner.st_uid)", "--regid=\(owner.st_gid)", "--clear-groups"] : []
-    let new = ProgramFile(path: path, identity: identity, user: user)
-    // The hash of the new file is read now, since it may be gone when the next one comes.
-    if case let hash = new.hash, let old = files.updateValue(new, forKey: program.fileName), old.hash != hash {
-      replacementCount += 1
-    }
-    return new
+    return ProgramFile(path: path, identity: identity, user: user)
   }
 }
 

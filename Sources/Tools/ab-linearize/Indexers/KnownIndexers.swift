@@ -33,6 +33,21 @@ enum KnownIndexers {
     return .known([IndexerEpoch(indexers: keys)])
   }
 
+  /// For named indexers. They have decided all places only if they never changed, and else the logs must tell when they did.
+  func completed(by search: IndexerSearch) throws -> KnownIndexers {
+    guard search.systemKeys.all.count > 1 else { return self }
+    let found = try search.find()
+    if !found.isUnknown, found.epochs.last.map({ Set($0.indexers) }) == Set(epochs[0].indexers) { return found }
+    Messages.warning(
+      "the indexers of this base have changed, and --indexer does not say when: its members may have another order, and "
+        + "other final places")
+    Messages.hint(
+      found.isUnknown
+        ? "their order needs the system core among the logs, or --base at a store that has the base"
+        : "these logs name other indexers: leave out --indexer for the order of the members")
+    return self
+  }
+
   var epochs: [IndexerEpoch] { if case .known(let epochs) = self { epochs } else { [IndexerEpoch(indexers: [])] } }
 
   var isUnknown: Bool { if case .unknown = self { true } else { false } }

@@ -105,7 +105,9 @@ struct GraphInput: ParsableArguments {
     }
     guard indexer.isEmpty else {
       let named = try KnownIndexers.named(indexer, among: logs)
-      return (try history(named.epochs), named)
+      let order = try history(named.epochs)
+      let found = try named.completed(by: IndexerSearch(logs: logs, systemKeys: keys))
+      return (found.epochs == named.epochs ? order : try history(found.epochs), found)
     }
     // Usually the bootstrap writer is the only indexer. Ordering with it reads all messages, which the search needs
     // anyway.

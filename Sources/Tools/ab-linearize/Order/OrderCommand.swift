@@ -54,7 +54,7 @@ struct OrderCommand: ParsableCommand {
       return try LeftOver.report(stored.gaps)
     }
     let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
-    let indexers = try indexer.isEmpty ? input.indexers(logs) : KnownIndexers.named(indexer, among: logs)
+    let indexers = try input.indexers(logs, named: indexer.isEmpty ? nil : KnownIndexers.named(indexer, among: logs))
     let epochs = indexers.epochs
     let order =
       try epochs.count == 1

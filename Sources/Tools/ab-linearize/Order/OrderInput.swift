@@ -117,13 +117,15 @@ struct OrderInput {
     return node.length >= 1 && node.length <= UInt64(nodes.count) ? nodes[Int(node.length) - 1] : nil
   }
 
-  func indexers(_ logs: OpenLogs) throws -> KnownIndexers {
+  /// - Parameter named: those of `--indexer`.
+  func indexers(_ logs: OpenLogs, named: KnownIndexers?) throws -> KnownIndexers {
     let classic = writers.count { entries[$0].isClassic }
-    if classic == writers.count { return .nobody }
-    guard classic == 0 else { return .unknown(missing: []) }
+    if classic == writers.count { return named ?? .nobody }
+    guard classic == 0 else { return named ?? .unknown(missing: []) }
     var keys = SystemKeys()
     for place in writers { for message in entries[place].messages { keys.note(message, of: entries[place].key) } }
-    return try logs.read { try IndexerSearch(logs: logs, systemKeys: keys).find() }
+    let search = IndexerSearch(logs: logs, systemKeys: keys)
+    return try logs.read { try named?.completed(by: search) ?? search.find() }
   }
 
   // MARK: Records

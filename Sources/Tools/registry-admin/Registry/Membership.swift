@@ -44,8 +44,13 @@ struct Membership {
       try node.append(plan.operations)
       return (node, plan)
     }
-    try report(
-      plan, plan.operations.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory))
+    let verdict: Verdict? =
+      try plan.operations.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory)
+    try report(plan, verdict)
+    // An only indexer makes the change final at once, and has told nobody.
+    if change != .remove, verdict?.isFinal == true, !options.json, NodeLock.holder(directory: directory) == nil {
+      Messages.hint("no node runs on this store: start it, or the new writer does not hear of this")
+    }
   }
 
   /// Whether it is worth waiting to hear which nodes are up. A new writer is added without that.

@@ -1,5 +1,8 @@
 import Autobase
+import ByteCoding
 import Corestore
+import Glibc
+import HypercoreCrypto
 import JSON
 import Registry
 import RegistryNode
@@ -18,6 +21,7 @@ struct SchemaJob {
     var additions: [Addition] = []
     /// The collections that have, or may get, an incomplete index.
     var incomplete: [String] = []
+    var shortage: ProgramShortage?
 
     var definition: Definition { change.definition }
     var isNew: Bool { change.operation != nil }
@@ -30,7 +34,14 @@ struct SchemaJob {
       return (node, try start(description, node))
     }
     // One transaction from the checks to the commit, so that no other process changes the schema in between.
-    let (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
+    var (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
+    // The node may not have heard yet of a file that was copied a moment ago.
+    let deadline = ContinuousClock.now + .milliseconds(ProgramShortage.lagMilliseconds)
+    while isHeldUp(plan), .now < deadline, NodeLock.holder(directory: directory) != nil {
+      usleep(250_000)
+      (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
+    }
+    try plan.shortage.map { try tell($0, KnownNodes(node, nil)) }
     if !command.json {
       let output = Output.standard()
       for addition in plan.additions { try output.line("new \(addition.kind) \(SafeText.line(addition.name))") }
@@ -55,12 +66,31 @@ struct SchemaJob {
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
       let admitted = try OperationGate(node).admit(operation)
       plan.additions = Addition.all(in: plan.definition, after: present)
-      if !command.isDryRun {
+      plan.shortage = try ProgramShortage(plan.definition, at: node)
+      if !command.isDryRun, !isHeldUp(plan) {
         plan.change.ticket = try node.localKey.map { Ticket(writer: $0, length: try node.append([admitted])) }
       }
     }
     plan.incomplete = try node.records.incompleteCollections().map(\.name)
     return plan
+  }
+
+  private func isHeldUp(_ plan: Plan) -> Bool { !command.isForced && plan.shortage?.lacking.isEmpty == false }
+
+  private func tell(_ shortage: ProgramShortage, _ nodes: KnownNodes) throws {
+    func name(_ key: Fixed32) -> String { nodes.beside(KeyIdentifier.encode(key)) }
+    for key in shortage.untold {
+      Messages.warning("\(name(key)) does not say which programs it has: it needs the new ones before they are called")
+    }
+    guard !shortage.lacking.isEmpty else { return }
+    let text = "members would stop at the first call of a new program: \(shortage.text(name))"
+    guard !command.isForced else { return Messages.warning(text) }
+    throw ToolError(
+      .refused, text,
+      hints: [
+        "copy the file, with the pinned hash if there is one, into the folder programs of their stores, and make it executable",
+        "only members that run can tell this node of it; --force goes on without that",
+      ])
   }
 
   /// - Returns: the number of `reindex` operations that it appended.

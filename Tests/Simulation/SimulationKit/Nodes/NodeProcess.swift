@@ -40,6 +40,7 @@ final class NodeProcess {
     var settings = NodeDriver.Settings()
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
     settings.acknowledging.intervalMilliseconds = owner.world.definition == nil ? 200 : 10
+    if owner.world.stranger == owner.index { settings.writeDelayMilliseconds = 0 }
     settings.name = NodeName(nearest: owner.name)
     settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)

@@ -24,6 +24,8 @@ struct SteadyPlan: CustomStringConvertible {
   let rate: UInt64
   let isEvenlySpaced: Bool
   let isOneWriting: Bool
+  /// An indexer that takes no turns, as one in JavaScript, and votes so often in a round trip whether that helps or not.
+  private(set) var stranger: (index: Int, votes: UInt64)?
 
   init(seed: UInt64, _ generator: inout SeededGenerator) {
     func pick<T>(_ values: T...) -> T { values[Int.random(in: values.indices, using: &generator)] }
@@ -34,10 +36,12 @@ struct SteadyPlan: CustomStringConvertible {
     // What counts is the number of writes in one trip. Simulated steps take no time, so no node falls behind and takes
     // several at once: each is applied again for nearly each other one.
     rate = min(pick(1, 3, 5) * 1_000 / trip, indexerCount + plainCount > 3 && !isOneWriting ? 30 : 100)
+    if seed / 4 % 3 == 0 { stranger = (Int.random(in: 0..<indexerCount, using: &generator), pick(0, 1, 2)) }
   }
 
   var description: String {
     "\(indexerCount)+\(plainCount) nodes, \(isUnequal ? "up to " : "")\(trip) ms, \(rate)/s "
       + "\(isEvenlySpaced ? "evenly" : "at random") at \(isOneWriting ? "one" : "each"), trouble \(trouble)"
+      + (stranger.map { ", n\($0.index) takes no turns and votes \($0.votes) times a trip" } ?? "")
   }
 }

@@ -48,7 +48,12 @@ package final class SteadyWorld {
   private func live() throws {
     try found()
     let third = max(UInt64(world.settings.minutes * 20_000_000), Self.second)
-    let victim = world.nodes[Int.random(in: 0..<plan.indexerCount, using: &generator)]
+    var victim = world.nodes[Int.random(in: 0..<plan.indexerCount, using: &generator)]
+    if let (index, votes) = plan.stranger {
+      // Nothing can become final if a majority needs an indexer that never pauses.
+      if plan.indexerCount == 3, plan.trouble == .outage { victim = world.nodes[index] }
+      if votes > 0 { vote(at: world.nodes[index], every: max(plan.trip, 50) * 1_000 / votes) }
+    }
     let writers =
       plan.isOneWriting
       ? [world.nodes.filter { $0 !== victim }.randomElement(using: &generator) ?? victim] : world.nodes
@@ -73,6 +78,7 @@ package final class SteadyWorld {
 
   private func found() throws {
     world.definition = try Tally.definition()
+    world.stranger = plan.stranger?.index
     try world.found()
     for _ in 0..<plan.plainCount {
       let node = try world.addNode()
@@ -143,6 +149,16 @@ package final class SteadyWorld {
     }
   }
 
+  private func vote(at node: SimulatedNode, every gap: UInt64) {
+    world.scheduler.after(.random(in: gap / 2..<gap * 3 / 2, using: &generator)) { [unowned self] in
+      guard isWriting else { return }
+      node.post("votes") { process in
+        if (try? process.node.base.appendAck()) != nil { process.driver.committed(at: process.now) }
+      }
+      vote(at: node, every: gap)
+    }
+  }
+
   /// Sends one step to two nodes at once, as a caller does whose first node is slow.
   private func repeatIncrement(at node: SimulatedNode) {
     sentCount += 1
@@ -185,7 +201,9 @@ package final class SteadyWorld {
 
   private func watch() {
     // The indexers wait a second for one that has fallen silent.
-    let limit = 10_000 * plan.trip + (plan.trouble == .none ? Self.second / 2 : 3 * Self.second)
+    // The entries of an indexer that takes no turns are linked only in every second one.
+    let trips: UInt64 = plan.stranger == nil ? 10 : 14
+    let limit = trips * 1_000 * plan.trip + (plan.trouble == .none ? Self.second / 2 : 3 * Self.second)
     world.scheduler.after(10_000) { [unowned self] in
       for node in world.nodes {
         guard let base = node.process?.node.base, let all = open[node.index] else { continue }

@@ -27,6 +27,8 @@ public final class World {
   private(set) var baseKey: Fixed32?
   /// The database of a ``SteadyWorld``; nil for the registry.
   var definition: Definition?
+  /// The index of a node that takes no turns.
+  var stranger: Int?
   /// Every fourth registry whose nodes connect by address is private.
   var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil }
   /// The rights that the operator has given at all nodes.

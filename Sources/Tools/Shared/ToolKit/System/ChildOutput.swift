@@ -18,6 +18,8 @@ package struct LineBuffer {
   /// Whether the buffer holds more bytes than the longest line may have.
   package var isFull: Bool { count > limit }
 
+  package var hasLine: Bool { bytes[start...].last == 10 || bytes[start...].contains(10) }
+
   /// Reads the available bytes; false at the end of the pipe.
   package mutating func read(_ descriptor: Int32) -> Bool { Pipe.read(descriptor, into: &bytes) }
 
