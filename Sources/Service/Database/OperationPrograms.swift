@@ -33,6 +33,9 @@ package protocol OperationPrograms: AnyObject {
 
   /// Whether such an answer is being awaited.
   var isAwaited: Bool { get }
+
+  /// The program's last failure has kept a call out of the log, so no order of the log entries depends on it.
+  func didRefuseCall(of program: Definition.Program)
 }
 
 /// A program has not answered yet. Undo the step, and take it again later.
@@ -48,6 +51,7 @@ extension OperationPrograms {
   package var isAwaited: Bool { false }
 
   package func stopBlocking() {}
+  package func didRefuseCall(of program: Definition.Program) {}
 
   package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool { try again() }
 

@@ -7,7 +7,7 @@ package struct ProgramList: Hashable, Sendable {
   /// The beginning of the hash of each name, with that of the file's SHA-256, or with 0 if the program fits every pin.
   private var marks: [UInt64: UInt64] = [:]
 
-  package static let maximumCount = 64
+  private static let maximumCount = 160
 
   /// Nil for more programs than a card holds.
   ///

@@ -24,8 +24,17 @@ struct Ancestry {
   }
 
   /// A version and its ancestors.
-  mutating func all(from id: VersionID, _ registry: SignedRegistry) throws -> [VersionID] {
+  ///
+  /// - Parameter isCertain: whether to stop at a gap. What stands in for a deleted version may be of another branch.
+  mutating func all(from id: VersionID, isCertain: Bool = false, _ registry: SignedRegistry) throws -> [VersionID] {
     try read(registry)
+    guard !isCertain else {
+      return Array(
+        sequence(first: id) { [history, positions] id in
+          guard let position = positions[id], let parent = history[position].parent else { return nil }
+          return positions[parent] ?? 0 > position ? parent : nil
+        })
+    }
     return Array(sequence(first: id, next: self.id(before:)))
   }
 

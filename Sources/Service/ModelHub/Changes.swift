@@ -232,7 +232,7 @@ struct Changes {
     ])
   }
 
-  /// Deletes the earlier versions of a branch that nothing names. The newest keeps its id, which deployments may have.
+  /// Deletes the earlier versions of a branch that nothing names, and no other branch has. The newest keeps its id, which deployments may have.
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
       request.warn("the newest commit stays, with its own message")
@@ -241,8 +241,15 @@ struct Changes {
     let registry = try access.read()
     let head = try Self.head(of: branch, name, registry, for: request)
     var line = Ancestry(of: name)
-    let named = Set(try registry.notes.refs(of: name).map(\.id))
-    _ = try access.prune(name, line.all(from: head, registry).filter { !named.contains($0) }.reversed())
+    let refs = try registry.notes.refs(of: name)
+    let others = refs.filter { !$0.isTag && !$0.name.isExactly(branch) }
+    let shared = Set(try others.flatMap { try line.all(from: $0.id, isCertain: true, registry) })
+    let named = Set(refs.map(\.id))
+    let unnamed = try line.all(from: head, isCertain: true, registry).filter { !named.contains($0) }
+    if unnamed.contains(where: shared.contains) {
+      request.warn("the versions that another branch has, too, stay; `hc-drive prune` deletes them")
+    }
+    _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed())
     request.answer([:])
   }
 

@@ -70,8 +70,19 @@ package struct Compaction {
     let (all, live) = try Self.walk(Hyperbee(view), at: cut.state, before: cut.start)
     let bee = Hyperbee(view)
     marks = all
+    let records = try Self.recordIDs(node)
     staleBlocks = Set(
-      try (1..<cut.start).filter { try all.has($0) && !live.has($0) && bee.get(sequence: $0).value != nil })
+      try (1..<cut.start).filter { sequence in
+        guard all.has(sequence), !live.has(sequence) else { return false }
+        // The key that an index has lost is made of the overwritten value.
+        let entry = try bee.get(sequence: sequence)
+        return entry.value != nil || !records.contains(entry.key.first ?? 0)
+      })
+  }
+
+  /// The first byte of the keys of records.
+  private static func recordIDs(_ node: RegistryNode) throws -> Set<UInt8> {
+    Set(try node.definition().collections.map { UInt8(truncatingIfNeeded: $0.id) })
   }
 
   /// - Returns: the blocks that a state needs, and those of them whose values it has.
@@ -95,7 +106,7 @@ package struct Compaction {
     logs = try point.logs(node.base)
     guard !staleBlocks.isEmpty else { return }
     let shown = try node.base.view(RegistryView.name)
-    let records = Set(try node.definition().collections.map { UInt8(truncatingIfNeeded: $0.id) })
+    let records = try Self.recordIDs(node)
     var (keys, left) = ([[UInt8]](), Set<UInt64>())
     let (all, _) = try Self.walk(Hyperbee(view), at: shown.signedLength, before: cut.start) { [staleBlocks] node in
       guard staleBlocks.contains(node.sequence) else { return }

@@ -100,7 +100,9 @@ public final class RegistryNode {
     view.records.onProgramFailure = FailureLog(log: base.local).add
     if case .stage = applier { base.isPassive = true }
     if !store.isReadOnly, case .rule = applier {
-      do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply {
+      do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply,
+        is SlowProgram
+      {
         // The node must start to be able to fetch the missing data, and to say which program it lacks.
       }
     }

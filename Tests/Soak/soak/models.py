@@ -3,7 +3,7 @@
 import json
 import os
 from base64 import b64encode
-from contextlib import AbstractContextManager
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
@@ -194,6 +194,29 @@ def erase(caller: Caller) -> Entry | None:
     return entry
 
 
+def prune(caller: Caller) -> Entry:
+    """Publishes three versions of a new model, and keeps the last. That erases each of the others, unless it has got a name."""
+    model, versions = f"soak/checkpoints-{caller.random.getrandbits(48):x}", []
+    for _ in range(3):
+        published = publish(caller, model)
+        if published.outcome != "done":
+            return published
+        versions.append(published.data["version"])
+    with ExitStack() as stack, TemporaryDirectory(dir=".") as store:
+        entries = [stack.enter_context(caller.record("erase", model, version=version)) for version in versions[:2]]
+        result = caller.run(entries[0], {0: "done", 5: "refused"}, "hc-drive", "prune", model, "--keep-last", "1", "--json",
+                            "--store", store, *caller.access())
+        outcome = entries[0].outcome
+        for entry in entries:
+            # A prune that is refused may have done a part.
+            entry.outcome = "unknown" if outcome == "refused" else outcome
+            if outcome == "done" and entry.data["version"] not in result.lines()[0]["ids"]:
+                entry.outcome = "refused"
+            elif outcome == "done":
+                caller.known.erased.add(entry.data["version"])
+    return entries[0]
+
+
 def undelete(caller: Caller) -> Entry:
     """Deletes a new model at one node, and brings it back at another."""
     published = publish(caller, f"soak/mistake-{caller.random.getrandbits(48):x}")
@@ -269,5 +292,6 @@ OPERATIONS = [
     Operation("download", 8, download, "registry"),
     Operation("fetch", 0.5, fetch, "registry"),
     Operation("erase", 3, erase, "registry"),
+    Operation("prune", 0.5, prune, "registry"),
     Operation("undelete", 1, undelete, "registry"),
 ]

@@ -71,6 +71,9 @@ struct LogMender {
     try storage.putNodes(mender.nodes, in: area.id)
     area.contiguousLength = min(area.contiguousLength, repair.lostBlocks.first?.lowerBound ?? .max)
     if area != stored { try storage.updateArea(area) }
+    guard let end = repair.lostBlocks.map(\.upperBound).max() else { return }
+    let before = Cut.damagedLength(try storage.userData(Cut.damageKey, in: area.id))
+    try storage.setUserData(Cut.damageKey, Writer.bytes { $0.uint(max(before, end)) }, in: area.id)
   }
 
   /// Deletes the blocks below a node and the nodes between them. Keeps the node itself, and the higher nodes that are

@@ -11,7 +11,7 @@ extension Corestore {
     try (context.storage as? SQLiteStorage)?.database.execute("PRAGMA secure_delete = FAST")
   }
 
-  /// Makes the reserve, or gives it up if the disk is full. The write-ahead log then stays short, so that the space lasts.
+  /// Makes the reserve, or gives it up if the disk is full. The less is free, the shorter the write-ahead log stays.
   ///
   /// - Returns: whether what is left must stay for deleting and voting.
   @discardableResult
@@ -19,7 +19,9 @@ extension Corestore {
     guard let storage = context.storage as? SQLiteStorage else { return false }
     let (room, isShort) = (Room(store: storage.directory), Room.shortage(storage.directory) != nil)
     if isShort { room.useReserve() } else if access(room.reserve, F_OK) != 0, room.affordsReserve { room.makeReserve() }
-    storage.gauge.limit = isShort ? 32 : Checkpoint.Gauge().limit
+    // Copying the log takes as much space again. One that has filled the disk could never restart.
+    let pages = (Room.free(storage.directory) ?? .max) / 4 / 4_096
+    storage.gauge.limit = isShort ? 32 : min(max(UInt32(clamping: pages), 32), Checkpoint.Gauge().limit)
     return isShort && room.affordsReserve
   }
 

@@ -5,6 +5,8 @@ package import ByteCoding
 package struct Cut: Hashable, Sendable {
   package static let none = Cut(start: 0, state: 0)
   static let userDataKey = "hypertools/cut"
+  /// See ``Hypercore/damagedLength()``.
+  package static let damageKey = "hypertools/damaged"
 
   /// All blocks from this one on are kept.
   package let start: UInt64
@@ -12,6 +14,13 @@ package struct Cut: Hashable, Sendable {
   package let state: UInt64
 
   package init(start: UInt64, state: UInt64) { (self.start, self.state) = (start, max(start, state)) }
+
+  /// Decodes what is stored under ``damageKey``.
+  package static func damagedLength(_ stored: [UInt8]?) -> UInt64 {
+    guard let stored else { return 0 }
+    var reader = Reader(stored.span.bytes)
+    return (try? reader.uint()) ?? 0
+  }
 
   /// Whether the tree at a length is given up. An empty tree needs no blocks.
   package func lacks(stateAt length: UInt64) -> Bool { length > 1 && length < state }
@@ -35,6 +44,9 @@ extension Hypercore {
     try setUserData(Cut.userDataKey, cut.encoded())
     try mainState.knownCut = nil
   }
+
+  /// The end of the newest block that a repair has removed. A gap before it may be an accident, and is no reason for a cut.
+  package func damagedLength() throws -> UInt64 { Cut.damagedLength(try userData(Cut.damageKey)) }
 
   /// Like ``contiguousLength``, but no gap before the cut counts.
   package var wholeLength: UInt64 {

@@ -22,7 +22,9 @@ package struct CutAdoption {
     }
     for (view, cut) in zip(base.allViews, cuts) {
       guard let missing = view.storage.missingRange, missing.lowerBound < cut.start, cut.state <= view.fixedLength,
-        let core = (view.storage as? StoredView)?.core
+        let core = (view.storage as? StoredView)?.core,
+        // A damaged block must not cost all others. A member that is down may still have it, and else the operator decides.
+        try missing.lowerBound >= core.damagedLength()
       else { continue }
       var reach = walk.flatMap { $0.core == core.key && $0.cut == cut ? $0.reach : nil } ?? Reach(version: cut.state)
       defer { walk = (core.key, cut, reach) }

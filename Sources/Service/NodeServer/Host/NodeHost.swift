@@ -75,8 +75,10 @@ package final class NodeHost: @unchecked Sendable {
     let notes = try stage.map { try StageNotes($0, directory: directory) }
     stageSurvey = notes.map { StageSurvey($0) }
     let orders = stage == nil || stage == .order
+    let ownPrograms = programs(store)
+    ownPrograms?.stopBlocking()
     node = try RegistryNode(
-      store, bootstrap: nil, founding: nil, programs: programs(store),
+      store, bootstrap: nil, founding: nil, programs: ownPrograms,
       applier: configuration.application.map { .program($0) } ?? (orders ? .rule : .stage),
       cacheByteCount: configuration.cacheByteCount)
     // A node must start on a full disk, too.
@@ -120,7 +122,6 @@ package final class NodeHost: @unchecked Sendable {
     // From now on, all connections depend on this thread, so it must not block for long. Writers check first whether
     // another process is writing, so they rarely have to wait.
     node.store.patienceMilliseconds = Self.loopPatienceMilliseconds
-    node.application.programs?.stopBlocking()
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
     callAlarm = Alarm(on: loop) { [unowned self] _ in calls.expire() }
     calls.onDeadline = { [unowned self] in callAlarm?.set(calls.nextDeadline) }

@@ -22,6 +22,7 @@ extension WriteBatch {
 
   private func answer(of program: Definition.Program, _ request: [UInt8]) throws -> Result<[Change], WriteRefusal> {
     do { return .success(try rule.changes(of: program, request, in: records)) } catch let refusal as WriteRefusal {
+      if refusal.isFailure { rule.programs?.didRefuseCall(of: program) }
       return .failure(refusal)
     }
   }

@@ -242,19 +242,28 @@ final class Stock {
     var complete: [(drive: Fixed32, holding: CopyQueue.Holding)] {
       all.map { ($0.drive, queue[$0.goal]) }.filter { $0.1.state == .complete }
     }
-    let found = try scrubber.step(at: now, in: node.store) {
-      Dictionary(grouping: complete, by: \.drive).sorted { $0.key < $1.key }.flatMap { drive, copies in
-        let (blocks, length) = (copies.flatMap { $0.holding.blocks ?? [] }, copies.map(\.holding.length).max() ?? 0)
-        let (end, contents) = (blocks.map(\.upperBound).max() ?? 0, copies[0].holding.contents ?? drive)
-        return [Scrubber.Target(drive: drive, log: drive, blocks: 0..<length)]
-          + blocks.gaps(upTo: end).gaps(upTo: end).map { Scrubber.Target(drive: drive, log: contents, blocks: $0) }
+    // A copy never becomes complete while its list has a damaged block.
+    func stuck() -> [Scrubber.Target] {
+      Set(all.filter { ![.complete, .excluded].contains(queue[$0.goal].state) }.map(\.drive)).sorted(by: <).compactMap {
+        guard (try? kept.isKept($0)) == true, let length = try? node.store.get(key: $0).length else { return nil }
+        return Scrubber.Target(drive: $0, log: $0, blocks: 0..<length)
       }
+    }
+    let found = try scrubber.step(at: now, in: node.store) {
+      stuck()
+        + Dictionary(grouping: complete, by: \.drive).sorted { $0.key < $1.key }.flatMap { drive, copies in
+          let (blocks, length) = (copies.flatMap { $0.holding.blocks ?? [] }, copies.map(\.holding.length).max() ?? 0)
+          let (end, contents) = (blocks.map(\.upperBound).max() ?? 0, copies[0].holding.contents ?? drive)
+          return [Scrubber.Target(drive: drive, log: drive, blocks: 0..<length)]
+            + blocks.gaps(upTo: end).gaps(upTo: end).map { Scrubber.Target(drive: drive, log: contents, blocks: $0) }
+        }
     }
     guard let found else { return nil }
     hasDeleted = ()
+    if found.log == found.drive, all.contains(where: { $0.drive == found.drive }) { return found.drive }
     // A round can outlast a version.
     return complete.first { drive, holding in
-      drive == found.drive && (found.log == drive || holding.blocks?.contains { $0.overlaps(found.blocks) } == true)
+      drive == found.drive && holding.blocks?.contains { $0.overlaps(found.blocks) } == true
     }?.drive
   }
 }

@@ -7,7 +7,7 @@ import Registry
 package struct ProgramShortage: Sendable {
   /// With the `NAME@VERSION` of what each of them lacks, or has with another hash than the pinned one.
   package private(set) var lacking: [(member: Fixed32, names: [String])] = []
-  /// The members that do not say which programs they have, as those in JavaScript and of earlier releases.
+  /// The members that do not say which programs they have, as those in JavaScript, of earlier releases, or never heard of.
   package private(set) var untold: [Fixed32] = []
 
   /// Cards are renewed every two seconds, and stored as often. So long may it take until a new file shows.

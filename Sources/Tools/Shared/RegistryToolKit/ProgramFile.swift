@@ -23,10 +23,15 @@ final class ProgramFile {
   private var (lines, answer): ([[UInt8]], [UInt8]) = ([], [])
   /// The lines on which it hangs, by their hash. Each new order of the log entries would wait for it again.
   private var hangs: [Fixed32: WriteRefusal] = [:]
+  /// Those of them that calls have met. These count only while the batch is tried again, so that a repeat gets a new chance.
+  private var hangsOfCalls: Set<Fixed32> = []
   private var trials: [String: Trial] = [:]
-  /// How long the thread waits for a line before it leaves that to a ``Probe``; nil for the whole time limit.
-  private var patience: Duration?
+  /// Whether the thread waits for the whole time limit, or leaves a slow line to a ``Probe``.
+  var blocks = true
   private var probe: Probe?
+  /// What the last probe has found to be slow, how long it took, and when the program was last slow. The step that is tried again
+  /// waits as long for other lines, or one with many slow operations would begin again for each of them.
+  private var slowness: (lines: [[UInt8]], time: Duration, seen: ContinuousClock.Instant) = ([], .zero, .now)
 
   /// Asks for a slow answer on another thread, to find out whether it comes at all.
   private final class Probe: @unchecked Sendable {
@@ -61,6 +66,9 @@ final class ProgramFile {
 
   /// How long a program may take for a line.
   private static let timeoutMilliseconds: Int64 = 10_000
+  private static let patience = Duration.seconds(1)
+  /// A step is tried again within this time.
+  private static let memory = Duration.seconds(2)
 
   /// - Parameter user: the words before the path that run it as another user.
   init(path: String, identity: [Int], user: [String]) {
@@ -76,13 +84,18 @@ final class ProgramFile {
 
   func interrupt() { process = nil }
 
-  func stopBlocking() { patience = .seconds(1) }
+  /// A call has got the refusal for the present lines.
+  func forgetHangSoon() { if !hangs.isEmpty { hangsOfCalls.insert(Blake2b.hash(lines)) } }
 
   var isAwaited: Bool { probe?.outcome.withLock { $0 == nil } ?? false }
 
   /// - Throws: as `OperationPrograms.answer`.
   func exchange(_ line: JSON) throws -> JSON {
     try endProbe()
+    if .now > slowness.seen + Self.memory {
+      for hash in hangsOfCalls { hangs[hash] = nil }
+      (hangsOfCalls, slowness.time) = ([], .zero)
+    }
     if line["operation"] != nil { lines = [] }
     lines.append(line.utf8() + [10])
     if !hangs.isEmpty, let refusal = hangs[Blake2b.hash(lines)] {
@@ -96,6 +109,7 @@ final class ProgramFile {
         return try replay()
       }
     } catch {
+      slowness.lines = []
       guard error.isSlow else { throw verdict(error, on: lines) }
       let new = Probe(ProgramFile(twinOf: self))
       do { try WorkerThread.detach(new.run) } catch { new.run() }
@@ -118,10 +132,9 @@ final class ProgramFile {
   private func endProbe() throws {
     guard let probe else { return }
     guard let (failure, time) = probe.outcome.withLock({ $0 }) else { throw SlowProgram(path: path) }
-    self.probe = nil
+    (self.probe, slowness.seen) = (nil, .now)
     guard let failure, failure.isTimeout || !failure.isOfRequest else {
-      // Otherwise a step with many slow operations would begin again for each of them.
-      return patience = patience.map { $0 + time * 2 }
+      return slowness = (probe.twin.lines, time, .now)
     }
     if case let error as CannotApply = verdict(failure, on: probe.twin.lines) { throw error }
   }
@@ -143,11 +156,14 @@ final class ProgramFile {
   /// A failure ends the process.
   private func ask(_ index: Int) throws(Failure) -> JSON {
     var isSlow = false
+    let start = ContinuousClock.now
+    defer { if .now > start + Self.patience { slowness.seen = .now } }
     do throws(ApplyProgramError) {
       if process == nil { process = try ProgramExchange(command, timeoutMilliseconds: Self.timeoutMilliseconds) }
       try process?.send(lines[index], wait: "its answer")
-      isSlow =
-        patience.map { $0 < .milliseconds(Self.timeoutMilliseconds) && process?.isDone(within: $0) == false } ?? false
+      if !blocks, process?.isDone(within: Self.patience) == false {
+        isSlow = !slowness.lines.starts(with: lines[...index]) && process?.isDone(within: slowness.time) == false
+      }
       if !isSlow { answer = try process?.next(wait: "its answer") ?? [] }
     } catch {
       let text = error.problem + (error.lastLines.last.map { "; it wrote: \($0)" } ?? "")

@@ -55,8 +55,10 @@ package final class StorePrograms: LinePrograms {
 
   package func stopBlocking() {
     blocks = false
-    for file in files.values { file.stopBlocking() }
+    for file in files.values { file.blocks = false }
   }
+
+  package func didRefuseCall(of program: Definition.Program) { files[program.fileName]?.forgetHangSoon() }
 
   package var isAwaited: Bool { files.values.contains(where: \.isAwaited) }
 
@@ -86,7 +88,7 @@ package final class StorePrograms: LinePrograms {
     }
     guard new !== old else { return new }
     files[program.fileName] = new
-    if !blocks { new.stopBlocking() }
+    new.blocks = blocks
     // The hash of the new file is read now, since it may be gone when the next one comes.
     if case let hash = new.hash, let old, old.hash != hash { replacementCount += 1 }
     return new
@@ -114,11 +116,13 @@ package final class StorePrograms: LinePrograms {
 extension RegistryNode {
   /// Opens the node of a store, with the programs in the store's folder.
   package static func forTool(
-    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule
+    _ store: Corestore, bootstrap: Fixed32? = nil, founding: Definition? = nil, applier: Applier = .rule,
+    waitsForPrograms: Bool = true
   ) throws
     -> RegistryNode
   {
-    try RegistryNode(
-      store, bootstrap: bootstrap, founding: founding, programs: StorePrograms(of: store), applier: applier)
+    let programs = StorePrograms(of: store)
+    if !waitsForPrograms { programs?.stopBlocking() }
+    return try RegistryNode(store, bootstrap: bootstrap, founding: founding, programs: programs, applier: applier)
   }
 }

@@ -57,19 +57,14 @@ struct ApplyCommand: ParsableCommand {
   private func apply(_ reader: inout StreamReader, in store: Corestore, _ builder: inout ViewBuilder?) throws {
     var progress = Progress("applied")
     var names: [Fixed32: String] = [:]
-    var first: Fixed32?
+    var last: (core: Fixed32, seq: UInt64)?
     while true {
       if let builder, !reader.isReady { try builder.pause() }
       guard let record = try reader.next() else { break }
       switch record {
       case .node(let node):
-        first = first ?? node.core
-        // Only the log of a single writer is in order by itself.
-        guard node.index != nil || node.core == first && node.heads.allSatisfy({ $0.key == first }) else {
-          throw ToolError(
-            .usage, "the log entries are of several writers, and not ordered",
-            hint: "`ab-linearize order --stdin` orders them: put it before this command")
-        }
+        if node.index == nil { try Self.requireOrder(node, after: last) }
+        last = (node.core, node.seq)
         let opened = try builder ?? open(in: store)
         builder = opened
         if !names.isEmpty { opened.name(exchange(&names, with: [:])) }
@@ -88,6 +83,21 @@ struct ApplyCommand: ParsableCommand {
       }
     }
     try builder?.finish()
+  }
+
+  /// Only the log of a single writer is in order by itself, from its beginning on. Acknowledgements may be left out, and its
+  /// first entry may be one.
+  private static func requireOrder(_ node: StreamNode, after last: (core: Fixed32, seq: UInt64)?) throws {
+    guard node.core == last?.core ?? node.core, node.heads.allSatisfy({ $0.key == node.core }) else {
+      throw ToolError(
+        .usage, "the log entries are of several writers, and not ordered",
+        hint: "`ab-linearize order --stdin` orders them: put it before this command")
+    }
+    guard last.map({ node.seq > $0.seq }) ?? (node.seq <= 1) else {
+      throw ToolError(
+        .usage, "the log entries do not begin with the first one, or are not in their order",
+        hint: "`ab-linearize order` writes all of them in order")
+    }
   }
 
   private func open(in store: Corestore) throws -> ViewBuilder {

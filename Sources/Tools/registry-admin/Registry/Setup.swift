@@ -28,7 +28,8 @@ struct Setup {
       throw ToolError(.usage, "--system needs --bootstrap, or the store of a node")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
-    let node = try RegistryNode.forTool(location.open(create: true), bootstrap: bootstrap, founding: setup.founding)
+    let node = try RegistryNode.forTool(
+      location.open(create: true), bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
     try invitation?.join(node)
     let standing = try Standing(node)
     let schema = standing.schema

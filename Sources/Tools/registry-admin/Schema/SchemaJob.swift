@@ -83,7 +83,7 @@ struct SchemaJob {
       Messages.warning("\(name(key)) does not say which programs it has: it needs the new ones before they are called")
     }
     guard !shortage.lacking.isEmpty else { return }
-    let text = "members would stop at the first call of a new program: \(shortage.text(name))"
+    let text = "members would stop at a new program; as far as this node has heard, \(shortage.text(name))"
     guard !command.isForced else { return Messages.warning(text) }
     throw ToolError(
       .refused, text,

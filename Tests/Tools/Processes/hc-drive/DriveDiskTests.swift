@@ -47,6 +47,23 @@ import Testing
     #expect(result.lines == ["disk-low", "1", "1", "disk-full", "0"], "\(result.messages)")
   }
 
+  /// The write-ahead log must not take all of the room, since copying it to the database needs some.
+  @Test func aDiskThatTheDatabaseHasFilledCanBeFreed() throws {
+    let result = try run(
+      """
+      . "\(checkout)/Tests/Tools/functions"
+      ln -s disk/store a; member a --drives; head -c 12M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null
+      put() {
+        head -c $2 /dev/urandom | base64 -w 0 >text
+        entries $1 $1 | jq -c --rawfile text text '.description = $text' | rpc-call --server $(at a) --retries 0 put-entry
+      }
+      n=0; while put $((n += 1)) 300000 2>said; do :; done; grep -c 'no space left' said
+      hc-drive delete -s a --yes me/m >/dev/null; echo $?
+      await put 0 10; kill $(jobs -p); wait
+      """)
+    #expect(result.lines == ["1", "0"], "\(result.messages)")
+  }
+
   @Test func getChecksForRoomFirst() throws {
     let result = try run(
       """
