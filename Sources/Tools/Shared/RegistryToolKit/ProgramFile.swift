@@ -29,9 +29,11 @@ final class ProgramFile {
   /// Whether the thread waits for the whole time limit, or leaves a slow line to a ``Probe``.
   var blocks = true
   private var probe: Probe?
-  /// What the last probe has found to be slow, how long it took, and when the program was last slow. The step that is tried again
-  /// waits as long for other lines, or one with many slow operations would begin again for each of them.
-  private var slowness: (lines: [[UInt8]], time: Duration, seen: ContinuousClock.Instant) = ([], .zero, .now)
+  /// The hashes of the lines that probes have got answers to. They get the whole time limit, so that each try comes further.
+  private var slowLines: Set<Fixed32> = []
+  /// How long the last probe took, and when the program was last slow. The step that is tried again waits as long for other lines,
+  /// or one with many slow operations would begin again for each of them.
+  private var slowness: (time: Duration, seen: ContinuousClock.Instant) = (.zero, .now)
 
   /// Asks for a slow answer on another thread, to find out whether it comes at all.
   private final class Probe: @unchecked Sendable {
@@ -109,7 +111,6 @@ final class ProgramFile {
         return try replay()
       }
     } catch {
-      slowness.lines = []
       guard error.isSlow else { throw verdict(error, on: lines) }
       let new = Probe(ProgramFile(twinOf: self))
       do { try WorkerThread.detach(new.run) } catch { new.run() }
@@ -117,6 +118,8 @@ final class ProgramFile {
       throw SlowProgram(path: path)
     }
   }
+
+  private func hashOfLines(through index: Int) -> Fixed32 { Blake2b.hash(Array(lines[...index])) }
 
   /// Gives all lines of the operation to a new process.
   private func replay() throws(Failure) -> JSON {
@@ -132,9 +135,11 @@ final class ProgramFile {
   private func endProbe() throws {
     guard let probe else { return }
     guard let (failure, time) = probe.outcome.withLock({ $0 }) else { throw SlowProgram(path: path) }
-    (self.probe, slowness.seen) = (nil, .now)
+    (self.probe, slowness) = (nil, (.zero, .now))
     guard let failure, failure.isTimeout || !failure.isOfRequest else {
-      return slowness = (probe.twin.lines, time, .now)
+      if slowLines.count >= 4_096 { slowLines.removeAll() }
+      slowLines.formUnion(probe.twin.lines.indices.suffix(64).map(probe.twin.hashOfLines))
+      return slowness.time = time
     }
     if case let error as CannotApply = verdict(failure, on: probe.twin.lines) { throw error }
   }
@@ -149,6 +154,7 @@ final class ProgramFile {
       // Only requests that are not final come again, and few of them fit into the time in which they wait.
       if hangs.count >= 4_096 { hangs.removeAll() }
       hangs[Blake2b.hash(lines)] = refusal
+      slowLines.removeAll()
     }
     return refusal
   }
@@ -162,7 +168,7 @@ final class ProgramFile {
       if process == nil { process = try ProgramExchange(command, timeoutMilliseconds: Self.timeoutMilliseconds) }
       try process?.send(lines[index], wait: "its answer")
       if !blocks, process?.isDone(within: Self.patience) == false {
-        isSlow = !slowness.lines.starts(with: lines[...index]) && process?.isDone(within: slowness.time) == false
+        isSlow = !slowLines.contains(hashOfLines(through: index)) && process?.isDone(within: slowness.time) == false
       }
       if !isSlow { answer = try process?.next(wait: "its answer") ?? [] }
     } catch {

@@ -68,15 +68,17 @@ package final class ProgramExchange {
     }
   }
 
-  /// Whether ``next(wait:)`` would return or throw at once, after waiting for no longer than this.
+  /// Whether ``next(wait:)`` would end at once, or at a signal, after waiting for no longer than this.
   package func isDone(within time: Duration) -> Bool {
-    var items = [child.output, child.errors, child.end].map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
+    var items = [child.output, child.errors, child.end, Signals.terminationDescriptor].map {
+      pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
+    }
     let deadline = ContinuousClock.now + time
     while !input.hasLine, !input.isFull, child.output >= 0, endStatus == nil {
       items[1].fd = child.errors
       guard .now < deadline else { return false }
-      guard poll(&items, 3, deadline.pollTimeout) > 0 else { continue }
-      if items[2].revents != 0 { break }
+      guard poll(&items, 4, deadline.pollTimeout) > 0 else { continue }
+      if items[2].revents != 0 || items[3].revents != 0 { break }
       if items[0].revents != 0, !input.read(child.output) { child.closeOutput() }
       if items[1].revents != 0 { readErrors() }
     }
