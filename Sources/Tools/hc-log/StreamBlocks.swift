@@ -25,6 +25,8 @@ final class StreamBlocks: BlockInput {
   private var source: Source?
   /// The expected index of the next block; nil before the first one.
   private var next: UInt64?
+  /// Nil before the first record. Then whether one has shown that the source may have no blocks to give.
+  private var mayBeEmpty: Bool?
 
   /// Opens the file at `path`.
   ///
@@ -42,7 +44,12 @@ final class StreamBlocks: BlockInput {
     var size = 0
     while batch.count < maximum, size < bytes {
       if !batch.isEmpty, !reader.isReady { break }
-      guard let record = try reader.next() else { break }
+      guard let record = try reader.next() else {
+        if source == nil, mayBeEmpty.take() == false {
+          Messages.warning("the records have no blocks of \(wanted ?? "a log or a view"), so none was appended")
+        }
+        break
+      }
       guard let block = try block(of: record) else { continue }
       size += block.count
       batch.append(block)
@@ -52,6 +59,12 @@ final class StreamBlocks: BlockInput {
 
   private func block(of record: StreamRecord) throws(ToolError) -> [UInt8]? {
     switch record {
+    case .end: break
+    case .core(let core) where isWanted(.log(core.core)): mayBeEmpty = true
+    case .view(let view) where view.length == 0 && isWanted(.view(ExactText(view.view))): mayBeEmpty = true
+    default: mayBeEmpty = mayBeEmpty ?? false
+    }
+    return switch record {
     case .block(let block): try take(block.value, .log(block.core), block.seq)
     case .node(let node): try take(node.block, .log(node.core), node.seq)
     case .append(let append): try take(append.value, .view(ExactText(append.view)), append.seq)

@@ -84,6 +84,23 @@ import Testing
       try NodeStatus(cluster.members[0].node, live: LiveStatus(.object(live))).problems.map(\.reason) == ["stalled"])
   }
 
+  /// Later it is not, since a peer can say anything.
+  @Test(arguments: ["local", RegistryView.name])
+  func afterAStartOneSignOfLagIsEnough(role: String) throws {
+    let cluster = MemoryCluster(seed: 6)
+    let driver = try cluster.add().driver
+    func isReady(announcing count: UInt64) throws -> Bool {
+      var live = try #require(try driver.status(at: cluster.now).live)
+      let index = try #require(live.logs.firstIndex { $0.role == role })
+      live.logs[index].remoteLength = count
+      return try driver.status(at: cluster.now, live: live, others: []).obstacles.isEmpty
+    }
+    try cluster.run(100)
+    #expect(try isReady(announcing: 100) && !isReady(announcing: 12_000))
+    try cluster.run(11_000)
+    #expect(try isReady(announcing: 12_000))
+  }
+
   @Test func memberThatKnowsLessIsANamedWait() throws {
     let cluster = try indexers(seed: 5, cards: [true, true, false])
     let waits = try cluster.members[0].driver.status(at: cluster.now).waits

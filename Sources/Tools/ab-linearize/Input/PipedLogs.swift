@@ -22,15 +22,26 @@ final class PipedLogs {
   private(set) var manifests: [Fixed32: Manifest] = [:]
   private var places: [Fixed32: Int] = [:]
   private var last: Int?
+  private var hasOtherRecords = false
 
   /// - Parameter readsPipe: whether to read standard input.
   init(readsPipe: Bool = false) throws { stream = readsPipe ? try StreamReader(path: "-") : nil }
 
   /// Reads the next record; false at the end of the pipe.
   func takeRecord() throws -> Bool {
-    guard let record = try stream?.next() else { return false }
+    guard let record = try stream?.next() else {
+      try requireLog()
+      return false
+    }
     try add(record)
     return true
+  }
+
+  /// At the end of the pipe. Records without any log are the output of another stage, not an empty base.
+  func requireLog() throws {
+    guard logs.isEmpty, hasOtherRecords else { return }
+    throw ToolError(
+      .usage, "none of the records is of a writer's log", hint: "`hc-log cat --oplog --writers` writes those")
   }
 
   /// Whether the next record can probably be read without waiting.
@@ -81,7 +92,8 @@ final class PipedLogs {
       guard let log = truncate.core.flatMap(log) else { return }
       announced[log.key] = nil
       if truncate.length < log.length { try log.truncate(to: truncate.length) }
-    case .view, .append, .end, .other: break
+    case .view, .append, .other: hasOtherRecords = true
+    case .end: break
     }
   }
 

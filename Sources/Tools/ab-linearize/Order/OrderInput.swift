@@ -86,6 +86,7 @@ struct OrderInput {
     while let records = try ahead.next() {
       for record in records { try add(record) }
     }
+    try received.requireLog()
   }
 
   private mutating func readArchives(_ sources: LogSources) throws {
@@ -150,7 +151,9 @@ struct OrderInput {
         entries[place].messages.removeSubrange(length...)
       }
     case .end: break
-    case .view, .append, .other: lastOthers.append(record)
+    case .view, .append, .other:
+      try received.add(record)
+      lastOthers.append(record)
     }
   }
 
