@@ -25,6 +25,7 @@ struct Changes {
     let body = try request.json(taking: members.union(["type", "name", "organization"]))
     let id = body["name"]?.string ?? ""
     let whole = id.contains("/") ? id : "\(body["organization"]?.string ?? request.owner)/\(id)"
+    request.subjects.names = (id.isEmpty ? [] : [whole]) + ["fromRepo", "toRepo"].compactMap { body[$0]?.string }
     return (body, try HubName.name(of: whole, type: body["type"]?.string))
   }
 

@@ -71,14 +71,18 @@ package final class Hub: Sendable {
         ]
       }
       if !access.guests.isEmpty { transfer.fields["Vary"] = "Origin" }
+      let subjects = HubRequest.Subjects()
       do {
-        try answer(routes, HubRequest(transfer, target, base: access.base(of: head), isPrivate: access.isPrivate()))
+        let (base, isPrivate) = (access.base(of: head), access.isPrivate())
+        try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
       } catch {
+        let response = response(to: error)
         // The node notes its own refusals.
-        if routes.contains(where: \.writes), error is Access.Denial || (error as? HubError)?.status == 403 {
-          access.auditLine(refusing: head)?.leave(in: shelf.settings.directory)
+        if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
+          access.auditLine(refusing: head, with: response.status, names: subjects.names)?
+            .leave(in: shelf.settings.directory)
         }
-        transfer.answer(response(to: error))
+        transfer.answer(response)
       }
     }
   }

@@ -7,11 +7,15 @@ import RegistryNode
 
 /// A request of a hub's client, and the way to answer it.
 struct HubRequest {
+  /// The models that the body names, for the audit log.
+  final class Subjects { var names: [String] = [] }
+
   /// The size of all bodies but those of files and commits.
   private static let bodyByteCount = 1 << 20
 
   let transfer: HTTPTransfer
   let target: RequestTarget
+  let subjects: Subjects
   /// The address under which the client knows the server.
   let base: String
   /// Whether the registry is.
@@ -19,8 +23,9 @@ struct HubRequest {
   /// Nil without a token that the server knows.
   var caller: Access.Caller?
 
-  init(_ transfer: HTTPTransfer, _ target: RequestTarget, base: String, isPrivate: Bool) {
-    (self.transfer, self.target, self.base, self.isPrivate) = (transfer, target, base, isPrivate)
+  init(_ transfer: HTTPTransfer, _ target: RequestTarget, _ subjects: Subjects, base: String, isPrivate: Bool) {
+    (self.transfer, self.target, self.subjects) = (transfer, target, subjects)
+    (self.base, self.isPrivate) = (base, isPrivate)
   }
 
   var head: HTTPRequest { transfer.request }

@@ -36,8 +36,8 @@ final class HTTPFace: HTTPTransferService, @unchecked Sendable {
 
   func respond(to exchange: HTTPExchange) {
     let step = router.step(for: exchange.request)
-    if case .answer(let response) = step, [.unauthorized, .forbidden].contains(response.status) {
-      access.auditLine(refusing: exchange.request)?.leave(in: host.directory)
+    if case .answer(let response) = step {
+      access.auditLine(refusing: exchange.request, with: response.status)?.leave(in: host.directory)
     }
     take(step, exchange)
   }

@@ -70,13 +70,17 @@ public struct Access: Sendable {
   }
 
   /// The line of the audit log for a request that is refused before the node hears of it; nil for one that only reads.
-  package func auditLine(refusing request: HTTPRequest) -> AuditLine? {
-    guard ["PUT", "POST", "DELETE"].contains(request.method) else { return nil }
+  ///
+  /// - Parameter names: those that its body has, if that was read.
+  package func auditLine(refusing request: HTTPRequest, with status: HTTPStatus, names: [String] = []) -> AuditLine? {
+    guard status.rawValue >= 400, ["PUT", "POST", "DELETE"].contains(request.method) else { return nil }
     // A query may hold a pass.
     let path = ownPath(String(request.target.prefix { $0 != "?" }.prefix(1_200)))
     return AuditLine(
       (try? caller(of: request))?.grant, key: nil, request.method,
-      names: [.string((try? RequestTarget.decode(path.utf8[...])) ?? path)], result: FailureCode.notAuthorized.rawValue)
+      names: ([(try? RequestTarget.decode(path.utf8[...])) ?? path] + names).map { .string(String($0.prefix(1_200))) },
+      result: [.unauthorized, .forbidden].contains(status)
+        ? FailureCode.notAuthorized.rawValue : "HTTP_\(status.rawValue)")
   }
 
   /// The server's own path for that of a request.
