@@ -22,6 +22,9 @@ package struct Room {
   /// The bytes that a node may fill with copies.
   package static func spare(_ path: String) -> UInt64? { free(path).map { $0 - min($0, margin(path)) } }
 
+  /// Whether the database has taken half of what stays for it, so that copies must give way.
+  package static func isCramped(_ path: String) -> Bool { free(path).map { $0 < margin(path) / 2 } == true }
+
   /// A twentieth of the disk stays for the database, but 8 MiB to 1 GiB.
   private static func margin(_ path: String) -> UInt64 { max(8 << 20, min(1 << 30, size(path) / 20)) }
 

@@ -167,6 +167,7 @@ package final class CopyKeeper {
     let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
     if before != membership { stock.open.formUnion(catalogue.byID.keys) }
     if !ended.isEmpty || before != membership { replan() }
+    if isCurrent, node.base.isWritable, try stock.makeRoom(catalogue, guests, at: now, holders) { planning.time = now }
     var corrections: [ModelOperation.Copy] = []
     if isCurrent, planning.time ?? .max <= now {
       let holders = catalogue.items.isEmpty ? nil : try holders()

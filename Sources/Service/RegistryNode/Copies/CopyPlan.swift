@@ -12,7 +12,11 @@ struct CopyPlan {
 
   init() {}
 
-  init(_ items: some Sequence<Catalogue.Item>, own: Fixed32?, _ holders: Holders, limit: UInt64?) {
+  /// - Parameter yielded: versions that do not fit, whatever the limit.
+  init(
+    _ items: some Sequence<Catalogue.Item>, own: Fixed32?, _ holders: Holders, limit: UInt64?,
+    without yielded: Set<VersionID>
+  ) {
     func rank(_ item: Catalogue.Item) -> Int {
       guard holders.count(item.standing, without: own) < holders.needed else { return 2 }
       return item.standing.holders.contains { $0 == own } ? 0 : 1
@@ -24,7 +28,7 @@ struct CopyPlan {
     for (rank, item) in ranked {
       let new = Dictionary(item.sizes.filter { !counted.contains($0.hash) }) { first, _ in first }
       let total = new.values.reduce(byteCount) { min($0 + $1, 1 << 62) }
-      guard rank == 0 || total <= limit ?? .max else { continue }
+      guard rank == 0 || total <= limit ?? .max && !yielded.contains(item.key.id) else { continue }
       counted.formUnion(new.keys)
       byteCount = total
       order.append((item.key, item.version.drive))

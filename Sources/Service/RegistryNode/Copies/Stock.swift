@@ -30,6 +30,9 @@ final class Stock {
   private var followed: [Fixed32: Hypercore] = [:]
   private var surveyed: Set<Fixed32> = []
   private var scrubber: Scrubber
+  /// The versions that the node has given up because its database needs the room, and when to look at that again.
+  private var yielded: [Catalogue.Item] = []
+  private var roomTime: UInt64 = 0
 
   private var node: RegistryNode { sharing.node }
   private var limit: UInt64? { sharing.settings.copies.limit }
@@ -51,7 +54,9 @@ final class Stock {
     }
   }
 
-  var nextDeadline: UInt64? { [queue.nextDeadline, scrubber.time, changesTime].compactMap(\.self).min() }
+  var nextDeadline: UInt64? {
+    [queue.nextDeadline, scrubber.time, changesTime, yielded.isEmpty ? nil : roomTime].compactMap(\.self).min()
+  }
 
   private typealias Copy = (goal: CopyQueue.Goal, drive: Fixed32)
   private var versions: [Copy] { wanted.map { (.version($0), $1) } }
@@ -68,7 +73,7 @@ final class Stock {
     if limit != nil { open.formUnion(catalogue.byID.keys) }
     var plan = CopyPlan()
     if sharing.settings.sharesDrives, let holders {
-      plan = CopyPlan(items(catalogue), own: node.localKey, holders, limit: limit)
+      plan = CopyPlan(items(catalogue), own: node.localKey, holders, limit: limit, without: Set(yielded.map(\.key.id)))
     }
     for id in open.subtracting(plan.ids) {
       if let drive = wanted.removeValue(forKey: id) { unswept.insert(drive) }
@@ -190,6 +195,35 @@ final class Stock {
   }
 
   // MARK: Deleting
+
+  /// Gives up the oldest copy that the majority does not need, one at a time. A node whose database cannot grow applies nothing,
+  /// so it would not even hear that others have deleted models.
+  ///
+  /// - Returns: whether the node must decide again, before the next call.
+  func makeRoom(
+    _ catalogue: Catalogue, _ guests: Guests, at now: UInt64, _ holders: () throws -> Holders
+  ) throws -> Bool {
+    guard now >= roomTime else { return false }
+    roomTime = now + 500
+    // One that is wanted again was lost by the others meanwhile.
+    if let last = yielded.last, wanted[last.key.id] == nil {
+      let isListed = catalogue.byID[last.key.id]?.contains { $0.standing.holders.contains { $0 == node.localKey } }
+      if isListed == true || unswept.union(changedDrives).contains(last.version.drive) { return false }
+    }
+    guard let folder = try? node.store.fileFolder(), Room.isCramped(folder.store) else {
+      // They come back as far as they fit.
+      open.formUnion(yielded.map(\.key.id))
+      return !exchange(&yielded, with: []).isEmpty
+    }
+    let (holders, own) = (try holders(), node.localKey)
+    let spare = wanted.keys.filter { queue[.version($0)].state == .complete && guests.holds[$0] == nil }
+      .compactMap { catalogue.byID[$0] }
+      .filter { $0.allSatisfy { holders.count($0.standing, without: own) >= holders.needed } }.compactMap(\.first)
+    guard let oldest = spare.min(by: { ($0.version.time, $0.key) < ($1.version.time, $1.key) }) else { return false }
+    yielded.append(oldest)
+    open.insert(oldest.key.id)
+    return true
+  }
 
   func collectChanges(at now: UInt64) {
     if changesTime ?? .max <= now { unswept.formUnion(exchange(&changedDrives, with: [])) }

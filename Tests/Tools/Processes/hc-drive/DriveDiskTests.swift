@@ -64,6 +64,25 @@ import Testing
     #expect(result.lines == ["1", "0"], "\(result.messages)")
   }
 
+  @Test func copiesThatOthersHoldGiveWayToTheDatabase() throws {
+    let result = try run(
+      """
+      . "\(checkout)/Tests/Tools/functions"
+      mkdir -m 700 disk/store; ln -s disk/store b
+      member a --drives; member b --drives --bootstrap $_base; member c --drives; indexers a b c
+      files() { find b/files -type f -size +4M | wc -l; }; has() { test $(files) = $1; }
+      for n in 1 2 3; do head -c 5M /dev/urandom >m/w; hc-drive publish -q -s a m me/m >/dev/null; await has $n; done
+      await sh -c 'test $(find c/files -type f -size +4M | wc -l) = 3'
+      n=0; while test $(room) -gt 3 -a $(files) = 3; do
+        head -c 150000 /dev/urandom | base64 -w 0 >text; n=$((n + 1))
+        entries $n $n | jq -c --rawfile text text '.description = $text' | rpc-call --server $(at b) --wait-signed put-entry || break
+      done
+      await has 2; await sh -c "registry-admin status --store b | grep 'the disk lacks'"; files
+      cmp m/w b/files/$(sha256sum <m/w | cut -c 1-64); kill $(jobs -p); wait
+      """)
+    #expect(result.lines == ["2"], "\(result.messages)")
+  }
+
   @Test func getChecksForRoomFirst() throws {
     let result = try run(
       """
