@@ -89,6 +89,10 @@ package struct Commit {
 
   private mutating func read(header: JSON) throws(HubError) {
     hasHeader = true
+    for (name, value) in header.object ?? JSONObject()
+    where !["summary", "description", "parentCommit"].contains(name) && ![.null, false, ""].contains(value) {
+      throw .unsupported("the member \(name.prefix(40)) of a commit's header")
+    }
     message = ["summary", "description"].compactMap { header[$0]?.string }.filter { !$0.isEmpty }.joined(
       separator: "\n\n")
     guard message.utf8.count <= Self.maximumMessageByteCount else { throw .tooLarge("a message has at most 64 KiB") }

@@ -15,7 +15,7 @@ package enum HubRoute: Equatable, Sendable {
     case blob(digest: String)
     case discussions
     /// One of the addresses that clients print for people.
-    case page(commit: String?)
+    case page(revision: String?, isCommit: Bool)
     case checkRight(writes: Bool)
     case preupload(branch: String)
     case offerFiles
@@ -76,9 +76,9 @@ package enum HubRoute: Equatable, Sendable {
           return method == "POST" && rest == ["info", "lfs", "objects", "batch"] ? .offerFiles : nil
         }
         if rest.count > 1, ["commit", "tree", "blob"].contains(rest[0]) {
-          return .page(commit: rest[0] == "commit" ? rest[1] : nil)
+          return .page(revision: rest[1], isCommit: rest[0] == "commit")
         }
-        if isVisit, rest.isEmpty, isWhole { return .page(commit: nil) }
+        if isVisit, rest.isEmpty, isWhole { return .page(revision: nil, isCommit: false) }
         guard rest.count > 2, ["resolve", "raw"].contains(rest[0]) else { return nil }
         return .file(revision: rest[1], path: rest[2...].joined(separator: "/"))
       }

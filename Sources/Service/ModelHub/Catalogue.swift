@@ -82,7 +82,7 @@ struct Catalogue {
   }
 
   func list(hasDataSets: Bool) throws {
-    let (limit, owner) = (try request.limit(Self.pageSize), request["author"])
+    let (limit, owner) = (try request.limit(Self.pageSize), request["author"]?.lowercased())
     let words = request["search"]?.lowercased().split(separator: " ") ?? []
     let wanted = Set(
       request.all("filter") + ["pipeline_tag", "library"].flatMap { kind in request.all(kind).map { "\(kind):\($0)" } })
@@ -97,7 +97,7 @@ struct Catalogue {
       after: key == nil ? request["cursor"] : nil, scanning: key == nil ? Self.scanCount : .max,
       taking: key == nil && wanted.isEmpty ? limit : .max
     ) { name in
-      HubName.isDataSet(name) == hasDataSets && (owner == nil || owner == HubName.owner(of: name))
+      HubName.isDataSet(name) == hasDataSets && (owner == nil || owner == HubName.owner(of: name)?.lowercased())
         && words.allSatisfy { HubName.id(of: name).lowercased().contains($0) }
     }
     var found = summarize(scan.items).filter {

@@ -61,6 +61,8 @@ struct Changes {
     guard visibility == "public" || visibility == "private" && request.isPrivate else {
       throw HubError.bad("a model is private only if its registry is, which `registry-admin privacy private` makes it")
     }
+    guard body["private"] != true || visibility == "private" else { throw HubError.bad("private contradicts visibility") }
+    if request.isPrivate, body["visibility"] == "public" { request.warn("all models of this registry are private") }
     struct Exists: Error { let name: String }
     func checkFree(_ registry: SignedRegistry) throws {
       guard let found = try registry.model(meantBy: name, owner: nil, followsMoves: false) else { return }
@@ -74,9 +76,11 @@ struct Changes {
       try HubName.check(new: name)
       try request.checkRight(toWrite: name)
       let (message, plan) = try first()
-      _ = try publish(name, on: ModelOperation.main, message: message) { _, registry in
-        try checkFree(registry)
-        return plan
+      try shelf.reserving(name) {
+        _ = try publish(name, on: ModelOperation.main, message: message) { _, registry in
+          try checkFree(registry)
+          return plan
+        }
       }
       request.answer([
         "url": .string(request.address(HubName.path(of: name))), "name": .string(HubName.id(of: name)),

@@ -109,7 +109,8 @@ package final class Hub: Sendable {
     }
     // The page asks for a token by itself.
     if case .model(let name, let action) = route, routes.allSatisfy(\.isPage) {
-      return try answer(action, name, request)
+      let mayRead = (try? access.right(of: request.head, needing: .read)) != nil
+      return try answer(action, mayRead ? (try? shelf.model(insteadOf: name, for: request)) ?? name : name, request)
     }
     if let admitted = routes.first(where: { passes.admits(request.target, to: $0, hasBegun: false) }) {
       route = admitted
@@ -124,7 +125,7 @@ package final class Hub: Sendable {
     }
     if let known = route.parameters,
       let other = request.target.parameters.first(where: {
-        !known.contains($0.name) && !["", "false", "0"].contains($0.value.lowercased())
+        !known.contains($0.name) && !HubRequest.isOff($0.value)
       })
     {
       throw HubError.unsupported("the parameter \(other.name)")
@@ -194,8 +195,8 @@ package final class Hub: Sendable {
     case .blob(let digest): try download.blob(name, digest)
     // With any other answer, transformers may post the model's name and a token to a public service.
     case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
-    case .page(let commit):
-      let tab = commit.map { "&model.version=\(RequestTarget.encode($0))&model.tab=commit" } ?? ""
+    case .page(let revision, let isCommit):
+      let tab = revision.map { "&model.version=\(RequestTarget.encode($0))&model.tab=\(isCommit ? "commit" : "files")" } ?? ""
       request.transfer.answer(
         HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))\(tab)"]))
     case .checkRight(let writes):

@@ -32,7 +32,9 @@ struct HubRequest {
 
   subscript(parameter: String) -> String? { target[parameter] }
 
-  func isSet(_ parameter: String) -> Bool { ["true", "1"].contains(self[parameter]?.lowercased()) }
+  func isSet(_ parameter: String) -> Bool { !Self.isOff(self[parameter] ?? "") }
+
+  static func isOff(_ text: String) -> Bool { ["", "false", "0"].contains(text.lowercased()) }
 
   func limit(_ most: Int) throws -> Int {
     guard let text = self["limit"] else { return most }
@@ -62,9 +64,19 @@ struct HubRequest {
     do { json = body.isEmpty ? [:] : try JSON(parsing: body) } catch {
       throw HubError.bad("the body is no JSON: \(error)")
     }
-    guard let known, case .object(let object) = json else { return json }
-    for (name, value) in object where !known.contains(name) && ![.null, false, ""].contains(value) {
-      throw HubError.unsupported("the parameter \(name)")
+    guard let known else { return json }
+    guard let object = json.object else { throw HubError.bad("the body is no JSON object") }
+    for (name, value) in object where ![.null, false, ""].contains(value) {
+      guard known.contains(name) else { throw HubError.unsupported("the parameter \(name)") }
+      // A value of another kind would count as none.
+      let (kind, fits) =
+        switch name {
+        case "private", "emptyBranch", "overwrite": ("true or false", value.bool != nil)
+        case "files": ("a list", value.array != nil)
+        case "target": ("an object", value.object != nil)
+        default: ("text", value.string != nil)
+        }
+      guard fits else { throw HubError.bad("\(name) is \(kind)") }
     }
     return json
   }

@@ -34,14 +34,14 @@ struct Intake {
     }
     let rules = try GitIgnore(
       body["gitIgnore"]?.string.map { Array($0.utf8) } ?? present[".gitignore"].map(stored) ?? [])
-    var byteCount: UInt64 = 0
+    var sizes: [UInt64] = []
     let answers = try files.map { file -> JSON in
       let (path, size) = (file["path"]?.string ?? "", min(file["size"]?.unsigned ?? 0, 1 << 50))
       if path.utf8.count <= 1_024, rules.ignores(path) {
         return ["path": .string(path), "uploadMode": "regular", "shouldIgnore": true]
       }
       try Commit.check(path: path)
-      if present[path]?.byteCount != size { byteCount = min(byteCount + size, 1 << 60) }
+      if present[path]?.byteCount != size { sizes.append(size) }
       // The library `datasets` frees each shard before the commit.
       let isLarge = size > (path.hasSuffix(".parquet") ? 0 : Commit.inlineByteCount)
       var answer = JSONObject([
@@ -52,7 +52,7 @@ struct Intake {
       return .object(answer)
     }
     // Clients of Xet show no message of their own requests.
-    try uploads.requireRoom(for: byteCount)
+    try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
     if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
       let text =
         "the Python client cannot download a file above 50 GB, such as \(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")): save it in shards"

@@ -21,15 +21,11 @@ extension SignedRegistry {
     {
       return own
     }
-    var next = name
-    // Moves can form a ring once their model is deleted.
-    for _ in 0..<16 {
-      if try has(next) { return HubName.isDataSet(next) == isDataSet ? next : nil }
-      let moved = followsMoves ? try notes.newName(of: next) : nil
-      guard let moved else { break }
-      next = moved
-    }
-    if let found = try notes.name(like: name), HubName.isDataSet(found) == isDataSet { return found }
+    func same(_ found: String) -> String? { HubName.isDataSet(found) == isDataSet ? found : nil }
+    if try has(name) { return name }
+    // Another case uses the name again, too: an upload would go there.
+    if let found = try notes.name(like: name).flatMap(same) { return found }
+    if followsMoves, let moved = try notes.newName(of: name), try has(moved) { return same(moved) }
     return try owned()
   }
 }

@@ -24,6 +24,8 @@ final class Shelf: @unchecked Sendable {
   let settings: Hub.Settings
   /// A reader is opened when it is first needed.
   private let readers = Monitor([StoreMember?](repeating: nil, count: readerCount))
+  /// The names, in lower case, of the models that requests are making.
+  private let newNames = Monitor(Set<String>())
   private let listings = Mutex([Listing]())
   private let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
   /// For callers without a token.
@@ -32,6 +34,14 @@ final class Shelf: @unchecked Sendable {
   private let stuckLength = Mutex(UInt64?.none)
 
   init(_ settings: Hub.Settings) { self.settings = settings }
+
+  /// Lets one request at a time make a model of this name, in whatever case.
+  func reserving(_ name: String, _ body: () throws -> Void) rethrows {
+    let name = name.lowercased()
+    newNames.change(when: { !$0.contains(name) }) { _ = $0.insert(name) }
+    defer { newNames.change { _ = $0.remove(name) } }
+    try body()
+  }
 
   /// `body` must wait for nothing but the disk.
   func borrow<R>(_ body: (StoreMember) throws -> R) throws -> R {

@@ -203,6 +203,23 @@ final class Uploads: Sendable {
     return file
   }
 
+  /// What must still arrive of files of which only the sizes are known. An upload that broke off may have left them here.
+  func missingByteCount(of sizes: [UInt64], for model: String) -> UInt64 {
+    let own = Set(sessions.withLock { $0.filter { $0.key[1] == model }.values })
+    var (counts, missing) = (Dictionary(sizes.map { ($0, 1) }, uniquingKeysWith: +), sizes.reduce(0) { min($0 + $1, 1 << 60) })
+    items.withLock { items in
+      for (name, item) in items where !item.isUsed {
+        switch name {
+        case .content where counts[item.byteCount, default: 0] > 0: counts[item.byteCount]? -= 1
+        case .xorb(let session, _) where own.contains(session): break
+        default: continue
+        }
+        missing -= min(missing, item.file.byteCount)
+      }
+    }
+    return missing
+  }
+
   func requireRoom(for byteCount: UInt64) throws(HubError) {
     if obstacle(to: byteCount, promisedByteCount.withLock { $0 }) != nil { remove(where: \.isUsed) }
     if let obstacle = obstacle(to: byteCount, 0) { throw HubError(507, obstacle) }

@@ -281,7 +281,16 @@ async function carryOut ({ name, isWorthKeeping, notes }, { time, expiry }, reco
   }
   const entry = record ? c.encode(recordOf(place), record) : b4a.alloc(0)
   if (isKept) await item.set(kinds.deletion, '', c.encode(deletion, { name, time, expiry, entry }))
-  if (record && await place.view.note(`moved/${name}`)) await place.view.setNote(`moved/${name}`, null)
+  if (!record) return
+  for (const note of await formerNotes(place.view, name)) await place.view.setNote(note, null)
+  if (await place.view.note(`moved/${name}`)) await place.view.setNote(`moved/${name}`, null)
+}
+
+/** @type {(view: Place['view'], name: string) => Promise<Uint8Array[]>} The notes that lead from former names to a model. */
+async function formerNotes (view, name) {
+  const prefix = b4a.from('moved/')
+  const notes = await view.notes(prefix)
+  return notes.filter(({ value }) => b4a.equals(value, b4a.from(name))).map(({ rest }) => b4a.concat([prefix, rest]))
 }
 
 /** @type {Record<string, (request: any, seen: Seen, place: Place) => Promise<string | void>>} Within as-seen. */
@@ -295,7 +304,10 @@ const asSeen = {
   async 'rename-model' (request, seen, place) {
     const { meetsLaterWork } = await removal(place.view, request.name, seen)
     const refusal = meetsLaterWork ? refusedAt(0) : await handlers['rename-model'](request, place)
-    return refusal ?? place.view.setNote(`moved/${request.name}`, request.newName)
+    if (refusal) return refusal
+    for (const note of [...await formerNotes(place.view, request.name), `moved/${request.name}`]) {
+      await place.view.setNote(note, request.newName)
+    }
   },
 
   async write (steps, seen, place) {

@@ -91,9 +91,17 @@ package struct ModelNotes {
   /// Whether the nodes have made a drive to show the files of a version.
   package func isStandIn(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofStandIn: drive)) != nil }
 
-  /// The name that a model got when it gave up this one.
+  /// The present name of the model that last gave up this one.
   package func newName(of name: String) throws -> String? {
     try bee.get(Self.key(ofMoved: name))?.value.map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  /// The keys of the notes that lead from former names to a model. Renamings are rare, so it reads all of them.
+  func formerKeys(of name: String) throws -> [[UInt8]] {
+    let start = Self.key(ofMoved: "")
+    var (entries, keys) = (try bee.range(KeyRange(gt: start, lt: start + [0xff])), [[UInt8]]())
+    while let entry = try entries.next() { if entry.value == Array(name.utf8) { keys.append(entry.key) } }
+    return keys
   }
 
   /// The first model whose name differs at most in the case of its ASCII letters.

@@ -100,7 +100,10 @@ package struct ModelRule {
       return try carryOut(removal(by: operation, seen), seen, entry: nil)
     }
     try rename(name, to: newName)
-    try view.bee.put(ModelNotes.key(ofMoved: name), Array(newName.utf8))
+    // Another model may take this name, so no former one may lead through it.
+    for key in try notes.formerKeys(of: name) + [ModelNotes.key(ofMoved: name)] {
+      try view.bee.put(key, Array(newName.utf8))
+    }
   }
 
   private func removal(by operation: ModelOperation, _ seen: AsSeen) throws -> Removal {
@@ -118,10 +121,10 @@ package struct ModelRule {
       try set(removal.name, subject, nil)
     }
     if isKept { try set(item.place, .deletion, item.encoded()) }
+    guard entry != nil else { return }
+    for key in try notes.formerKeys(of: removal.name) { try view.bee.delete(key) }
     // The name was used again.
-    if entry != nil, try notes.newName(of: removal.name) != nil {
-      try view.bee.delete(ModelNotes.key(ofMoved: removal.name))
-    }
+    if try notes.newName(of: removal.name) != nil { try view.bee.delete(ModelNotes.key(ofMoved: removal.name)) }
   }
 
   /// Deletes what belongs to an entry that was deleted.

@@ -35,7 +35,11 @@ struct PublishCommand: ParsableCommand {
   func run() throws {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
-    let former = try formerDrive(access.readToChange())
+    let before = try access.readToChange()
+    let former = try formerDrive(before)
+    if try !before.has(name), let twin = try before.notes.name(like: name) {
+      Messages.warning("this makes a second model beside \(twin), whose name differs only in its case")
+    }
     let publisher = try version.publisher(of: name, access)
     let exclusions = Exclusions(choice, in: folder)
     let draft = try FolderDraft(
