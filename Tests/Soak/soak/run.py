@@ -169,7 +169,8 @@ class Run:
     def _expect_alarm(self, nodes: list[Node]) -> None:
         """Harmed nodes may still sign. The probe also gives the others something to wait for."""
         def signs_or_says_so() -> bool:
-            if records.probe(self._caller(nodes[0], 2)):
+            # A majority with a node that is behind signs, but takes many seconds for each write.
+            if records.probe(self._caller(nodes[0], 30 if self.cluster.links.behind else 2)):
                 return True
             statuses = [self.cluster.status(node, 30 if node in nodes else 1) for node in self.cluster.nodes]
             return any(problem["reason"] in ALARMS for status in statuses for problem in status.get("problems", []))
