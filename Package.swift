@@ -176,9 +176,9 @@ let package = Package(
       "Service/Definitions",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hyperschema", "Hyperdispatch", "HyperDB",
-        "SchemaJSON",
+        "SchemaJSON", "CMemmem",
       ]),
-    library("Service/Database", ["CMemmem", "Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
+    library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
     library("Service/ReadIndex", ["Corestore", "Database", systemPackage]),
     .target(
       name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/RegistryCalls",
@@ -233,7 +233,8 @@ let package = Package(
       name: "JavaScriptFiles", path: "Sources/Tools/Shared/JavaScriptFiles",
       resources: [
         "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
-        "database/limits", "database/lookup", "database/models", "database/operations", "database/rule",
+        "database/fields", "database/limits", "database/lookup", "database/patches", "database/models",
+        "database/operations", "database/rule",
         "database/seen", "database/view",
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
@@ -245,6 +246,7 @@ let package = Package(
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Protomux", "Replication", "Transport",
         "RegistryClient", "ToolKit", "StoreToolKit", "TransportToolKit", argumentParser,
       ]),
+    library("Tools/Shared/Tables", ["Definitions", "ToolKit", argumentParser]),
     library("Tools/Shared/ViewToolKit", ["VerifiedReader", "ToolKit", "TransportToolKit", argumentParser]),
     library("Tools/Shared/ModelToolKit", ["Models", "Upstream", "StoreToolKit", "RegistryToolKit", "ViewToolKit"]),
     library("Tools/Shared/NodeToolKit", ["NodeServer", "StoreToolKit", "RegistryToolKit", "TransportToolKit"]),
@@ -269,7 +271,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
-        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeServer",
+        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeServer", "Tables",
       ]),
     tool(
       "ab-linearize",
@@ -284,7 +286,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB", "Autobase", "Protomux", "Replication", "Transport",
         "Registry", "RegistryNode", "RecordStream", "StoreToolKit", "RegistryToolKit", "TransportToolKit",
-        "ApplyProgram", "ViewToolKit", "Models",
+        "ApplyProgram", "ViewToolKit", "Models", "Tables",
       ]),
     tool(
       "rpc-serve",
@@ -297,7 +299,7 @@ let package = Package(
       "rpc-call",
       [
         "ByteCoding", "JSON", "CompactEncoding", "Pipelines", "HypercoreCrypto", "Hyperschema", "SchemaJSON",
-        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", deque,
+        "ProtomuxRPC", "Transport", "TransportToolKit", "RegistryCalls", "RegistryClient", "Tables", deque,
       ]),
     tool("dht-node", ["JSON", "ByteCoding", "HypercoreCrypto", "DHTRPC", "HyperDHT", "Transport", "TransportToolKit"]),
     // `swift build --target every-tool` builds all tools at once.
@@ -417,7 +419,7 @@ let package = Package(
       "Tools/Shared/ApplyProgram",
       ["JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Autobase"]),
     .testTarget(
-      name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "rpc-call"],
+      name: "RPCCallTests", dependencies: ["TestSupport", "JSON", "ProtomuxRPC", "ToolKit", "Tables", "rpc-call"],
       path: "Tests/Tools/Parts/rpc-call", swiftSettings: settings),
     .testTarget(
       name: "DHTNodeToolTests", dependencies: ["ByteCoding", "DHTRPC", "ToolKit", "TransportToolKit", "dht-node"],

@@ -32,7 +32,8 @@ async function run (seed, store, count, operations) {
   const [view, host, steps] = [new View(core, registry), { key: Buffer.alloc(32, 9), addWriter () {} }, []]
   const next = operations({ below, pick, some }, view)
   for (let length = 1; length <= count; length++) {
-    const [value, byte] = [await next(), below(3)]
+    const value = await next()
+    const byte = length === 1 && value[0] === 7 ? 9 : below(3)
     await apply({ value, length, from: { key: Buffer.alloc(32, byte) } }, view, host)
     steps.push([Buffer.from(value).toString('hex'), core.length, (await core.treeHash()).toString('hex', 0, 4), byte])
   }
@@ -49,4 +50,4 @@ async function record ({ about, seeds, count, operations }) {
   console.log(`{"about":${JSON.stringify(about)},\n"runs":[\n${runs.join(',\n')}]}`)
 }
 
-module.exports = { record, registry }
+module.exports = { Definition, record, registry }

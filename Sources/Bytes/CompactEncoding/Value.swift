@@ -142,6 +142,12 @@ extension Value {
   }
 }
 
+extension Value {
+  /// A number, or the milliseconds of a date.
+  @inlinable
+  package var magnitude: Double? { if case .date(let milliseconds) = self { Double(milliseconds) } else { double } }
+}
+
 extension Value: Hashable {
   /// Compares values of one kind by content and texts by their bytes. An integer equals the double of the same number.
   /// Objects compare by members, whatever their order; an undefined member counts as missing.

@@ -6,7 +6,7 @@ package import JSON
 /// Converts values of a schema's types from and to JSON.
 ///
 /// Some types have no form in JSON: a `fixed32` is a key in any of its forms, other bytes are hex, big integers are
-/// decimal text, and a date is milliseconds since 1970. Values of type `json` pass unchanged, including numbers of
+/// decimal text, and a date is milliseconds since 1970, in input also a ``DateText``. Values of type `json` pass unchanged, including numbers of
 /// any size. For other types, a number that the type cannot hold is refused. In input, the key of an enum may stand
 /// for its number, and an optional field may be null. In output, members without a value are left out.
 package struct SchemaTypes: Sendable {
@@ -124,7 +124,7 @@ package struct SchemaTypes: Sendable {
         continue
       }
       // Like the reference implementation, leave out values that count as false in JavaScript.
-      if isText(ofJSON: field.type), field.required != true, !Value(member).isTruthy { continue }
+      if isText(ofJSON: field.type), field.hasFlag, !Value(member).isTruthy { continue }
       do throws(FormError) {
         let value =
           field.array == true
@@ -187,6 +187,7 @@ package struct SchemaTypes: Sendable {
       }
       return .bigint(number)
     case .date:
+      if let text = json.string { return .date(milliseconds: try DateText.parse(text)) }
       guard let number = json.integer else { throw FormError("expected milliseconds, found \(json.kind)") }
       return .date(milliseconds: number)
     case .bool:

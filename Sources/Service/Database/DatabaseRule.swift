@@ -86,6 +86,7 @@ package struct DatabaseRule {
       _ = try host.replaceIndexers(by: keys, from: Checkout(key: system, length: length))
     case .change(let change): try write([change], to: view)
     case .write(let changes): try write(changes, to: view)
+    case .edit(let changes): try edit(changes, in: view)
     case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
     case .reindex: try reindex(view)
     case .rewrite(let keys):
@@ -137,40 +138,75 @@ package struct DatabaseRule {
 
   /// Checks conditions and unique indexes against the records as they are before all these changes.
   ///
+  /// - Parameter isEdit: whether a record that is changed gives up its unique values.
+  /// - Returns: the changes, with puts for the patches.
   /// - Throws: ``WriteRefusal``, and errors of the log.
-  package func check(_ changes: [Change], in view: DatabaseView) throws {
-    var taken: Set<[Value]> = []
+  @discardableResult
+  package func check(_ changes: [Change], isEdit: Bool = false, in view: DatabaseView) throws -> [Change] {
+    var (changes, taken) = (changes, Set<[Value]>())
+    let changed = Set(try isEdit ? changes.map { try $0.target() } : [])
     for (position, change) in changes.enumerated() where change.mayBeRefused {
       let collection = change.collection
       func refusal(_ code: WriteRefusal.Code, _ cause: String) throws -> WriteRefusal {
         WriteRefusal(
           code, "\(position)", because: "the \(collection.name) \(try collection.keyJSON(change.value)) \(cause)")
       }
-      switch (change.condition, change.condition == nil ? nil : try view.get(collection, change.value)) {
-      case (nil, _), (.absent, nil): break
+      let stored = try change.condition != nil || change.kind == .patch ? view.get(collection, change.value) : .none
+      switch (change.condition, stored) {
+      case (nil, _), (.absent, .none): break
       case (.absent, _): throw try refusal(.conditionFailed, "exists")
-      case (.unchanged, nil): throw try refusal(.conditionFailed, "does not exist")
+      case (.unchanged, .none): throw try refusal(.conditionFailed, "does not exist")
       case (.unchanged(let read), let stored?):
         guard try collection.bytes(read) == collection.bytes(stored) else {
           throw try refusal(.conditionFailed, "has changed")
         }
       }
-      for index in collection.indexes where index.isUnique && change.kind == .put {
-        let holder = try view.database().get(index.fullName, change.value) ?? change.value
-        let key = [.string(index.fullName)] + index.key.map { $0.value(in: change.value) }
-        guard try collection.keyBytes(holder) == collection.keyBytes(change.value), taken.insert(key).inserted else {
+      if change.kind == .patch {
+        guard let stored else { throw try refusal(.conditionFailed, "does not exist") }
+        do throws(Change.Misfit) { changes[position] = Change(.put, collection, try change.patching(stored)) } catch {
+          throw try refusal(.conditionFailed, error.cause)
+        }
+      }
+      let record = changes[position].value
+      for index in collection.indexes where index.isUnique && change.kind != .delete {
+        let holder = try Change(.delete, collection, view.database().get(index.fullName, record) ?? record).target()
+        let key = [.string(index.fullName)] + index.key.map { $0.value(in: record).asKey }
+        guard try holder == change.target() || changed.contains(holder), taken.insert(key).inserted else {
           throw try refusal(.notUnique, "is not alone in \(index.name)")
         }
       }
     }
+    return changes
   }
 
   private func write(_ changes: [Change], to view: DatabaseView) throws {
-    try check(changes, in: view)
-    try store(changes, in: view)
+    try store(check(changes, in: view), in: view)
+    try forgetModels(of: changes, in: view)
+  }
+
+  private func forgetModels(of changes: [Change], in view: DatabaseView) throws {
     for change in changes where change.kind == .delete {
       if try view.definition().isRegistry { try ModelRule(view).forget(change.value["name"].string ?? "") }
     }
+  }
+
+  private func edit(_ asked: [Change], in view: DatabaseView) throws {
+    let changes = try check(asked, isEdit: true, in: view)
+    try store(changes, in: view)
+    // In a transaction the newest change of a key counts, which may be that of the record that gives it up.
+    var hasMended = false
+    for change in changes where changes.count > 1 && change.kind == .put {
+      for index in change.collection.indexes where index.isUnique {
+        let schema = try view.definition().database
+        guard let key = try schema.keys(of: index.fullName, .exactly(change.value)).gte, try view.bee.get(key) == nil,
+          let value = try schema.keys(of: change.collection.fullName, .exactly(change.value)).gte
+        else { continue }
+        try view.bee.put(key, value)
+        hasMended = true
+      }
+    }
+    if hasMended { try view.setNote("rewritten", []) }
+    try forgetModels(of: changes, in: view)
   }
 
   /// The result is as if the deletions had come before the work that they did not see.
@@ -192,7 +228,7 @@ package struct DatabaseRule {
     let database = try changes.count > 1 ? view.database().transaction() : view.database()
     for change in changes {
       switch change.kind {
-      case .put: try database.insert(change.collection.fullName, change.value)
+      case .put, .patch: try database.insert(change.collection.fullName, change.value)
       case .delete: try database.delete(change.collection.fullName, change.value)
       }
     }
@@ -222,4 +258,9 @@ package struct DatabaseRule {
     try view.setReindexed(
       collection, records.count < Self.reindexCount ? nil : collection.keyBytes(records[records.count - 1]))
   }
+}
+
+extension Value {
+  /// Keys have 0 for NaN and −0.
+  fileprivate var asKey: Value { double?.isNaN == true || double == 0 ? 0 : self }
 }

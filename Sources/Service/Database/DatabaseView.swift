@@ -15,7 +15,7 @@ package import Hypercore
 /// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``SeenWrites`` |
-/// | `rewritten` | empty: the end of a `rewrite` |
+/// | `rewritten` | empty: the end of a `rewrite`, or of an `edit` that has mended an index |
 /// | `model/…`, `moved/…`, `stand-in/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
   package let bee: Hyperbee
@@ -146,7 +146,7 @@ package final class DatabaseView {
   }
 
   /// Whether the index of a query lacks records.
-  package func isIncomplete(for query: RecordQuery) throws -> Bool {
+  package func isIncomplete(for query: RecordRange) throws -> Bool {
     try query.index?.isNewest == true && reindexed(query.collection) != nil
   }
 

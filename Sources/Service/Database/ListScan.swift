@@ -16,8 +16,45 @@ extension RecordScan: ListScan {
   }
 }
 
-extension RecordQuery {
+/// Reads the whole range of a plan for each page, since any record may be the next one.
+package struct SortedScan: ListScan {
+  private var range: RecordRange
+  package var top: TopRecords
+
+  package init(_ plan: QueryPlan) { (range, top) = (plan.range, TopRecords(plan.query)) }
+
+  package mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
+    guard work > 0 else { return nil }
+    var found = try range.records(in: database)
+    while let record = try found.next() {
+      if isWanted(record) { top.add(record) }
+      work -= RecordScan.work(for: record)
+      guard work <= 0 else { continue }
+      range.continueAfter(record)
+      return nil
+    }
+    return try page()
+  }
+
+  package mutating func page() throws -> JSON {
+    var ((records, hasMore), size) = (top.finish(), 0)
+    let page = records.prefix { exchange(&size, with: size + $0.roughSize) < RecordScan.maximumPageSize }
+    var object = JSONObject([("records", .array(try page.map { try range.collection.json($0) }))])
+    if hasMore || page.count < records.count, let last = page.last { object["next"] = try top.position(of: last) }
+    return .object(object)
+  }
+}
+
+extension QueryPlan {
+  /// - Parameter onlyCounts: whether to answer with the number of records.
+  package func scan(onlyCounts: Bool, maximumCheckCount: Int = RecordScan.maximumCheckCount) -> any ListScan {
+    if onlyCounts { return RecordCount(range, countsKeys: isExact) }
+    return sortsInMemory ? SortedScan(self) : RecordScan(range, maximumCheckCount: maximumCheckCount)
+  }
+}
+
+extension RecordRange {
   package func records(in database: HyperDB) throws -> RecordIterator {
-    try database.find(index?.fullName ?? collection.fullName, bounds, reverse: reverse)
+    try database.find(name, bounds, reverse: reverse)
   }
 }

@@ -71,7 +71,7 @@ extension OperationPrograms {
         return try view.get(collection, collection.key(key)).map { try collection.json($0) } ?? .null
       }
       if let text = answer.refusal { throw WriteRefusal(.refused, text) }
-      return try definition.changes(answer)
+      return try definition.changes(answer, nil)
     } catch let error as FormError {
       (self as? any LinePrograms)?.interrupt(program)
       throw WriteRefusal(.badAnswer, because: "\(error)")

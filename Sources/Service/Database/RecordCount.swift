@@ -8,7 +8,7 @@ package import JSON
 /// After ``maximumCheckCount`` records, the answer has the number so far, and `next`. Where the bounds alone
 /// decide, it counts keys without reading their records, and gets about ``keysPerCheck`` times as far.
 package struct RecordCount: ListScan {
-  private var query: RecordQuery
+  private var query: RecordRange
   /// Whether all records within the bounds are wanted.
   private let countsKeys: Bool
   private var count = 0
@@ -17,7 +17,7 @@ package struct RecordCount: ListScan {
   package static let maximumCheckCount = 200_000
   private static let keysPerCheck = 4
 
-  package init(_ query: RecordQuery, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
+  package init(_ query: RecordRange, countsKeys: Bool) { (self.query, self.countsKeys) = (query, countsKeys) }
 
   package mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
     // The list that somebody waits for may come later in the same batch.

@@ -14,7 +14,7 @@ package struct RecordScan: Sendable {
     package let last: Value?
 
     /// The reply to `list-C`.
-    package func json(for query: RecordQuery) throws -> JSON {
+    package func json(for query: RecordRange) throws -> JSON {
       var object = JSONObject([("records", .array(try records.map { try query.collection.json($0) }))])
       object["next"] = try last.map { try query.position(of: $0) }
       return .object(object)
@@ -25,14 +25,14 @@ package struct RecordScan: Sendable {
   package static let maximumPageSize = 512 << 10
   package static let maximumCheckCount = 10_000
 
-  package private(set) var query: RecordQuery
+  package private(set) var query: RecordRange
   private var records: [Value] = []
   private var last: Value?
   private var byteCount = 0
   /// How many more records may be checked.
   private var checksLeft: Int
 
-  package init(_ query: RecordQuery, maximumCheckCount: Int = maximumCheckCount) {
+  package init(_ query: RecordRange, maximumCheckCount: Int = maximumCheckCount) {
     (self.query, checksLeft) = (query, maximumCheckCount)
   }
 

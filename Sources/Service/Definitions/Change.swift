@@ -2,9 +2,9 @@ package import CompactEncoding
 package import JSON
 package import SchemaJSON
 
-/// A put or a delete of one record, and what must hold for it at its place in the order.
+/// A put, a patch or a delete of one record, and what must hold for it at its place in the order.
 package struct Change: Sendable {
-  package enum Kind: String, Sendable { case put, delete }
+  package enum Kind: String, Sendable { case put, patch, delete }
 
   package enum Condition: Sendable {
     case absent
@@ -12,25 +12,43 @@ package struct Change: Sendable {
     case unchanged(Value)
   }
 
-  package let kind: Kind
+  package internal(set) var kind: Kind
   package let collection: RecordCollection
-  /// The record; for a delete, its key.
+  /// The record; for a delete, its key; for a patch, its key and the values to set.
   package let value: Value
   package var condition: Condition?
+  var steps: [PatchStep] = []
+  /// The record with a blank ``Stamp``, if one has completed it.
+  var asked: Value?
 
   package init(_ kind: Kind, _ collection: RecordCollection, _ value: Value, if condition: Condition? = nil) {
     (self.kind, self.collection, self.value, self.condition) = (kind, collection, value, condition)
   }
 
+  /// Reads a record, a patch or a key.
+  package init(_ kind: Kind, _ json: JSON, in collection: RecordCollection, _ stamp: Stamp?) throws(FormError) {
+    switch kind {
+    case .delete: self.init(.delete, collection, try collection.key(json))
+    case .patch: self = try collection.patch(json)
+    case .put:
+      self.init(.put, collection, try collection.record(stamp?.completing(json, of: collection) ?? json))
+      guard collection.fills.keys.contains(where: { json[$0.text]?.isNull != false }), stamp != nil else { return }
+      asked = .some(try collection.record(Stamp.blank.completing(json, of: collection)))
+    }
+  }
+
   /// Whether another order of the log entries can refuse it.
-  package var mayBeRefused: Bool { condition != nil || kind == .put && collection.indexes.contains(where: \.isUnique) }
+  package var mayBeRefused: Bool { condition != nil || kind == .patch || kind == .put && collection.hasUniqueIndex }
+
+  /// Whether doing it twice can differ from doing it once.
+  package var isRepeatable: Bool { condition == nil && kind != .patch && (asked == .none || !collection.fillsKey) }
 
   /// The same bytes for all changes of one record.
   package func target() throws -> [UInt8] { try prefixed(collection.id, collection.keyBytes(value)) }
 
   /// The operation `put-C` or `delete-C`, which has no condition.
   func message() throws -> [UInt8] {
-    try kind == .put
+    try kind != .delete
       ? prefixed(collection.putID, collection.bytes(value)) : prefixed(collection.deleteID, collection.keyBytes(value))
   }
 
@@ -42,10 +60,10 @@ package struct Change: Sendable {
 
   package func json() throws -> JSON {
     var object = JSONObject([(kind.rawValue, .string(collection.name))])
-    if kind == .put {
-      object["record"] = try collection.json(value)
-    } else {
-      object["key"] = try collection.keyJSON(value)
+    switch kind {
+    case .put: object["record"] = try collection.json(value)
+    case .patch: object["record"] = try patchJSON()
+    case .delete: object["key"] = try collection.keyJSON(value)
     }
     switch condition {
     case .absent: object["ifAbsent"] = true
@@ -58,11 +76,13 @@ package struct Change: Sendable {
 
 extension Definition {
   /// Reads `{"changes": […]}`: the request of `write`, and the answer of a program.
-  package func changes(_ json: JSON) throws(FormError) -> [Change] {
+  ///
+  /// - Parameter stamp: nil for a program, which neither patches nor leaves fields to the node.
+  package func changes(_ json: JSON, _ stamp: Stamp?) throws(FormError) -> [Change] {
     guard let items = try json.members(["changes"])["changes"]?.array else { throw FormError("changes is not a list") }
     var changes: [Change] = []
     for (index, item) in items.enumerated() {
-      do { changes.append(try change(item)) } catch { throw error.inside("changes[\(index)]") }
+      do { changes.append(try change(item, stamp)) } catch { throw error.inside("changes[\(index)]") }
     }
     if let index = try? Change.repetition(in: changes) {
       throw FormError("an earlier change is about the same record").inside("changes[\(index)]")
@@ -70,25 +90,22 @@ extension Definition {
     return changes
   }
 
-  private func change(_ json: JSON) throws(FormError) -> Change {
-    let kind: Change.Kind = json["delete"] == nil ? .put : .delete
-    let member = kind == .put ? "record" : "key"
+  private func change(_ json: JSON, _ stamp: Stamp?) throws(FormError) -> Change {
+    let kind: Change.Kind = json["delete"] != nil ? .delete : json["patch"] != nil && stamp != nil ? .patch : .put
+    let member = kind == .delete ? "key" : "record"
     _ = try json.members([kind.rawValue, member, "ifAbsent", "ifUnchanged"])
     let collection = try collection(named: json[kind.rawValue])
     guard
-      let value = try json.read(
-        member,
-        { (item) throws(FormError) in
-          try kind == .put ? collection.record(item) : collection.key(item)
-        })
+      var change = try json.read(member, { (item) throws(FormError) in try Change(kind, item, in: collection, stamp) })
     else { throw FormError("the member \(member) is missing") }
-    let read = try json.read("ifUnchanged") { (item) throws(FormError) in try collection.record(item) }
-    guard let read else { return Change(kind, collection, value, if: try json.flag("ifAbsent") ? .absent : nil) }
-    guard try !json.flag("ifAbsent") else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }
-    guard (try? collection.keyBytes(read) == collection.keyBytes(value)) == true else {
+    if try json.flag("ifAbsent") { change.condition = .absent }
+    guard let read = try json.read("ifUnchanged", collection.record) else { return change }
+    guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }
+    guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
       throw FormError("it has another key than the \(member)").inside("ifUnchanged")
     }
-    return Change(kind, collection, value, if: .unchanged(read))
+    change.condition = .unchanged(read)
+    return change
   }
 
   package func collection(named name: JSON?) throws(FormError) -> RecordCollection {

@@ -10,10 +10,11 @@ package enum DatabaseMethod: Sendable {
   /// Takes a ticket, waits until the write is signed, and fails if it did not hold.
   case outcome
   case put(RecordCollection)
+  case patch(RecordCollection)
   case delete(RecordCollection)
   /// Replies with the record, or null.
   case get(RecordCollection)
-  /// Takes a ``RecordQuery``.
+  /// Takes a ``Query``.
   case list(RecordCollection)
   case program(Definition.Program)
 
@@ -23,6 +24,7 @@ package enum DatabaseMethod: Sendable {
     case .write: "write"
     case .outcome: "outcome"
     case .put(let collection): "put-\(collection.name)"
+    case .patch(let collection): "patch-\(collection.name)"
     case .delete(let collection): "delete-\(collection.name)"
     case .get(let collection): "get-\(collection.name)"
     case .list(let collection): "list-\(collection.name)"
@@ -40,7 +42,8 @@ package enum DatabaseMethod: Sendable {
 
 extension Definition {
   package var methods: [DatabaseMethod] {
-    collections.flatMap { [DatabaseMethod.put($0), .delete($0), .get($0), .list($0)] } + programs.map { .program($0) }
+    collections.flatMap { [DatabaseMethod.put($0), .patch($0), .delete($0), .get($0), .list($0)] }
+      + programs.map { .program($0) }
       + [.write, .outcome, .describe]
   }
 
@@ -54,8 +57,8 @@ extension Definition {
       let rest = String(name.dropFirst(verb.count))
       return collections.first { $0.name.isExactly(rest) }.map(method)
     }
-    return (programs.map { .program($0) } + [.write, .outcome, .describe] as [DatabaseMethod]).first {
-      $0.name.isExactly(name)
-    }
+    // A program may have had the name of a patch before there were any.
+    let others: [DatabaseMethod] = programs.map { .program($0) } + [.write, .outcome, .describe]
+    return (others + (name.hasPrefix("patch-") ? collections.map { .patch($0) } : [])).first { $0.name.isExactly(name) }
   }
 }

@@ -15,6 +15,8 @@ package enum DatabaseOperation: Sendable {
     case write, addPlainWriter, setSchema, reindex
     case once = 14
     case rewrite
+    /// Descriptions can give their operations the ids from 16 to a million.
+    case edit = 0x10_0000
 
     package var name: String {
       switch self {
@@ -27,6 +29,7 @@ package enum DatabaseOperation: Sendable {
       case .reindex: "reindex"
       case .once: "once"
       case .rewrite: "rewrite"
+      case .edit: "edit"
       }
     }
   }
@@ -40,6 +43,8 @@ package enum DatabaseOperation: Sendable {
   case change(Change)
   /// Changes of which all hold, or none.
   case write([Change])
+  /// The same with patches. Unique indexes are judged as they would be afterwards.
+  case edit([Change])
   /// `parent` is the hash of the definition that the text replaces; zeros for the first one.
   case setSchema(parent: Fixed32, text: [UInt8])
   /// One step of putting old records into new indexes.
@@ -54,7 +59,7 @@ package enum DatabaseOperation: Sendable {
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
     switch self {
-    case .change, .write, .program, .model: true
+    case .change, .write, .edit, .program, .model: true
     default: false
     }
   }
@@ -83,7 +88,8 @@ package enum DatabaseOperation: Sendable {
       return message(
         .replaceIndexers, prefixed(UInt64(keys.count), keys.flatMap(\.bytes)), system.bytes, prefixed(length, []))
     case .change(let change): return try change.message()
-    case .write(let changes):
+    case .write(let changes), .edit(let changes):
+      let isEdit = if case .edit = self { true } else { false }
       var bytes = prefixed(UInt64(changes.count), [])
       for change in changes {
         bytes += counted(try change.message())
@@ -92,8 +98,9 @@ package enum DatabaseOperation: Sendable {
         case .absent: bytes.append(1)
         case .unchanged(let record): bytes += [2] + counted(try change.collection.bytes(record))
         }
+        if isEdit { bytes += try change.encodedSteps() }
       }
-      return message(.write, bytes)
+      return message(isEdit ? .edit : .write, bytes)
     case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
@@ -116,7 +123,8 @@ extension Definition {
     case .replaceIndexers:
       return try .replaceIndexers(
         reader.array(minimumSize: 32), systemKey: reader.fixed32(), systemLength: reader.uint())
-    case .write: return .write(try changes(from: &reader))
+    case .write: return .write(try changes(from: &reader, haveSteps: false))
+    case .edit: return .edit(try changes(from: &reader, haveSteps: true))
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .reindex: return .reindex
     case .once: return .once(try reader.value())
@@ -153,18 +161,28 @@ extension Definition {
     return value.rounded
   }
 
-  private func changes(from reader: inout Reader) throws -> [Change] {
+  private func changes(from reader: inout Reader, haveSteps: Bool) throws -> [Change] {
+    func record(_ bytes: [UInt8], _ collection: RecordCollection) throws -> Value {
+      var reader = Reader(bytes.span.bytes)
+      return try storable(from: &reader, types.encoding(collection.type))
+    }
     var changes: [Change] = []
     for _ in 0..<(try reader.count(minimumSize: 3)) {
       guard var change = try change(reader.buffer()) else { throw DecodingError.invalid("Not a put or a delete") }
       switch try reader.uint() {
       case 0: break
       case 1: change.condition = .absent
-      case 2:
-        let bytes = try reader.buffer()
-        var read = Reader(bytes.span.bytes)
-        change.condition = .unchanged(try storable(from: &read, types.encoding(change.collection.type)))
+      case 2: change.condition = .unchanged(try record(reader.buffer(), change.collection))
       case let other: throw DecodingError.unknown(what: "condition", value: other)
+      }
+      for _ in 0..<(haveSteps ? try reader.count(minimumSize: 2) : 0) {
+        let (number, position) = (try reader.uint(), Int(clamping: try reader.uint()))
+        guard number < PatchStep.Action.all.count, case let action = PatchStep.Action.all[Int(number)],
+          change.kind != .delete, change.collection.allows(action, at: position)
+        else { throw DecodingError.invalid("A step does not fit its field") }
+        let operand = action == .set ? .null : try record(reader.buffer(), change.collection)
+        change.kind = .patch
+        change.steps.append(PatchStep(action: action, position: position, operand: operand))
       }
       changes.append(change)
     }
@@ -210,6 +228,7 @@ extension Definition {
         "\(change.kind)-\(change.collection.name)", try change.json()[change.kind == .put ? "record" : "key"] ?? .null
       )
     case .write(let changes): return common(.write, ["changes": .array(try changes.map { try $0.json() })])
+    case .edit(let changes): return common(.edit, ["changes": .array(try changes.map { try $0.json() })])
     case .setSchema(_, let text):
       let json = try JSON(parsing: text)
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])

@@ -42,20 +42,24 @@ package final class Definition: Sendable {
   package var isRegistry: Bool { version == 0 }
 
   static let keyNamespace = "keys"
-  private static let format: JSON = 1
+  /// Format 2 has nullable fields, or keys of more types. Earlier releases wait at such a definition.
+  private static let formats: [JSON] = [1, 2]
   /// The largest text, in bytes.
   private static let maximumSize = 1 << 20
 
   /// - Throws: when the text is not a definition, or one of a later format.
   package init(text: [UInt8]) throws {
     let json = try JSON(parsing: text)
-    guard json["format"] == Self.format, let name = json["name"]?.string, let version = json["version"]?.integer else {
-      throw DescriptionError(.incompatible, "its format is \(json["format"] ?? .null), not \(Self.format)")
+    guard Self.formats.contains(json["format"] ?? .null), let name = json["name"]?.string,
+      let version = json["version"]?.integer
+    else {
+      throw DescriptionError(.incompatible, "its format is \(json["format"] ?? .null), not 1 or 2")
     }
     (self.text, hash, self.name, self.version) = (text, Blake2b.hash(text), name, Int(version))
     description = json["description"] ?? .null
     let schema = try Schema(SchemaDefinition(json["schema"] ?? .null))
-    let database = try DatabaseSchema(DatabaseDefinition(json["database"] ?? .null), schema: schema)
+    let database = try DatabaseSchema(
+      DatabaseDefinition(json["database"] ?? .null), schema: schema, sortsNumbers: json["format"] != 1)
     let dispatch = try Dispatch(DispatchDefinition(json["dispatch"] ?? .null), schema: schema)
     let types = SchemaTypes(storing: schema)
     (self.database, self.dispatch, self.types) = (database, dispatch, types)
@@ -69,7 +73,8 @@ package final class Definition: Sendable {
     }
     collections = try database.definition.entries.filter { $0.collection != nil }.map {
       try RecordCollection(
-        $0, in: database.definition, put: operation("put-\($0.name)"), delete: operation("delete-\($0.name)"), types)
+        $0, in: database.definition, operations: (operation("put-\($0.name)"), operation("delete-\($0.name)")),
+        fills: json["fills"]?.array ?? [], types)
     }
     programs = try (json["programs"]?.array ?? []).map { item in
       let short = item["operation"]?.string ?? ""
@@ -99,19 +104,29 @@ package final class Definition: Sendable {
   }
 
   package static func text(
-    _ files: Specification, name: String, version: Int, description: JSON, programs: [JSON] = []
+    _ files: Specification, name: String, version: Int, description: JSON, programs: [JSON] = [], fills: [JSON] = []
   ) -> [UInt8] {
+    let types = TypeTable(files.schema.types)
+    let isPlain =
+      !files.schema.types.contains { types.structure($0.fullName)?.fields.contains(where: \.isNullable) == true }
+      && (version == 0 || (try? files.link()) != nil)
     let json: JSON = [
-      "format": format, "version": .integer(Int64(version)), "name": .string(name), "description": description,
+      "format": isPlain ? 1 : 2, "version": .integer(Int64(version)), "name": .string(name), "description": description,
       "schema": files.schema.json, "database": files.database?.json ?? .null, "dispatch": files.dispatch?.json ?? .null,
       "programs": .array(programs),
     ]
-    return json.utf8()
+    var object = json.object ?? JSONObject()
+    if !fills.isEmpty { object["fills"] = .array(fills) }
+    return JSON.object(object).utf8()
   }
+
+  /// Whether members of earlier releases can use a definition.
+  package static func isOfFirstFormat(_ text: [UInt8]) -> Bool { (try? JSON(parsing: text))?["format"] != 2 }
 
   /// Whether members do the same with both. The descriptions may differ in their form.
   package func meansTheSame(as other: Definition) -> Bool {
     specification == other.specification && Set(programs) == Set(other.programs)
+      && collections.map(\.fills) == other.collections.map(\.fills)
   }
 
   /// The collection with a name, with or without its namespace.

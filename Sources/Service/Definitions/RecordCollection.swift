@@ -1,27 +1,13 @@
 package import CompactEncoding
-import HyperDB
+package import HyperDB
 import HypercoreCrypto
-import Hyperdispatch
+package import Hyperdispatch
 import Hyperschema
 package import JSON
 package import SchemaJSON
 
 /// A collection of a ``Definition``: its keys and indexes, and the forms of its records.
 package final class RecordCollection: Sendable {
-  /// A field of a key.
-  package struct Field: Sendable {
-    /// The name, with dots for a field inside others.
-    package let path: String
-    package let type: String
-    private let names: [String]
-
-    init(path: String, type: String) {
-      (self.path, self.type, names) = (path, type, path.split(separator: ".").map(String.init))
-    }
-
-    package func value(in record: Value) -> Value { names.reduce(record) { $0[$1] } }
-  }
-
   package struct Index: Sendable {
     package let name: String
     package let fullName: String
@@ -40,32 +26,53 @@ package final class RecordCollection: Sendable {
   package let keyType: String
   package let key: [Field]
   package let indexes: [Index]
+  /// Those with a single value, also inside others.
+  package let fields: [Field]
+  /// The fields that the called node fills in.
+  package let fills: [ExactText: Stamp.Kind]
   package let putID: UInt64
   package let deleteID: UInt64
-  let types: SchemaTypes
+  package let types: SchemaTypes
   private let recordEncoding: Encoding
   private let keyEncoding: Encoding
 
   /// The longest text or buffer in a key, in bytes: every search compares keys, and they must fit into an address.
   package static let maximumKeySize = 1_024
 
-  init(
-    _ entry: DatabaseEntry, in database: DatabaseDefinition, put: OperationDefinition, delete: OperationDefinition,
-    _ types: SchemaTypes
+  /// - Parameter operations: nil for a collection of another program, which is only queried.
+  package init(
+    _ entry: DatabaseEntry, in database: DatabaseDefinition,
+    operations: (put: OperationDefinition, delete: OperationDefinition)? = nil, fills: [JSON] = [], _ types: SchemaTypes
   ) throws {
-    let table = TypeTable(types.schema.definition.types)
-    func fields(_ entry: DatabaseEntry) -> [Field] {
-      entry.keyPaths.map { Field(path: $0, type: table.fields(along: $0, in: put.requestType).last?.type ?? "") }
+    let (table, type) = (TypeTable(types.schema.definition.types), entry.collection?.schema ?? "")
+    func key(_ entry: DatabaseEntry) -> [Field] {
+      entry.keyPaths.compactMap { path in table.fields(along: path, in: type).last.map { Field(path, $0, table) } }
     }
-    (name, fullName, id, key) = (entry.name, entry.fullName, entry.id, fields(entry))
-    (type, keyType, putID, deleteID) = (put.requestType, delete.requestType, put.id, delete.id)
-    indexes = database.entries.filter { $0.index?.collection == entry.fullName }.map {
+    (name, fullName, id, self.key, self.type) = (entry.name, entry.fullName, entry.id, key(entry), type)
+    (keyType, putID, deleteID) = (
+      operations?.delete.requestType ?? type, operations?.put.id ?? 0, operations?.delete.id ?? 0
+    )
+    indexes = database.entries.filter { $0.index?.collection == entry.fullName && !$0.keyPaths.isEmpty }.map {
       Index(
-        name: $0.name, fullName: $0.fullName, key: fields($0), isUnique: $0.index?.unique == true,
+        name: $0.name, fullName: $0.fullName, key: key($0), isUnique: $0.index?.unique == true,
         isNewest: $0.index?.version == entry.collection?.version)
+    }
+    var seen: Set<ExactText> = []
+    fields = (Field.all(in: type, table) + indexes.flatMap(\.key)).filter { seen.insert(ExactText($0.path)).inserted }
+    self.fills = fills.reduce(into: [:]) { found, item in
+      guard item["type"]?.string == type, let field = item["field"]?.string else { return }
+      found[ExactText(field)] = item["fill"]?.string.flatMap { Stamp.Kind(rawValue: $0) }
     }
     self.types = types
     (recordEncoding, keyEncoding) = (try types.encoding(type), try types.encoding(keyType))
+  }
+
+  package var hasUniqueIndex: Bool { indexes.contains(where: \.isUnique) }
+  package var fillsKey: Bool { key.contains { fills[ExactText($0.path)] != nil } }
+
+  package func field(_ path: String) throws(FormError) -> Field {
+    if let found = fields.first(where: { $0.path.isExactly(path) }) { return found }
+    throw FormError("there is no field \(path); there are: \(fields.map(\.path).joined(separator: ", "))")
   }
 
   /// The index with a name. The name of the collection may be left out: `by-type` for `entry-by-type`.

@@ -26,7 +26,10 @@ package enum WriteRequest: Sendable {
           case .absent: false
           case .unchanged(let record): try plain(record, collection.type)
           }
-        let value = try plain(change.value, change.kind == .put ? collection.type : collection.keyType)
+        let value =
+          try change.kind == .patch
+          ? change.patchJSON()
+          : plain(change.asked ?? change.value, change.kind == .put ? collection.type : collection.keyType)
         return [.string(change.kind.rawValue), .string(collection.fullName), value, condition]
       }
       return JSON.array([.array(items), .string(precondition)]).sortedByName.utf8()
@@ -40,11 +43,13 @@ package enum WriteRequest: Sendable {
 
 extension Definition {
   /// Reads the request of a method; nil for one that only reads.
-  package func writeRequest(_ json: JSON, of method: DatabaseMethod) throws(FormError) -> WriteRequest? {
+  package func writeRequest(_ json: JSON, of method: DatabaseMethod, _ stamp: Stamp) throws(FormError) -> WriteRequest?
+  {
     switch method {
-    case .write: .changes(try changes(json))
-    case .put(let collection): .changes([Change(.put, collection, try collection.record(json))])
-    case .delete(let collection): .changes([Change(.delete, collection, try collection.key(json))])
+    case .write: .changes(try changes(json, stamp))
+    case .put(let collection): .changes([try Change(.put, json, in: collection, stamp)])
+    case .patch(let collection): .changes([try Change(.patch, json, in: collection, stamp)])
+    case .delete(let collection): .changes([try Change(.delete, json, in: collection, stamp)])
     case .program(let program): .program(program, request: try types.stored(json, program.requestType).bytes, of: self)
     case .describe, .outcome, .get, .list: nil
     }
@@ -57,7 +62,7 @@ extension SchemaTypes {
     guard let fields = structure(type)?.fields, var object = json.object else { return json }
     for field in fields {
       guard let member = object[field.name] else { continue }
-      if field.required != true, !Value(member).isTruthy {
+      if field.hasFlag, !Value(member).isTruthy {
         object[field.name] = .none
       } else if field.record != true {
         object[field.name] = member.array.map { .array($0.map { plain($0, field.type) }) } ?? plain(member, field.type)

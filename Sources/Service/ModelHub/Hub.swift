@@ -109,7 +109,7 @@ package final class Hub: Sendable {
     }
     // The page asks for a token by itself.
     if case .model(let name, let action) = route, routes.allSatisfy(\.isPage) {
-      let mayRead = (try? access.right(of: request.head, needing: .read)) != nil
+      let mayRead = (try? { _ = try access.caller(of: request.head, needing: .read) }()) != nil
       return try answer(action, mayRead ? (try? shelf.model(insteadOf: name, for: request)) ?? name : name, request)
     }
     if let admitted = routes.first(where: { passes.admits(request.target, to: $0, hasBegun: false) }) {
@@ -196,7 +196,8 @@ package final class Hub: Sendable {
     // With any other answer, transformers may post the model's name and a token to a public service.
     case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
     case .page(let revision, let isCommit):
-      let tab = revision.map { "&model.version=\(RequestTarget.encode($0))&model.tab=\(isCommit ? "commit" : "files")" } ?? ""
+      let tab =
+        revision.map { "&model.version=\(RequestTarget.encode($0))&model.tab=\(isCommit ? "commit" : "files")" } ?? ""
       request.transfer.answer(
         HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))\(tab)"]))
     case .checkRight(let writes):

@@ -38,7 +38,7 @@ package struct ReadIndex: Sendable {
   ///   - onlyCounts: whether to go on beyond the limit of the query.
   /// - Throws: when a file is damaged. The bee still has the answer.
   package func page(
-    _ query: RecordQuery, of definition: Definition, search: TextSearch?, onlyCounts: Bool = false,
+    _ query: RecordRange, of definition: Definition, search: TextSearch?, onlyCounts: Bool = false,
     maximumCheckCount: Int, where isWanted: ((Value) -> Bool)?
   ) throws -> Page {
     func record(_ row: Row) throws -> Value {
@@ -88,7 +88,7 @@ private struct RecordRows {
   private var matches: Set<ArraySlice<UInt8>>?
   private var missCount = 0
 
-  init(_ runs: [Run], _ query: RecordQuery, _ definition: Definition, _ search: TextSearch?) throws {
+  init(_ runs: [Run], _ query: RecordRange, _ definition: Definition, _ search: TextSearch?) throws {
     (self.runs, self.search, finder) = (runs, search, RowFinder(runs))
     let (schema, name) = (definition.database, query.collection.fullName)
     records = try query.index.map { _ in try schema.keys(of: name, Bounds()) }

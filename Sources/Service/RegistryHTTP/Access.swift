@@ -73,7 +73,7 @@ public struct Access: Sendable {
   ///
   /// - Parameter names: those that its body has, if that was read.
   package func auditLine(refusing request: HTTPRequest, with status: HTTPStatus, names: [String] = []) -> AuditLine? {
-    guard status.rawValue >= 400, ["PUT", "POST", "DELETE"].contains(request.method) else { return nil }
+    guard status.rawValue >= 400, ["PUT", "PATCH", "POST", "DELETE"].contains(request.method) else { return nil }
     // A query may hold a pass.
     let path = ownPath(String(request.target.prefix { $0 != "?" }.prefix(1_200)))
     return AuditLine(

@@ -13,7 +13,7 @@ enum EntryPaths {
   static let parameters = ["driveKey", "owner", "type", "search", "limit", "after", "reverse", "at"]
 
   private static let form = RecordForm(
-    collection: .entries, types: Definition.registry.types, path: "/entries", isEntries: true)
+    collection: .entries, path: "/entries", isEntries: true)
 
   /// A name that ends with `/history` needs that slash percent-encoded.
   static func resource(_ path: Path) throws(RequestTarget.Failure) -> Resource? {

@@ -61,7 +61,8 @@ public enum NodeGraph {
     let subject: [JSON?] =
       switch try? definition.operation(value) {
       case .change(let change)?: change.collection.key.map { request[$0.path] }
-      case .write(let changes)?: [.string("\(changes.count) change\(changes.count == 1 ? "" : "s")")]
+      case .write(let changes)?, .edit(let changes)?:
+        [.string("\(changes.count) change\(changes.count == 1 ? "" : "s")")]
       default: [request["name"] ?? request["key"] ?? request["copies"]?.array?.first?["name"]]
       }
     let parts = subject.compactMap { $0.map { $0.string ?? $0.text() } }

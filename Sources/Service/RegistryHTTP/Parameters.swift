@@ -47,7 +47,7 @@ struct Parameters {
   }
 
   /// How many changes or files a page may have.
-  func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), UInt64(RecordQuery.maximumLimit))) }
+  func limit() throws(Refusal) -> Int { Int(min(max(1, try number("limit") ?? 100), UInt64(Query.maximumLimit))) }
 
   func object(_ name: String) throws(Refusal) -> JSON? {
     guard let text = self[name] else { return nil }

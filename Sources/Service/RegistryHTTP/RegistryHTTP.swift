@@ -9,7 +9,7 @@
 /// | `/` | GET | the page ``Page`` |
 /// | `/schema` | GET | the definition, from which the paths of records follow: see ``Resource`` |
 /// | `/COLLECTION` | GET | records, filtered, page by page; or their number or values: see ``ListKind`` |
-/// | `/COLLECTION/KEY` | GET PUT DELETE | one record |
+/// | `/COLLECTION/KEY` | GET PUT PATCH DELETE | one record |
 /// | `/COLLECTION/KEY/history` | GET | its changes |
 /// | `/write` | POST | several changes, all or none |
 /// | `/outcome/WRITER/LENGTH` | GET | whether a write has held |

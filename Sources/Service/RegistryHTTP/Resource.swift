@@ -56,7 +56,7 @@ enum Resource {
     let nameCount = try path.text(of: [path.first]).hasPrefix("@") ? 1 : 0
     let name = try path.text(of: [path.first] + path.rest.prefix(nameCount))
     guard let collection = definition.collection(name) else { return nil }
-    let form = RecordForm(collection: collection, types: definition.types, path: "/" + name)
+    let form = RecordForm(collection: collection, path: "/" + name)
     let rest = Array(path.rest.dropFirst(nameCount))
     var key: [String] = []
     for segment in rest.prefix(collection.key.count) {
@@ -85,7 +85,8 @@ enum Resource {
   /// The methods that the resource has. `HEAD` comes with `GET`.
   var methods: [String] {
     switch self {
-    case .record: ["GET", "HEAD", "PUT", "DELETE", "OPTIONS"]
+    case .record: ["GET", "HEAD", "PUT", "PATCH", "DELETE", "OPTIONS"]
+    case .list(let form) where form.collection.fillsKey: ["GET", "HEAD", "POST", "OPTIONS"]
     case .call: ["POST", "OPTIONS"]
     default: ["GET", "HEAD", "OPTIONS"]
     }
@@ -94,16 +95,17 @@ enum Resource {
   static let consistency = "consistency"
 
   /// Reads a query. Where none can ask for another answer, it is ignored: monitors add parameters of their own.
-  func parameters(_ given: [(name: String, value: String)]) throws(Refusal) -> Parameters {
+  func parameters(_ given: [(name: String, value: String)], method: String) throws(Refusal) -> Parameters {
     switch self {
+    case .list where method == "POST": try Parameters(given, known: ["wait", Self.consistency])
     case .list(let form) where form.isEntries: try Parameters(given, known: EntryPaths.parameters + [Self.consistency])
     case .list(let form):
       // A field of that name stays a filter.
       try Parameters(
         given,
         known: RecordSelection.parameters
-          + (form.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency]),
-        fields: form.fields.map(\.path))
+          + (form.collection.fields.contains { $0.path == Self.consistency } ? [] : [Self.consistency]),
+        fields: form.collection.fields.map(\.path))
     case .history: try Parameters(given, known: ["limit", "before", "versions", Self.consistency])
     case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
     case .changes: try Parameters(given, known: ["since", "versions"])

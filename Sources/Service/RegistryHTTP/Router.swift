@@ -64,8 +64,8 @@ public struct Router: Sendable {
 
   /// How large a body the answer to a request needs; nil when the head decides it.
   public func bodyByteCount(for head: HTTPRequest) -> Int? {
-    guard ["PUT", "POST"].contains(head.method) else { return nil }
-    var need: RegistryRights.Need = head.method == "PUT" ? .write : .read
+    guard ["PUT", "PATCH", "POST"].contains(head.method) else { return nil }
+    var need = RegistryRights.Need.write
     do {
       if case .call(let name) = try find(head).0 {
         let call = try method(name)
@@ -115,12 +115,14 @@ public struct Router: Sendable {
     if case .page = resource { return .answer(Page.response(to: request)) }
     if case .ready = resource { return readiness(request) }
     let right = try access.right(of: request, needing: need(request, resource))
-    let query = try resource.parameters(target.parameters)
+    let query = try resource.parameters(target.parameters, method: request.method)
     let terms = try RequestTerms(request, query, path: target.path)
     let consistency = terms.consistency
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
+    case .list(let form) where request.method == "POST":
+      return try RecordRequests.post(form, request, right: right, terms: terms)
     case .list(let form):
       return try RecordList(form, query, request.fields, consistency, index: index).step.reading(consistency)
     case .record(let form, let key):
@@ -151,7 +153,9 @@ public struct Router: Sendable {
 
   /// The right that a request needs. The node checks it as well, but only after the body has been read.
   private func need(_ request: HTTPRequest, _ resource: Resource) -> RegistryRights.Need {
-    guard case .call(let name) = resource else { return ["PUT", "DELETE"].contains(request.method) ? .write : .read }
+    guard case .call(let name) = resource else {
+      return ["PUT", "PATCH", "POST", "DELETE"].contains(request.method) ? .write : .read
+    }
     return (try? method(name).need) ?? .read
   }
 

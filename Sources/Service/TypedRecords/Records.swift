@@ -53,6 +53,30 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     try await database.update(withShape { try $0.json(key) }, in: name, wait, body)
   }
 
+  /// Changes some fields of the record with a key, at the place of the write in the final order. Other fields keep what other
+  /// writers give them.
+  ///
+  /// - Parameter conditions: what must hold there, beside that the record exists.
+  @discardableResult
+  public func patch(
+    _ key: RecordKey, set: RecordKey = [:], clear: [String] = [], add: [String: Double] = [:],
+    if conditions: [FieldCondition] = [], wait: WriteWait = .stored
+  ) async throws -> JSON {
+    let request = try await withShape(wait) { shape in
+      var object = JSONObject(
+        Array(try shape.json(key).object ?? JSONObject()) + (try shape.json(set).object ?? JSONObject()))
+      for name in clear { object[name] = .some(.null) }
+      let actions =
+        try add.map { ($0.key, "add", JSON.double($0.value)) }
+        + conditions.map { ($0.field, $0.comparison.rawValue, try $0.json(shape)) }
+      for (name, own) in Dictionary(grouping: actions, by: \.0) {
+        object[name] = .object(JSONObject((object[name].map { [("set", $0)] } ?? []) + own.map { ($0.1, $0.2) }))
+      }
+      return JSON.object(object)
+    }
+    return try await database.send("patch-\(name)", request, wait)
+  }
+
   /// Deletes the record with a key, if there is one.
   @discardableResult
   public func delete(
@@ -87,6 +111,34 @@ public struct Records<Record: Codable & Sendable>: Sendable {
       List(records: records, maximumCount: Swift.max(0, Swift.min(count, maximumCount)), query: query)
     }
 
+    /// Only the records that fulfil these, too. The node uses an index if one fits.
+    public func `where`(_ conditions: FieldCondition...) -> List {
+      changing { query, shape in
+        query["where"] = .array(
+          try (query["where"]?.array ?? [])
+            + conditions.map { [.string($0.field), .string($0.comparison.sign), try $0.json(shape)] })
+      }
+    }
+
+    /// Only the records in which all these words occur, whatever their case.
+    public func search(_ words: String) -> List { changing { query, _ in query["search"] = .string(words) } }
+
+    /// The same records in the order of some fields; `reverse` of the list turns it round.
+    public func sorted(by fields: String...) -> List {
+      changing { query, _ in query["sort"] = .array(fields.map { .string($0) }) }
+    }
+
+    /// How the node would find the records.
+    public func explain() async throws -> JSON { try await ask(after: .null) { ["explain": .object($0)] } }
+
+    private func changing(_ change: @escaping @Sendable (inout JSONObject, Shape) throws -> Void) -> List {
+      List(records: records, maximumCount: maximumCount) { shape in
+        var object = try query(shape)
+        try change(&object, shape)
+        return object
+      }
+    }
+
     /// The number of records, which the node counts.
     public func count() async throws -> Int {
       var (sum, after) = (0, JSON?.some(.null))
@@ -118,7 +170,10 @@ public struct Records<Record: Codable & Sendable>: Sendable {
         while page.isEmpty {
           guard let place = after, rest > 0 else { return nil }
           let reply = try await list.ask(after: place) { [rest] query in
-            if rest < RecordQuery.defaultLimit { query["limit"] = .integer(Int64(rest)) }
+            // Without an index, each sorted page costs as much as the whole list.
+            if rest < Query.defaultLimit || query["sort"] != nil {
+              query["limit"] = .integer(Int64(Swift.min(rest, Query.maximumLimit)))
+            }
             return .object(query)
           }
           page = (reply["records"]?.array ?? [])[...]

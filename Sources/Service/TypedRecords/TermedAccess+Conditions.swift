@@ -35,7 +35,7 @@ extension TermedAccess {
       // The first outcome stays, so there is only one attempt.
       var access = self
       access.terms.resolvedID =
-        (try? WriteKey(key).id(of: .changes(definition.changes(asked))))
+        (try? WriteKey(key).id(of: .changes(definition.changes(asked, .blank))))
         ?? WriteID(key: Array(key.utf8), method: method, request: asked.utf8())
       return try await access.send(method, request(wait.isSigned ? .settled : .local).json, asked: asked, wait)
     }

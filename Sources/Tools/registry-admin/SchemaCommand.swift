@@ -11,7 +11,9 @@ import ToolKit
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
-    subcommands: [Show.self, Change.self, SchemaExportCommand.self, Build.self, Check.self, Print.self])
+    subcommands: [
+      SchemaInferCommand.self, Show.self, Change.self, SchemaExportCommand.self, Build.self, Check.self, Print.self,
+    ])
 }
 
 extension SchemaCommand {

@@ -215,6 +215,31 @@ import Transport
     await node.stop()
   }
 
+  @Test(arguments: [false, true]) func optionalsAreKeptFilteredAndPatched(isClient: Bool) async throws {
+    struct Day: Codable, Equatable { var day: Date, low: Double?, note: String? }
+    let node = try await start(
+      schema: """
+        {"namespace": "w", "collections": [{"name": "day", "schema": "@w/day", "key": ["day"]}], "types": [{"name": "day", "fields": [
+          {"name": "day", "type": "date", "required": true}, {"name": "low", "type": "float64?"}, {"name": "note", "type": "string?"}]}]}
+        """)
+    let all = [nil, 0, -12, -10.5].enumerated().map {
+      Day(day: Date(timeIntervalSince1970: Double($0)), low: $1, note: "")
+    }
+    let days = try await door(node, isClient: isClient).collection("day", of: Day.self)
+    for day in all { try await days.put(day) }
+    func found(_ list: Records<Day>.List) async throws -> [Day] { try await list.reduce(into: []) { $0.append($1) } }
+    #expect(try await found(days.list()) == all)
+    #expect(try await found(days.list(reverse: true).where(.lt("low", -10)).sorted(by: "low")) == [all[3], all[2]])
+    #expect(try await found(days.list().where(.missing("low"))) == [all[0]])
+    #expect(try await days.list().where(.gt("day", all[1].day)).explain()["readsAll"] == false)
+    let key: RecordKey = ["day": all[1].day]
+    try await days.patch(key, clear: ["note"], add: ["low": -1.5], if: [.gte("low", 0)], wait: .signed)
+    #expect(
+      await failure { try await days.patch(key, set: ["note": "x"], if: [.gte("low", 0)]) }?.kind == .conditionFailed)
+    #expect(try await days.get(key) == Day(day: all[1].day, low: -1.5, note: nil))
+    await node.stop()
+  }
+
   @Test(arguments: [false, true]) func changesGoOnFromAPosition(isClient: Bool) async throws {
     func texts(_ changes: Records<Item>.Changes, _ count: Int) async throws -> [(text: String, position: String)] {
       try await changes.prefix(count).reduce(into: []) { all, change in

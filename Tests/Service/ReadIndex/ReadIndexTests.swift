@@ -117,7 +117,7 @@ private final class World {
     default: break
     }
     for names in [["gt", "gte"], ["lt", "lte"]] where number(3) == 0 { request[names[number(2)]] = bound(self) }
-    let query = try RecordQuery(.object(request), of: collection)
+    let query = try #require(try Query(.object(request), of: collection).plans.first).range
     let search = try TextSearch(["", word(), word() + " " + word().lowercased(), "rare", "nothing"][number(5)])
     let filter: ((Value) -> Bool)? = number(3) == 0 ? { $0["shelf"].unsigned != 2 } : nil
     let checkCount = search == nil && number(3) == 0 ? 5 : Int.max
@@ -166,7 +166,7 @@ private final class World {
     try world.write(count: 14, size: 100_000)
     while world.ends.count > 2 { world.sign() }
     try world.index(steps: .max)
-    let query = RecordQuery(world.definition.collections[0])
+    let query = RecordRange(world.definition.collections[0])
     let page = try world.indexer.index.page(
       query, of: world.definition, search: nil, maximumCheckCount: .max, where: nil)
     #expect(page.count == RecordScan.maximumPageSize / 100_000 + 1 && page.last != nil)
@@ -179,7 +179,7 @@ private final class World {
       world.sign()
     }
     try world.index(steps: .max)
-    let (index, query) = (world.indexer.index, RecordQuery(world.definition.collections[0]))
+    let (index, query) = (world.indexer.index, RecordRange(world.definition.collections[0]))
     func count(_ index: ReadIndex) throws -> Int {
       try index.page(query, of: world.definition, search: nil, onlyCounts: true, maximumCheckCount: .max, where: nil)
         .count

@@ -15,7 +15,7 @@ import Testing
     func isRemovable(_ key: Fixed32) -> Bool { true }
   }
 
-  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash"])
+  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash", "10-edit"])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")
     #expect(!runs.isEmpty)

@@ -117,7 +117,7 @@ import Testing
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
     #expect(
-      RegistryOperation.ids.max() == ModelOperation.Kind.showMain.rawValue,
+      RegistryOperation.ids.max() == DatabaseOperation.Common.edit.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }

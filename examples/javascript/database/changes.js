@@ -4,6 +4,7 @@
 const b4a = require('b4a')
 const c = require('compact-encoding')
 const { conditions, split } = require('./operations')
+const patches = require('./patches')
 
 /**
  * @typedef {import('./definition')} Definition
@@ -15,6 +16,7 @@ const { conditions, split } = require('./operations')
  * @property {Uint8Array} key of the record in the Hyperbee
  * @property {number} condition
  * @property {Uint8Array} [read] in the encoding of the present type
+ * @property {import('./patches').Step[]} [patch]
  * @property {boolean} [isVoid] whether only its condition counts
  */
 
@@ -27,7 +29,7 @@ const { conditions, split } = require('./operations')
 function decode (definition, changes) {
   const { encoding, database } = definition.code
   const keys = new Set()
-  return changes.map(({ message, condition, read }) => {
+  return changes.map(({ message, condition, read, steps = [] }) => {
     const { id, bytes } = split(message)
     const operation = definition.operations.get(id)
     const collection = operation?.puts ?? operation?.deletes
@@ -38,7 +40,9 @@ function decode (definition, changes) {
     keys.add(hex(key))
     const type = encoding(collection.type)
     const present = read && c.encode(type, c.decode(type, read))
-    return { collection, isPut: !!operation.puts, fields, key, condition, read: present }
+    if (steps.length > 0 && !operation.puts) throw new Error('A delete has steps')
+    const patch = steps.length > 0 ? patches.decode(definition, collection, fields, steps) : undefined
+    return { collection, isPut: !!operation.puts, fields, key, condition, read: present, patch }
   })
 }
 
@@ -46,21 +50,28 @@ function decode (definition, changes) {
  * @param {Definition} definition
  * @param {Step[]} steps
  * @param {any} transaction of the view's HyperDB, without changes
- * @returns {Promise<string | null>} the refusal
+ * @param {boolean} isEdit whether a record that is changed gives up its unique values
+ * @returns {Promise<string | null>} the refusal. Without one, each patch has its whole record by now.
  */
-async function check (definition, steps, transaction) {
+async function check (definition, steps, transaction, isEdit) {
   const { encoding, database } = definition.code
   const taken = new Set()
-  for (const [i, { collection, isPut, fields, key, condition, read }] of steps.entries()) {
+  const changed = new Set(isEdit ? steps.map(({ key }) => hex(key)) : [])
+  for (const [i, step] of steps.entries()) {
+    const { collection, isPut, key, condition, read, patch } = step
+    const stored = (condition !== conditions.none || patch) && await transaction.get(collection.fullName, step.fields)
     if (condition !== conditions.none) {
-      const stored = await transaction.get(collection.fullName, fields)
       const holds = read ? stored && b4a.equals(read, c.encode(encoding(collection.type), stored)) : !stored
       if (!holds) return `CONDITION_FAILED ${i}`
     }
+    const fields = patch ? stored && patches.apply(stored, patch) : step.fields
+    if (!fields) return `CONDITION_FAILED ${i}`
+    step.fields = fields
     for (const name of isPut ? collection.uniqueIndexes : []) {
       const indexKey = database.resolveIndex(name).encodeKey(fields)
       const entry = await transaction.db.get(indexKey, { update: false })
-      if (taken.has(hex(indexKey)) || (entry && !b4a.equals(entry.value, key))) return `NOT_UNIQUE ${i}`
+      const isHeld = entry && !b4a.equals(entry.value, key) && !changed.has(hex(entry.value))
+      if (isHeld || taken.has(hex(indexKey))) return `NOT_UNIQUE ${i}`
       taken.add(hex(indexKey))
     }
   }
@@ -71,16 +82,39 @@ async function check (definition, steps, transaction) {
  * @param {Definition} definition
  * @param {Step[]} steps
  * @param {import('./view')} view
+ * @param {boolean} [isEdit]
  * @returns {Promise<string | null>} the refusal
  */
-function apply (definition, steps, view) {
-  return inTransaction(definition, view, async (transaction) => {
-    const refusal = await check(definition, steps, transaction)
+async function apply (definition, steps, view, isEdit = false) {
+  const refusal = await inTransaction(definition, view, async (transaction) => {
+    const refusal = await check(definition, steps, transaction, isEdit)
     for (const { collection, isPut, fields } of refusal ? [] : steps.filter((step) => !step.isVoid)) {
       await (isPut ? transaction.insert(collection.fullName, fields) : transaction.delete(collection.fullName, fields))
     }
     return refusal
   })
+  if (isEdit && !refusal && steps.length > 1) await mend(definition, steps, view)
+  return refusal
+}
+
+/**
+ * In a transaction the newest change of a key counts, which may be that of the record that gives it up.
+ *
+ * @param {Definition} definition
+ * @param {Step[]} steps
+ * @param {import('./view')} view
+ */
+async function mend (definition, steps, view) {
+  let hasMended = false
+  for (const { collection, isPut, fields, key } of steps) {
+    for (const name of isPut ? collection.uniqueIndexes : []) {
+      const indexKey = definition.code.database.resolveIndex(name).encodeKey(fields)
+      if (await view.db.db.get(indexKey, { update: false })) continue
+      await view.db.db.put(indexKey, key)
+      hasMended = true
+    }
+  }
+  if (hasMended) await view.setNote('rewritten', '')
 }
 
 /**

@@ -6,11 +6,13 @@ const os = require('os')
 const path = require('path')
 const vm = require('vm')
 const Builder = require('hyperdb/builder')
+const Types = require('./fields')
 const { primitives, storable } = require('./limits')
 
 /**
  * @typedef {object} Code
  * @property {(type: string) => Encoding} encoding
+ * @property {Types} types
  * @property {any} database what HyperDB calls a definition
  *
  * @typedef {object} Encoding as in compact-encoding
@@ -28,19 +30,21 @@ const { primitives, storable } = require('./limits')
  */
 module.exports = function generate (schema, database) {
   requireOnlyData([schema, database])
+  const types = new Types(schema, database)
+  const { schema: plain, codecs } = types.forBuilder()
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'definition-'))
   /** @type {(file: string, modules: Record<string, object>) => any} */
   const run = (file, modules) => {
     const module = { exports: {} }
     const text = fs.readFileSync(path.join(folder, file), 'utf8')
-    vm.compileFunction(text, ['module', 'require'])(module, (/** @type {string} */ name) => modules[name])
+    vm.compileFunction(text, ['module', 'require'])(module, (/** @type {string} */ name) => modules[name] ?? codecs)
     return module.exports
   }
   try {
-    Builder.toDisk(Builder.from(schema, database), folder)
+    Builder.toDisk(Builder.from(plain, database), folder)
     const messages = run('messages.js', { 'hyperschema/runtime': { c: primitives } })
-    const tables = run('index.js', { 'hyperdb/runtime': require('hyperdb/runtime'), './messages.js': messages })
-    return { encoding: (type) => storable(messages.getStruct(type)), database: tables }
+    const tables = run('index.js', { 'hyperdb/runtime': types.runtime, './messages.js': messages })
+    return { encoding: (type) => storable(messages.getStruct(type)), types, database: tables }
   } finally {
     fs.rmSync(folder, { recursive: true })
   }

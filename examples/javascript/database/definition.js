@@ -22,6 +22,7 @@ const { common, conditions, encode, ofRegistry } = require('./operations')
  * @property {string} fullName
  * @property {number} id
  * @property {string} type
+ * @property {string[]} key
  * @property {string[]} indexes full names
  * @property {string[]} uniqueIndexes
  *
@@ -40,7 +41,7 @@ module.exports = class Definition {
   constructor (text) {
     this.text = b4a.from(text)
     const { format, version, name, schema, database, dispatch, programs } = JSON.parse(b4a.toString(this.text))
-    if (format !== 1) throw new Error(`it has format ${format}`)
+    if (format !== 1 && format !== 2) throw new Error(`it has format ${format}`)
 
     /** @type {number} 0 for the registry, whose definition is not in its log */
     this.version = version
@@ -61,6 +62,7 @@ module.exports = class Definition {
       fullName: fullName(entry),
       id: entry.id,
       type: entry.schema,
+      key: entry.key,
       indexes: entry.indexes,
       uniqueIndexes: entry.indexes.filter((/** @type {string} */ index) => unique.has(index))
     }))

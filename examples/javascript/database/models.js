@@ -286,7 +286,7 @@ async function carryOut ({ name, isWorthKeeping, notes }, { time, expiry }, reco
   if (await place.view.note(`moved/${name}`)) await place.view.setNote(`moved/${name}`, null)
 }
 
-/** @type {(view: Place['view'], name: string) => Promise<Uint8Array[]>} The notes that lead from former names to a model. */
+/** @type {(view: Place['view'], name: string) => Promise<Uint8Array[]>} The notes of its former names. */
 async function formerNotes (view, name) {
   const prefix = b4a.from('moved/')
   const notes = await view.notes(prefix)

@@ -14,9 +14,16 @@ const { limited, safeUint } = require('./limits')
  * @property {Uint8Array} message a put or a delete
  * @property {number} condition one of `conditions`
  * @property {Uint8Array} [read] the record as it was read, if it must be unchanged
+ * @property {PatchStep[]} [steps] only in `edit`; they make a patch of a put
+ *
+ * @typedef {object} PatchStep
+ * @property {number} action its place in `actions`
+ * @property {number} position of the field
+ * @property {Uint8Array} [operand] a record with the value in that field, unless the action is set
  */
 
 const conditions = { none: 0, absent: 1, unchanged: 2 }
+const actions = ['set', 'add', 'subtract', 'eq', 'ne', 'lt', 'lte', 'gt', 'gte']
 
 /** @type {(fields: Record<string, Encoding>) => Encoding} The fields, one after the other. */
 const sequence = (fields) => ({
@@ -25,20 +32,28 @@ const sequence = (fields) => ({
   decode: (state) => Object.fromEntries(Object.keys(fields).map((name) => [name, fields[name].decode(state)]))
 })
 
-const always = sequence({ message: c.uint8array, condition: c.uint })
-const ifUnchanged = sequence({ message: c.uint8array, condition: c.uint, read: c.uint8array })
-
-/** @type {Encoding} */
-const change = {
-  preencode: (state, value) => (value.read ? ifUnchanged : always).preencode(state, value),
-  encode: (state, value) => (value.read ? ifUnchanged : always).encode(state, value),
-  decode (state) {
-    const value = always.decode(state)
-    if (value.condition > conditions.unchanged) throw new Error('Unknown condition')
-    if (value.condition === conditions.unchanged) value.read = c.uint8array.decode(state)
-    return value
+/** @type {(first: Encoding, name: string, rest: Encoding, hasRest: (value: any) => boolean) => Encoding} */
+const extended = (first, name, rest, hasRest) => {
+  /** @type {(step: 'preencode' | 'encode') => Encoding['encode']} */
+  const write = (step) => (state, value) => {
+    first[step](state, value)
+    if (hasRest(value)) rest[step](state, value[name])
+  }
+  return {
+    preencode: write('preencode'),
+    encode: write('encode'),
+    decode (state) {
+      const value = first.decode(state)
+      return hasRest(value) ? { ...value, [name]: rest.decode(state) } : value
+    }
   }
 }
+
+const change = extended(
+  limited(sequence({ message: c.uint8array, condition: c.uint }), ({ condition }) => condition <= conditions.unchanged),
+  'read', c.uint8array, ({ condition }) => condition === conditions.unchanged)
+const step = extended(
+  sequence({ action: c.uint, position: c.uint }), 'operand', c.uint8array, ({ action }) => action > 0)
 
 /** @type {Record<string, { id: number, request: Encoding }>} Every database has these. */
 const common = {
@@ -55,7 +70,8 @@ const common = {
       series: c.fixed(16), writes: c.array(sequence({ number: safeUint, messages: c.array(c.uint8array) }))
     })
   },
-  rewrite: { id: 15, request: c.array(c.uint8array) }
+  rewrite: { id: 15, request: c.array(c.uint8array) },
+  edit: { id: 2 ** 20, request: c.array(extended(change, 'steps', c.array(step), () => true)) }
 }
 
 /** The bytes in the id of a version. */
@@ -117,4 +133,4 @@ function split (message) {
   return { id: c.uint.decode(state), bytes: message.subarray(state.start) }
 }
 
-module.exports = { common, conditions, encode, idSize, ofRegistry, sequence, split }
+module.exports = { actions, common, conditions, encode, idSize, ofRegistry, sequence, split }

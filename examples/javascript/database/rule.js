@@ -85,7 +85,16 @@ async function carryOut (message, id, bytes, place) {
 }
 
 /** @type {(id: number) => boolean} */
-const changesOnlyRecords = (id) => id === common.write.id || Object.values(common).every((other) => other.id !== id)
+const changesOnlyRecords = (id) => [common.write.id, common.edit.id].includes(id) ||
+  Object.values(common).every((other) => other.id !== id)
+
+/** @type {(isEdit: boolean) => (list: any, place: Place) => Promise<string | null | void>} */
+const writing = (isEdit) => async (list, { definition, view }) => {
+  const steps = attempt(() => changes.decode(definition, list))
+  const refusal = steps && await changes.apply(definition, steps, view, isEdit)
+  if (!steps || refusal || !definition.isRegistry) return refusal
+  for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
+}
 
 /** @type {Record<string, (request: any, place: Place) => Promise<string | null | void>>} */
 const handlers = {
@@ -107,12 +116,8 @@ const handlers = {
     if (indexers.length > 0) await host.fork(indexers, { key, length })
   },
 
-  async write (list, { definition, view }) {
-    const steps = attempt(() => changes.decode(definition, list))
-    const refusal = steps && await changes.apply(definition, steps, view)
-    if (!steps || refusal || !definition.isRegistry) return refusal
-    for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
-  },
+  write: writing(false),
+  edit: writing(true),
 
   async 'as-seen' ({ message, ...seen }, place) {
     const { definition } = place

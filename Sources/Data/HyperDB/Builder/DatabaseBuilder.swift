@@ -21,6 +21,8 @@ public struct DatabaseBuilder {
   private var namespaces: Set<ExactText> = []
   private var positions: [ExactText: Int] = [:]
   private var nextIdentifier: UInt64
+  /// Whether keys may have signed numbers, fractions, dates and nullable fields.
+  package var sortsNumbers = false
 
   /// Makes a builder that extends an existing definition, by default an empty one.
   ///
@@ -89,7 +91,7 @@ public struct DatabaseBuilder {
       return
     }
     let structure = try description.text("schema")
-    let resolver = try FieldResolver(types, structure: structure)
+    let resolver = try FieldResolver(types, structure: structure, sortsNumbers: sortsNumbers)
     let key = description["key"] == nil ? [] : try description.texts("key")
     for path in key {
       guard try resolver.resolve(path).type != nil else { throw .invalidKeyType(path) }
@@ -192,7 +194,7 @@ public struct DatabaseBuilder {
       return .mapped(type: type, map: map)
     }
     let paths = try description.texts("key")
-    let resolver = try FieldResolver(types, structure: collection.schema)
+    let resolver = try FieldResolver(types, structure: collection.schema, sortsNumbers: sortsNumbers)
     for path in paths { _ = try resolver.resolve(index: path) }
     return .fields(paths)
   }

@@ -8,6 +8,7 @@ struct DatabaseCompiler {
   let maps: [String: DatabaseSchema.Map]
   let schemaVersion: Int
   let databaseVersion: Int
+  let sortsNumbers: Bool
   var collections: [CollectionPlan] = []
   var indexes: [IndexPlan] = []
   /// The indexes that are updated on changes, by collection.
@@ -40,7 +41,7 @@ struct DatabaseCompiler {
   private func plan(_ entry: DatabaseEntry, _ definition: CollectionDefinition) throws(DatabaseError) -> CollectionPlan
   {
     guard definition.trigger.isNull || definition.trigger == false else { throw .triggerUnsupported(entry.fullName) }
-    let resolver = try FieldResolver(schema.types, structure: definition.schema)
+    let resolver = try FieldResolver(schema.types, structure: definition.schema, sortsNumbers: sortsNumbers)
     var fields: [KeyPlan.Field] = []
     var external: Set<ExactText> = []
     for path in definition.key {
@@ -74,7 +75,7 @@ struct DatabaseCompiler {
     var map: DatabaseSchema.Map?
     switch definition.key {
     case .fields(let paths):
-      let resolver = try FieldResolver(schema.types, structure: collection.structure)
+      let resolver = try FieldResolver(schema.types, structure: collection.structure, sortsNumbers: sortsNumbers)
       for path in paths {
         let (field, type) = try resolver.resolve(index: path)
         fields.append(KeyPlan.Field(path: field, type: type))
@@ -97,7 +98,9 @@ struct DatabaseCompiler {
   private func mapped(_ type: JSON) throws(DatabaseError) -> [KeyPlan.Field] {
     var fields: [KeyPlan.Field] = []
     if let name = type.string {
-      if let type = FieldResolver.indexType(name, schema.types) { return [KeyPlan.Field(path: nil, type: type)] }
+      if let type = FieldResolver.indexType(name, schema.types) {
+        return [KeyPlan.Field(path: nil, type: .plain(type))]
+      }
       let resolver = try FieldResolver(schema.types, structure: name)
       for field in resolver.structure.fields {
         let (path, type) = try resolver.resolve(index: field.name)
@@ -109,7 +112,7 @@ struct DatabaseCompiler {
     for (position, item) in list.enumerated() {
       let name = try item.text("name")
       guard let type = FieldResolver.indexType(try item.text("type"), schema.types) else { throw .invalidKeyType(name) }
-      fields.append(KeyPlan.Field(path: FieldPath(position: position, name: name, below: []), type: type))
+      fields.append(KeyPlan.Field(path: FieldPath(position: position, name: name, below: []), type: .plain(type)))
     }
     return fields
   }

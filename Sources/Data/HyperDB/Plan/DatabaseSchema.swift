@@ -33,15 +33,25 @@ public final class DatabaseSchema: Sendable {
   ///   - schemaVersion: the schema version at which records are written and read; by default the schema's own.
   ///   - databaseVersion: the version of the definition that is stored with new records; by default its own.
   /// - Throws: ``DatabaseError`` when a name or path cannot be resolved.
-  public init(
+  public convenience init(
     _ definition: DatabaseDefinition, schema: Schema, maps: [String: Map] = [:], schemaVersion: Int? = nil,
     databaseVersion: Int? = nil
+  ) throws(DatabaseError) {
+    try self.init(
+      definition, schema: schema, maps: maps, schemaVersion: schemaVersion, databaseVersion: databaseVersion,
+      sortsNumbers: false)
+  }
+
+  /// - Parameter sortsNumbers: whether keys may have signed numbers, fractions, dates and nullable fields.
+  package init(
+    _ definition: DatabaseDefinition, schema: Schema, maps: [String: Map] = [:], schemaVersion: Int? = nil,
+    databaseVersion: Int? = nil, sortsNumbers: Bool
   ) throws(DatabaseError) {
     self.definition = definition
     self.schema = schema
     var compiler = DatabaseCompiler(
       schema: schema, maps: maps, schemaVersion: schemaVersion ?? schema.version,
-      databaseVersion: databaseVersion ?? definition.version)
+      databaseVersion: databaseVersion ?? definition.version, sortsNumbers: sortsNumbers)
     try compiler.compile(definition)
     collections = compiler.collections
     indexes = compiler.indexes

@@ -8,11 +8,12 @@ struct FieldResolver {
   let structure: StructDefinition
   /// The names of all members of records, those of ``structure`` first.
   let members: [String]
+  private let sortsNumbers: Bool
 
   /// - Throws: ``DatabaseError/schemaNotFound(_:)``.
-  init(_ types: TypeTable, structure name: String) throws(DatabaseError) {
+  init(_ types: TypeTable, structure name: String, sortsNumbers: Bool = false) throws(DatabaseError) {
     guard let structure = types.structure(name) else { throw .schemaNotFound(name) }
-    self.types = types
+    (self.types, self.sortsNumbers) = (types, sortsNumbers)
     self.structure = structure
     members = types.members(of: name)
   }
@@ -28,21 +29,21 @@ struct FieldResolver {
   /// The field at a path of a collection key, and its key type; nil for a type that cannot be part of a key.
   ///
   /// - Throws: ``DatabaseError/fieldNotFound(_:)``.
-  func resolve(_ path: String) throws(DatabaseError) -> (path: FieldPath, type: IndexType?) {
-    guard let (field, type) = find(path) else { throw .fieldNotFound(path) }
-    return (field, FieldResolver.indexType(type, types))
+  func resolve(_ path: String) throws(DatabaseError) -> (path: FieldPath, type: KeyType?) {
+    guard let found = find(path) else { throw .fieldNotFound(path) }
+    return found
   }
 
   /// The field at a path of an index key.
   ///
   /// - Throws: ``DatabaseError/unresolvedPath(_:)``, ``DatabaseError/invalidKeyType(_:)``.
-  func resolve(index path: String) throws(DatabaseError) -> (path: FieldPath, type: IndexType) {
+  func resolve(index path: String) throws(DatabaseError) -> (path: FieldPath, type: KeyType) {
     guard let (field, type) = find(path) else { throw .unresolvedPath(path) }
-    guard let type = FieldResolver.indexType(type, types) else { throw .invalidKeyType(path) }
+    guard let type else { throw .invalidKeyType(path) }
     return (field, type)
   }
 
-  private func find(_ path: String) -> (path: FieldPath, type: String)? {
+  private func find(_ path: String) -> (path: FieldPath, type: KeyType?)? {
     let names = path.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
     guard let position = structure.fields.firstIndex(where: { $0.name.isExactly(names[0]) }) else { return nil }
     var field = structure.fields[position]
@@ -52,8 +53,7 @@ struct FieldResolver {
       else { return nil }
       field = next
     }
-    // A list cannot be part of a key.
-    let type = field.array == true ? "array" : field.type
+    let type = KeyType(field, types, sortsNumbers: sortsNumbers)
     return (FieldPath(position: position, name: names[0], below: Array(names.dropFirst())), type)
   }
 

@@ -9,7 +9,7 @@ struct KeyPlan: Sendable {
   /// A field of a key. The path is nil when a map function returned the value itself.
   struct Field: Sendable {
     let path: FieldPath?
-    let type: IndexType
+    let type: KeyType
   }
 
   /// Encodes the key of a record.

@@ -40,6 +40,7 @@ extension SchemaBuilder {
       name: name, required: try flag("required"), array: try flag("array"), record: try flag("record"),
       inline: dialect.checksLayout ? inline : nil,
       type: try described(json, "type", fullName), version: 0)
+    field.takeMark()
     if field.record == true, dialect.refusesRecordFields {
       throw SchemaError("Record not supported as field. Use @example/my-record")
     }
@@ -49,7 +50,7 @@ extension SchemaBuilder {
       field.version = bump()
       return field
     }
-    guard field.type.isExactly(previous.type) else {
+    guard field.typeText.isExactly(previous.typeText) else {
       throw SchemaError("Field was modified: \(fullName)/\(field.name)")
     }
     guard field.required == previous.required else {
@@ -66,7 +67,7 @@ extension SchemaBuilder {
     guard position < max(fields.count, 1) else {
       throw .malformed("\(fullName): flagsPosition \(position) is not a field")
     }
-    if dialect.checksLayout, let first = fields.firstIndex(where: { $0.required != true }), position > first {
+    if dialect.checksLayout, let first = fields.firstIndex(where: \.hasFlag), position > first {
       throw SchemaError(
         "Struct \(fullName): flagsPosition (\(position)) must be before optional fields (max \(first))")
     }

@@ -54,6 +54,9 @@ struct EncodePass {
   private mutating func node(_ node: Node, _ value: Value, into writer: inout Writer) throws(EncodingError) {
     switch node {
     case .primitive(let primitive): try primitive.write(value, into: &writer)
+    case .nullable(let primitive):
+      writer.uint8(value.isAbsent ? 0 : 1)
+      if !value.isAbsent { try primitive.write(value, into: &writer) }
     case .structure(let index, framed: false): try structure(schema.structs[index], value, into: &writer)
     case .structure(let index, framed: true): try framed(schema.structs[index], value, into: &writer)
     case .enumeration(let index): writer.uint(try schema.enums[index].number(value))

@@ -7,6 +7,12 @@ struct ReadPass {
   func node(_ node: Node, from reader: inout Reader, depth: Int) throws(DecodingError) -> Value {
     switch node {
     case .primitive(let primitive): return try primitive.decode(from: &reader)
+    case .nullable(let primitive):
+      switch reader.remaining > 0 ? try reader.uint8() : 0 {
+      case 0: return .null
+      case 1: return try primitive.decode(from: &reader)
+      default: throw .invalid("A value is neither present nor missing")
+      }
     case .structure(let index, framed: false):
       return try structure(schema.structs[index], from: &reader, depth: depth)
     case .structure(let index, framed: true):
@@ -117,6 +123,7 @@ extension Schema {
   func minimumSize(_ node: Node) -> Int {
     switch node {
     case .primitive(let primitive): primitive.minimumSize
+    case .nullable: 0
     case .structure(_, framed: true), .enumeration, .array, .record, .versioned: 1
     case .structure(let index, framed: false):
       structs[index].fields.reduce(0) { sum, field in

@@ -93,7 +93,7 @@ extension StructDefinition {
 
   /// The index of the first optional or inline field, −1 when there is none.
   static func defaultFlagsPosition(_ fields: [FieldDefinition]) -> Int {
-    fields.firstIndex { $0.required != true || $0.inline == true } ?? -1
+    fields.firstIndex { $0.hasFlag || $0.inline == true } ?? -1
   }
 }
 
@@ -103,6 +103,7 @@ extension FieldDefinition {
       name: try json.text("name"), required: try json.flag("required"), array: try json.flag("array"),
       record: try json.flag("record"), inline: try json.flag("inline"), type: try json.text("type"),
       version: try json.version())
+    takeMark()
   }
 
   var json: JSON {
@@ -111,7 +112,7 @@ extension FieldDefinition {
     object["array"] = array.map { .bool($0) }
     object["record"] = record.map { .bool($0) }
     object["inline"] = inline.map { .bool($0) }
-    object["type"] = .string(type)
+    object["type"] = .string(typeText)
     object["version"] = .integer(Int64(version))
     return .object(object)
   }

@@ -95,4 +95,16 @@ public struct FieldDefinition: Sendable, Hashable {
   public var type: String
   /// The schema version that introduced the field.
   public var version: Int
+  /// Whether a byte before the value, instead of a flag, says that there is one. So 0, false and "" stay apart from none. Files
+  /// have `?` after the type, which the reference refuses.
+  package var isNullable = false
+
+  /// Whether it takes a place among the flags of its struct.
+  package var hasFlag: Bool { required != true && !isNullable }
+  package var typeText: String { type + (isNullable ? "?" : "") }
+
+  mutating func takeMark() {
+    guard type.hasSuffix("?"), case let plain = String(type.dropLast()), TypeTable().has(plain) else { return }
+    (type, isNullable) = (plain, true)
+  }
 }

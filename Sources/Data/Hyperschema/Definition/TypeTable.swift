@@ -38,15 +38,18 @@ package struct TypeTable: Sendable {
     return (latest + ["version"] + older).filter { seen.insert(ExactText($0)).inserted }
   }
 
-  /// The kind of a type, behind any aliases.
-  private func resolved(_ name: String) -> TypeDefinition.Kind? {
-    var kind = types[name]?.kind
+  /// The name of a type, behind any aliases.
+  package func target(of name: String) -> String {
+    var name = name
     for _ in 0..<types.count {
-      guard case .alias(let target, _)? = kind else { break }
-      kind = types[target]?.kind
+      guard case .alias(let next, _)? = types[name]?.kind else { break }
+      name = next
     }
-    return kind
+    return name
   }
+
+  /// The kind of a type, behind any aliases.
+  private func resolved(_ name: String) -> TypeDefinition.Kind? { types[target(of: name)]?.kind }
 
   mutating func set(_ type: TypeDefinition) { types[type.fullName] = type }
 }

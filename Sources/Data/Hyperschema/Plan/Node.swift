@@ -3,6 +3,8 @@ import CompactEncoding
 /// The compiled form of a type, in which indexes into the schema's tables replace all names.
 enum Node: Sendable {
   case primitive(Primitive)
+  /// The byte 0, or 1 and a value. Records from before the field was added end without it.
+  case nullable(Primitive)
   /// The struct at an index, with or without a frame.
   case structure(Int, framed: Bool)
   /// The enum at an index.

@@ -18,7 +18,7 @@ extension SchemaCompiler {
     }
     // JavaScript numbers hold integers of at most 53 bits.
     guard bits <= 53 else { throw SchemaError("Struct \(name): \(bits) flags are more than 53") }
-    let first = structure.fields.firstIndex { $0.required != true }
+    let first = structure.fields.firstIndex(where: \.hasFlag)
     let always = first.map { i in
       structure.fields[..<i].allSatisfy { $0.version == structure.fields[i].version }
     }
@@ -47,6 +47,14 @@ extension SchemaCompiler {
         version: field.version, absent: noDefault ? .undefined : 0)
     }
     var index = try node(named: field.type, visiting: [], context: field.name)
+    if field.isNullable {
+      guard case .primitive(let primitive) = nodes[index], !isArray, !required else {
+        throw SchemaError("Struct \(name): \(field.name) cannot be \(field.typeText)")
+      }
+      return FieldPlan(
+        node: .nullable(primitive), presence: .always, isRequired: true, isInline: false, version: field.version,
+        absent: .null)
+    }
     let isFlag = if case .primitive(.bool) = nodes[index] { true } else { false }
     // An array of booleans is a single flag, too: the reference implementation checks the type before `array`.
     if isArray, !isFlag {

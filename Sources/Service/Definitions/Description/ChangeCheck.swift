@@ -73,7 +73,7 @@ struct ChangeCheck {
   {
     try compareOrder(old.map(\.name), new.map(\.name), "field", "fields", item)
     func form(_ field: FieldDefinition) -> String {
-      (field.required == true ? "required " : "optional ") + (field.array == true ? "list of " : "") + field.type
+      (field.required == true ? "required " : "optional ") + (field.array == true ? "list of " : "") + field.typeText
     }
     for (index, field) in new.enumerated() {
       let (subject, place) = ("\(item.subject): field \(field.name)", item.place + ["fields", "\(index)"])

@@ -13,7 +13,7 @@ struct DefinitionBuilder {
   private static let firstID: UInt64 = 16
 
   init(_ description: Description, after previous: Definition?) {
-    (self.description, self.previous) = (description, previous)
+    (self.description, self.previous) = (description.widened, previous)
   }
 
   func text() throws(DescriptionError) -> [UInt8] {
@@ -42,13 +42,24 @@ struct DefinitionBuilder {
       return .object(program)
     }
     return Definition.text(
-      whole, name: namespace, version: (previous?.version ?? 0) + 1, description: description.json, programs: programs)
+      whole, name: namespace, version: (previous?.version ?? 0) + 1, description: description.json, programs: programs,
+      fills: fills)
+  }
+
+  private var fills: [JSON] {
+    description.whole[.types].flatMap { item in
+      (item.json["fields"]?.array ?? []).compactMap { field in
+        field["fill"]?.string.map {
+          ["type": .string(item.fullName), "field": field["name"] ?? .null, "fill": .string($0)]
+        }
+      }
+    }
   }
 
   private func build(_ stage: Description.Stage, after old: Specification?) throws(DescriptionError) -> Specification {
     do {
       let specification = try description.build(stage, after: old ?? Specification(), isEvolution: old != nil)
-      try specification.link()
+      try specification.link(sortsNumbers: true)
       return specification
     } catch {
       throw named(error as? DescriptionError ?? Description.refusal("\(error)", isEvolution: old != nil))

@@ -64,6 +64,8 @@ package struct Description {
   /// The file as it was read, and what messages call it.
   let json: JSON
   let name: String
+  /// Whether it is for a database of our nodes, whose keys can have more types than those of the reference.
+  var isOfDefinition = false
   private let lines: SourceLines
 
   private static let members: Set<String> = [
@@ -138,7 +140,7 @@ package struct Description {
         try check(object, list.members, "\(prefix)\(name): ", at: place)
         for (i, field) in (item["fields"]?.array ?? []).enumerated() {
           try check(
-            field.object ?? JSONObject(), ["name", "required", "array", "record", "inline", "type"],
+            field.object ?? JSONObject(), ["name", "required", "array", "record", "inline", "type", "fill"],
             "\(prefix)a field of \(name): ", at: place + ["fields", "\(i)"])
         }
         let namespace = item["namespace"]?.string ?? json["namespace"]?.string
@@ -164,6 +166,29 @@ package struct Description {
       throw wrong("\(member) is not a number from 0 to \(Int32.max)", at: [member])
     }
     return Int(number)
+  }
+
+  /// The same, in which the optional fields for which a type has no flags left are nullable.
+  var widened: Description {
+    var copy = self
+    copy.isOfDefinition = true
+    copy.whole.lists[.types] = whole[.types].map { item in
+      guard var object = item.json.object, let fields = object["fields"]?.array else { return item }
+      var (item, count) = (item, 0)
+      object["fields"] = .array(
+        fields.map { json in
+          guard var field = json.object, let type = field["type"]?.string, TypeCheck.hasFlag(json) else { return json }
+          count += 1
+          guard count > TypeCheck.maximumFlagCount, TypeCheck.mayBeNullable(type), field["array"] != true else {
+            return json
+          }
+          (field["type"], field["required"]) = (.string(type + "?"), JSON?.none)
+          return .object(field)
+        })
+      item.json = .object(object)
+      return item
+    }
+    return copy
   }
 
   // MARK: Messages

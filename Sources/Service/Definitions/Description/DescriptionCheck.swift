@@ -29,6 +29,7 @@ struct DescriptionCheck {
     let types = TypeCheck(description)
     let schema = try types.schema()
     var builder = DatabaseBuilder(schema: schema)
+    builder.sortsNumbers = true
     for item in whole[.collections] {
       try types.checkReference(item.json["schema"], "schema", item, at: ["schema"])
       try checkKey(item, of: item, schema, &builder)
@@ -94,7 +95,7 @@ struct DescriptionCheck {
       throw description.wrong("another operation gives the same program another sha256", item, at: ["program"])
     }
     guard NodeMethod(rawValue: item.name)?.wasLeftToDescriptions != false,
-      !DatabaseOperation.Common.allCases.contains(where: { $0 != .once && $0 != .rewrite && $0.name == item.name }),
+      !DatabaseOperation.Common.allCases.contains(where: { $0.rawValue < 14 && $0.name == item.name }),
       !["put-", "delete-", "get-", "list-"].contains(where: item.name.hasPrefix)
     else { throw description.wrong("the name belongs to the methods that every node has", item, at: ["name"]) }
   }
@@ -145,7 +146,8 @@ struct DescriptionCheck {
       case .invalidKeyType(let path):
         throw wrong(
           "the type of the field \(path) cannot be part of a key",
-          hint: "a key has single values of string, uint, buffer, fixed32, or an enum without strings")
+          hint:
+            "a key has single values of string, uint, int, float64, date, buffer, fixed32, or an enum without strings")
       default: throw wrong("\(error)")
       }
     }
@@ -154,11 +156,13 @@ struct DescriptionCheck {
       guard fields.count == 1 || isIndex else {
         throw wrong("the key \(path) is inside another field; only an index can have such a key")
       }
-      guard isIndex || fields.last?.type != "bool" else {
-        throw wrong("the field \(path) is a bool, which only the key of an index can have")
+      if let kind = fields.last.map({ schema.types.target(of: $0.type) }), !isIndex,
+        kind == "bool" || kind.hasPrefix("float")
+      {
+        throw wrong("the field \(path) is a \(kind), which only the key of an index can have")
       }
       for field in fields.dropLast(isIndex && !item.has("unique") ? 1 : 0)
-      where field.required != true && field.type != "bool" {
+      where field.required != true && field.typeText != "bool" {
         throw wrong("the field \(field.name) is part of the key, so it needs \"required\": true")
       }
     }

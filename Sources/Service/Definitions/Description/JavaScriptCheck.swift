@@ -44,25 +44,20 @@ struct JavaScriptCheck {
     case .alias(let target, _): return target == "bool" ? "bool is stored as a flag, so it has no alias" : order(target)
     case .array(let content), .record(_, let content): return order(content)
     case .structure(let structure):
-      let first = structure.fields.firstIndex { $0.required != true || $0.inline == true }
+      let first = structure.fields.firstIndex { $0.hasFlag || $0.inline == true }
       guard structure.flagsPosition <= first ?? -1 else { return "flagsPosition must not be after the first flag" }
       for field in structure.fields {
         var needed = field.inline == true ? field.type : nil
         if case .alias? = types[field.type]?.kind {
           guard needed == nil else { return "field \(field.name): an alias cannot be inline" }
-          needed = resolved(field.type)
+          needed = types.target(of: field.type)
         }
         if let flaw = needed.flatMap(order) { return "field \(field.name): \(flaw)" }
       }
-      let hasOwnFlag = structure.fields.contains { $0.required != true }
+      let hasOwnFlag = structure.fields.contains(where: \.hasFlag)
       return first == nil || hasOwnFlag ? nil : "an inline field needs an optional field in the same type"
     case .enumeration, .external, .versioned: return nil
     }
-  }
-
-  /// Linking has refused cycles of aliases.
-  private func resolved(_ name: String) -> String {
-    if case .alias(let target, _)? = types[name]?.kind { resolved(target) } else { name }
   }
 
   /// HyperDB follows one alias, and looks for an enum of that short name in the namespace of the key.

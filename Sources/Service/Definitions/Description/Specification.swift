@@ -28,14 +28,14 @@ package struct Specification: Equatable, Sendable {
 
   /// Compiles all three definitions, and so checks that every name exists, every type has a layout and every key has
   /// an order.
-  package func link() throws {
+  package func link(sortsNumbers: Bool = false) throws {
     let compiled = try compileSchema()
     if let dispatch {
       _ = try Dispatch(dispatch, schema: compiled)
       try checkOperations(dispatch)
     }
     if let database {
-      _ = try DatabaseSchema(database, schema: compiled, maps: Self.placeholders(database))
+      _ = try DatabaseSchema(database, schema: compiled, maps: Self.placeholders(database), sortsNumbers: sortsNumbers)
       try checkEntries(database)
     }
     for type in schema.types {

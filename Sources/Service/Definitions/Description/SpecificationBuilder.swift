@@ -35,6 +35,7 @@ struct SpecificationBuilder {
         stagesAfter: previous.database ?? DatabaseDefinition(), offset: description.databaseOffset,
         version: description.databaseVersion)
     }
+    database?.sortsNumbers = description.isOfDefinition
     try database?.stage(schema.types) { try Self.register(collections, indexes, in: &$0) }
     if dispatch == nil, previous.dispatch != nil || !operations.isEmpty {
       dispatch = try DispatchBuilder(stagesAfter: previous.dispatch, offset: description.dispatchOffset)

@@ -16,7 +16,14 @@ struct TypeCheck {
   /// The flag bits that exist only as fields.
   private static let bits = (1...7).map { "uint\($0)" }
   /// JavaScript members cannot write more flags.
-  private static let maximumFlagCount = 31
+  static let maximumFlagCount = 31
+  private static let maximumFieldCount = 1_000
+
+  static func mayBeNullable(_ type: String) -> Bool { TypeTable().has(type) && !["raw", "none"].contains(type) }
+
+  static func hasFlag(_ field: JSON) -> Bool {
+    field["type"]?.string?.hasSuffix("?") == false && (field["required"] != true || field["type"] == "bool")
+  }
 
   init(_ description: Description) {
     self.description = description
@@ -39,11 +46,21 @@ struct TypeCheck {
     return schema
   }
 
+  private func tooManyFlags(_ item: Description.Item) -> DescriptionError {
+    description.wrong(
+      "it has more than \(Self.maximumFlagCount) optional fields", item,
+      hint: "further ones can only be single values of built-in types: put the others first, or make them required")
+  }
+
   private func checkLayout(_ item: Description.Item, _ types: TypeTable) throws(DescriptionError) {
-    guard Self.flagCount(item.fullName, types) <= Self.maximumFlagCount else {
+    guard Self.flagCount(item.fullName, types) <= Self.maximumFlagCount else { throw tooManyFlags(item) }
+    // Without a frame, nothing tells where an older value ends.
+    let bare = if case .record(_, let value)? = types[item.fullName]?.kind { value } else { item.fullName }
+    if let structure = types.structure(bare), structure.compact || bare != item.fullName,
+      let field = structure.fields.first(where: \.isNullable)
+    {
       throw description.wrong(
-        "it has more than \(Self.maximumFlagCount) optional fields", item,
-        hint: "make some required, or move them into a type of their own")
+        "field \(field.name): a compact type, or the value of a map, cannot have a type with ?", item)
     }
     var (rest, seen) = ([item.fullName], Set<String>())
     while let type = rest.popLast() {
@@ -58,7 +75,7 @@ struct TypeCheck {
 
   private static func flagCount(_ type: String, _ types: TypeTable) -> Int {
     (types.structure(type)?.fields ?? []).reduce(0) { count, field in
-      let own = bits.firstIndex(of: field.type).map { $0 + 1 } ?? (field.required == true ? 0 : 1)
+      let own = bits.firstIndex(of: field.type).map { $0 + 1 } ?? (field.hasFlag ? 1 : 0)
       return count + own + (field.inline == true && field.array != true ? flagCount(field.type, types) : 0)
     }
   }
@@ -107,6 +124,10 @@ struct TypeCheck {
     }
     // Its values would have no bytes, and a list of them no limit.
     guard !fields.isEmpty || !item.has("compact") else { throw description.wrong("a compact type needs a field", item) }
+    guard fields.count <= Self.maximumFieldCount else {
+      throw description.wrong("it has \(fields.count) fields, more than \(Self.maximumFieldCount)", item)
+    }
+    guard fields.count(where: Self.hasFlag) <= Self.maximumFlagCount else { throw tooManyFlags(item) }
     var known: Set<ExactText> = []
     for (index, field) in fields.enumerated() {
       let place = ["fields", "\(index)"]
@@ -131,7 +152,20 @@ struct TypeCheck {
           "field \(name): \(type) is stored as a flag, so it cannot be a list", item, at: place,
           hint: "use a list of uint")
       }
-      if !Self.bits.contains(type) {
+      if let fill = field["fill"], !fill.isNull,
+        field["array"] == true
+          || !(fill == "id" && type == "string" || fill == "time" && ["date", "date?"].contains(type))
+      {
+        throw description.wrong("field \(name): fill is \"id\" for a string, or \"time\" for a date", item, at: place)
+      }
+      if type.hasSuffix("?") {
+        guard Self.mayBeNullable(String(type.dropLast())),
+          !["required", "array", "inline"].contains(where: { field[$0] == true })
+        else {
+          throw description.wrong(
+            "field \(name): ? follows a built-in type, for a single value that is not required", item, at: place)
+        }
+      } else if !Self.bits.contains(type) {
         try checkReference(field["type"], "field \(name): type", item, at: place + ["type"])
       }
     }

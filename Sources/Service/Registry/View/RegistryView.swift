@@ -99,7 +99,7 @@ public final class RegistryView {
 
   /// One page of the entries that pass all filters of a request and another one; see ``list(_:)``.
   public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool) throws -> ListResponse {
-    var (scan, work) = (RecordScan(request.query), Int.max)
+    var (scan, work) = (RecordScan(request.range), Int.max)
     let page = try scan.advance(in: database, work: &work) {
       Entry($0).map { request.wants($0) && isWanted($0) } == true
     }
@@ -114,19 +114,20 @@ public final class RegistryView {
 }
 
 extension ListRequest {
-  /// The records among which the entries are. Uses the filter that is likely to leave the fewest.
-  package var query: RecordQuery {
-    let filters: [(index: String, field: String, value: Value?)] = [
-      ("by-drive-key", "driveKey", driveKey.map { .fixed32($0) }), ("by-owner", "owner", owner.map { .string($0) }),
-      ("by-type", "type", type.map { .string($0) }),
+  /// The records among which the entries are.
+  package var range: RecordRange {
+    // The filter that is likely to leave the fewest comes first.
+    let filters: [(String, Value?)] = [
+      ("driveKey", driveKey.map { .fixed32($0) }), ("owner", owner.map { .string($0) }),
+      ("type", type.map { .string($0) }),
     ]
-    let filter = filters.first { $0.value != nil }
-    let members = filter.map { [($0.field, $0.value ?? .null)] } ?? []
-    var query = RecordQuery(
-      .entries, index: filter.flatMap { RecordCollection.entries.index($0.index) },
-      bounds: filter == nil ? Bounds() : .exactly(.object(members)), limit: effectiveLimit, reverse: reverse)
-    if let after { query.continueAfter(.object(members + [("name", .string(after))])) }
-    return query
+    var query = Query(.entries)
+    (query.limit, query.reverse) = (effectiveLimit, reverse)
+    for case (let path, let value?) in filters {
+      if let field = try? query.collection.field(path) { query.bound(.eq, [(field, value)]) }
+    }
+    query.after = after.map { [(query.collection.key[0], .string($0))] }
+    return query.plans[0].range
   }
 }
 

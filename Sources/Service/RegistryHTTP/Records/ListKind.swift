@@ -7,25 +7,29 @@ enum ListKind: Sendable {
   case records
   /// `only.count`: see ``RecordCount``.
   case count
-  /// `only.values=FIELD`: see ``FieldValues``.
+  /// `only.values=FIELD`: see ``DistinctValues``.
   case values(field: String)
   /// `by.change`: see ``NewestRecords``.
   case newest
+  /// `only.plan`: how the records would be found.
+  case plan
 
-  static let parameters = ["only.count", "only.values", "by.change"]
+  static let parameters = ["only.count", "only.values", "by.change", "only.plan"]
 
   init(_ given: Parameters) throws(Refusal) {
     var named: [ListKind] = given["only.values"].map { [.values(field: $0)] } ?? []
     if try given.flag("only.count") { named.append(.count) }
     if try given.flag("by.change") { named.append(.newest) }
+    if try given.flag("only.plan") { named.append(.plan) }
     guard named.count <= 1 else {
       throw .badRequest("only one of \(Self.parameters.joined(separator: ", ")) can be given")
     }
     self = named.first ?? .records
+    if case .values = self, given["by.field"] != nil { throw .badRequest("only.values takes no by.field") }
     guard case .newest = self else { return }
     let ranges = RecordSelection.comparisons.dropFirst()
     let other = given.all.first { name, _ in
-      name == "index" || ranges.contains { name == $0 || name.hasPrefix($0 + ".") }
+      ["index", "by.field"].contains(name) || ranges.contains { name == $0 || name.hasPrefix($0 + ".") }
     }
     if let name = try given.flag("reverse") ? "reverse" : other?.name {
       throw .badRequest("by.change has an order of its own, so it takes no \(name)")
@@ -37,7 +41,7 @@ enum ListKind: Sendable {
     switch self {
     case .count: "only.count"
     case .newest: "by.change"
-    case .records, .values: nil
+    case .records, .values, .plan: nil
     }
   }
 }

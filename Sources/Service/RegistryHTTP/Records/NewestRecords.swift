@@ -10,7 +10,7 @@ import Registry
 /// It reads the log of the view backwards, and takes each change that is still the last one of its record. `next` is
 /// `{"seq":BLOCK}`. A page ends like that of a ``RecordScan``, with a block for a check.
 struct NewestRecords: ListScan {
-  private let query: RecordQuery
+  private let query: RecordRange
   /// The block before which to go on.
   private var end: UInt64
   /// Only the thread of the node uses it.
@@ -22,7 +22,7 @@ struct NewestRecords: ListScan {
   /// How many blocks it reads between two looks at its work.
   private static let stride: UInt64 = 16
 
-  init(_ query: RecordQuery, before end: UInt64, _ past: HistoryIterator.Past) {
+  init(_ query: RecordRange, before end: UInt64, _ past: HistoryIterator.Past) {
     (self.query, self.end, self.past) = (query, end, past)
   }
 

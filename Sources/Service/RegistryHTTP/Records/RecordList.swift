@@ -63,17 +63,18 @@ struct RecordList: Sendable {
       if consistency != .local { throw Refusal(.notFound, "NO_SUCH_STATE", "the state \(state) is not signed") }
     }
     let (view, state) = try list.open(service.node)
-    let query = try scan == nil ? query(in: view, state, service) : selection.queries[0]
+    let plan = try scan == nil ? plan(in: view, state, service) : selection.plans[0]
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
-    if let source = list.index.take(), usesIndex(for: query), let index = source(state.length) {
+    if case .plan = selection.kind { return .done(.json(plan.json, .ok, tag)) }
+    if let source = list.index.take(), usesIndex(for: plan), let index = source(state.length) {
       let definition = try view.definition()
-      return .more(.work({ try? answer(query, from: index, definition, state, tag) }, otherwise: list.step))
+      return .more(.work({ try? answer(plan, from: index, definition, state, tag) }, otherwise: list.step))
     }
-    var scan = try scan ?? start(query, state, at: service.node)
+    var scan = try scan ?? start(plan, state, at: service.node)
     let database = try view.database()
-    let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.wants) }
+    let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.query.wants) }
     list.scan = scan
     guard let page else { return .more(list.step) }
     let json = form.isEntries ? EntryPaths.page(page) : page
@@ -91,25 +92,35 @@ struct RecordList: Sendable {
   }
 
   /// The bee counts keys without reading them.
-  private func usesIndex(for query: RecordQuery) -> Bool {
+  private func usesIndex(for plan: QueryPlan) -> Bool {
     switch selection.kind {
     case .records: true
-    case .count: !selection.isDecided(by: query)
-    case .values, .newest: false
+    case .count: !plan.isExact
+    case .values, .newest, .plan: false
     }
   }
 
   private func answer(
-    _ query: RecordQuery, from index: ReadIndex, _ definition: Definition, _ state: ViewState, _ tag: HTTPFields
+    _ plan: QueryPlan, from index: ReadIndex, _ definition: Definition, _ state: ViewState, _ tag: HTTPFields
   ) throws -> HTTPResponse {
     let onlyCounts = if case .count = selection.kind { true } else { false }
     var filter: ((Value) -> Bool)?
-    if selection.hasFilters { filter = { selection.passesFilters($0) } }
+    let (query, range) = (plan.query, plan.range)
+    if plan.sortsInMemory {
+      var scan = SortedScan(plan)
+      _ = try index.page(range, of: definition, search: query.search, onlyCounts: true, maximumCheckCount: .max) {
+        if query.passesConditions($0) { scan.top.add($0) }
+        return false
+      }
+      let page = try scan.page()
+      return response(page.utf8(), next: page["next"], state, tag)
+    }
+    if plan.checksFields { filter = query.passesConditions }
     let page = try index.page(
-      query, of: definition, search: selection.search, onlyCounts: onlyCounts,
+      range, of: definition, search: query.search, onlyCounts: onlyCounts,
       maximumCheckCount: Self.maximumCheckCount,
       where: filter)
-    var next = try page.last.map { try query.position(of: $0) }
+    var next = try page.last.map { try range.position(of: $0) }
     if form.isEntries { next = next?["name"] }
     var body: [UInt8] = []
     body.reserveCapacity(page.records.count + 256)
@@ -121,25 +132,25 @@ struct RecordList: Sendable {
     return response(body, next: next, state, tag)
   }
 
-  private func start(_ query: RecordQuery, _ state: ViewState, at node: RegistryNode) throws -> any ListScan {
+  private func start(_ plan: QueryPlan, _ state: ViewState, at node: RegistryNode) throws -> any ListScan {
     switch selection.kind {
-    case .records: RecordScan(query, maximumCheckCount: Self.maximumCheckCount)
-    case .count: RecordCount(query, countsKeys: selection.isDecided(by: query))
-    case .values: FieldValues(query)
+    case .records, .plan: plan.scan(onlyCounts: false, maximumCheckCount: Self.maximumCheckCount)
+    case .count: plan.scan(onlyCounts: true)
+    case .values: DistinctValues(plan.range)
     case .newest:
       NewestRecords(
-        query, before: min(selection.lastBlock ?? .max, state.length), try node.base.view(RegistryView.name).past)
+        plan.range, before: min(selection.lastBlock ?? .max, state.length), try node.base.view(RegistryView.name).past)
     }
   }
 
-  /// The best query whose index has all records in a state.
-  private func query(in view: DatabaseView, _ state: ViewState, _ service: RegistryService) throws -> RecordQuery {
+  /// The best plan whose index has all records in a state.
+  private func plan(in view: DatabaseView, _ state: ViewState, _ service: RegistryService) throws -> QueryPlan {
     let then = try service.node.records.definition(at: state.length).collection(form.collection.fullName)
-    for query in selection.queries {
-      guard let name = query.index?.fullName, let then else { return query }
-      if let index = then.index(name), try !view.isIncomplete(for: RecordQuery(then, index: index)) { return query }
+    for plan in selection.plans {
+      guard let name = plan.range.index?.fullName, let then else { return plan }
+      if let index = then.index(name), try !view.isIncomplete(for: RecordRange(then, index: index)) { return plan }
     }
-    try service.requireComplete(selection.queries[0])
+    try service.requireComplete(selection.plans[0].range)
     throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index did not have all records in the state \(state)")
   }
 

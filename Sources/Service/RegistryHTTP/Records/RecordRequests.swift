@@ -17,10 +17,23 @@ struct RecordRequests: Sendable {
 
   func step() throws -> Step {
     switch request.method {
-    case "PUT": return try write(Change(.put, collection, form.record(request, key: key)))
+    case "PUT": return try write(form.change(.put, request, key: key))
+    case "PATCH": return try write(form.change(.patch, request, key: key))
     case "DELETE": return try write(Change(.delete, collection, key))
     default: return get().reading(terms.consistency)
     }
+  }
+
+  /// Adds a record whose key the node fills in.
+  static func post(
+    _ form: RecordForm, _ request: HTTPRequest, right: RegistryRights.Need, terms: RequestTerms
+  ) throws -> Step {
+    let json = try JSONBody.parse(request, isFlat: false)
+    guard !terms.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
+      throw Refusal.badRequest("POST makes a new key each time; to give one, or to repeat a write safely, use PUT")
+    }
+    let change = try Change(.put, json, in: form.collection, RecordForm.stamp)
+    return try Self(form: form, key: change.value, request: request, right: right, terms: terms).write(change)
   }
 
   private func get() -> Step {
@@ -39,7 +52,9 @@ struct RecordRequests: Sendable {
 
   private func write(_ change: Change) throws -> Step {
     let isPut = change.kind == .put
-    let (size, limit) = (isPut ? try collection.bytes(change.value).count : 0, RegistryService.maximumOperationSize)
+    let (size, limit) = (
+      change.kind != .delete ? try collection.bytes(change.value).count : 0, RegistryService.maximumOperationSize
+    )
     guard size <= limit else {
       throw Refusal(.tooLarge, "TOO_LARGE", "The request has \(size) bytes, more than \(limit)")
     }
@@ -57,7 +72,9 @@ struct RecordRequests: Sendable {
       var decided = change
       // What holds here and now must still hold at the place of the write in the common order. Clients of `/entries`
       // that do not wait expect a final answer, and logs that every node of a registry can read.
-      if try checkConditions(found), try !form.isEntries || terms.waits && batch.allKnowConditions() {
+      if try checkConditions(found),
+        try !form.isEntries || change.kind == .patch || terms.waits && batch.allKnowConditions()
+      {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
       guard isPut || found != nil else { throw missing }
@@ -71,13 +88,15 @@ struct RecordRequests: Sendable {
     }
     var answer = WriteAnswer(terms: terms)
     answer.explain = {
-      guard FailureCode($0.code) == .conditionFailed else { return $0 }
+      guard FailureCode($0.code) == .conditionFailed, change.kind != .patch else { return $0 }
       return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write of the \(form.name(key)) came first")
     }
     return answer.step(call) {
       guard isPut else { return HTTPResponse(.noContent) }
       let status: HTTPStatus = before.exists ? .ok : .created
-      return .json(try collection.json(change.value), status, ["ETag": try form.tag(change.value)])
+      var fields: HTTPFields = ["ETag": try form.tag(change.value)]
+      if request.method == "POST" { fields["Location"] = try form.path(of: change.value) }
+      return .json(try collection.json(change.value), status, fields)
     }
   }
 
@@ -87,7 +106,9 @@ struct RecordRequests: Sendable {
       request.fields[name].map { name + ":" + HTTPFields.items($0).map(EntityTag.bare).sorted().joined(separator: ",") }
     }.joined(separator: ";")
     guard change.kind == .put, text == "If-None-Match:*" else { return .changes([change], precondition: text) }
-    return .changes([Change(.put, collection, change.value, if: .absent)])
+    var change = change
+    change.condition = .absent
+    return .changes([change])
   }
 
   /// Checks `If-Match` and `If-None-Match`.

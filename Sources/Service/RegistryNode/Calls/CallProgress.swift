@@ -7,7 +7,7 @@ import Registry
 /// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
 package final class CallProgress: @unchecked Sendable {
   private var scan: RecordScan?
-  private var counter: RecordCount?
+  private var list: (any ListScan)?
   /// The signed length at which the call has found no changes.
   var knownLength: UInt64?
   private var goal: SigningGoal?
@@ -36,7 +36,7 @@ package final class CallProgress: @unchecked Sendable {
 
   /// - Throws: ``RegistryFailure/repliesAreLarge`` when the work is used up before the page is complete.
   func page(
-    _ query: RecordQuery, in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool
+    _ query: RecordRange, in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool
   ) throws
     -> RecordScan.Page
   {
@@ -47,10 +47,10 @@ package final class CallProgress: @unchecked Sendable {
     return page
   }
 
-  /// The same for the number of records.
-  func count(_ query: RecordQuery, in database: HyperDB, work: inout Int) throws -> JSON {
-    if counter == nil { counter = RecordCount(query, countsKeys: true) }
-    guard let reply = try counter?.answer(in: database, work: &work, where: { _ in true }) else {
+  /// The same for the answer to a query.
+  func answer(_ plan: QueryPlan, onlyCounts: Bool, in database: HyperDB, work: inout Int) throws -> JSON {
+    if list == nil { list = plan.scan(onlyCounts: onlyCounts) }
+    guard let reply = try list?.answer(in: database, work: &work, where: plan.query.wants) else {
       throw RegistryFailure.repliesAreLarge
     }
     return reply

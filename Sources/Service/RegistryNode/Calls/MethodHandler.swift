@@ -60,7 +60,7 @@ enum MethodHandler: Sendable {
     },
     "list-entries": .read { service, call in
       let request: ListRequest = try decode(call.value)
-      return ListResponse(try service.page(request.query, for: call) { Entry($0).map(request.wants) == true }).encoded()
+      return ListResponse(try service.page(request.range, for: call) { Entry($0).map(request.wants) == true }).encoded()
     },
   ]
 
@@ -91,14 +91,15 @@ enum MethodHandler: Sendable {
   init(_ method: DatabaseMethod, of definition: Definition) {
     switch method {
     case .describe: self = .read { _, _ in definition.text }
-    case .write, .put, .delete, .program:
+    case .write, .put, .patch, .delete, .program:
       self = .write(
         { batch, bytes in
           // A caller that sends nothing takes the method for a command, and might repeat it.
           if case .program = method, bytes.isEmpty {
             throw RegistryFailure.undecodable("An operation takes JSON, at least {}")
           }
-          guard let request = try definition.writeRequest(Self.json(bytes), of: method), try batch.isNew(request)
+          guard let request = try definition.writeRequest(Self.json(bytes), of: method, batch.stamp),
+            try batch.isNew(request)
           else { return }
           switch (request, method) {
           case (.changes(let changes, _), .write): try batch.append(changes, asOne: true)
@@ -116,11 +117,7 @@ enum MethodHandler: Sendable {
       self = .read { service, call in
         let request = try Self.json(call.value)
         if request["since"] != nil { return try service.changes(request, of: collection, for: call).utf8() }
-        if let counted = request["count"], request.object?.count == 1 {
-          return try service.count(RecordQuery(counted, of: collection), for: call).utf8()
-        }
-        let query = try RecordQuery(request, of: collection)
-        return try service.page(query, for: call).json(for: query).utf8()
+        return try service.answer(request, of: collection, for: call).utf8()
       }
     case .outcome:
       self = .read { service, call in

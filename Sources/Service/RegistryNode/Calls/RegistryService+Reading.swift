@@ -18,7 +18,7 @@ extension RegistryService {
 
   /// A page of records. A call that can be made again gets it in parts.
   func page(
-    _ query: RecordQuery, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
+    _ query: RecordRange, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
   ) throws
     -> RecordScan.Page
   {
@@ -32,14 +32,24 @@ extension RegistryService {
     return try share(of: call.caller) { try progress.page(query, in: database, work: &$0, where: isWanted) }
   }
 
-  /// The same for their number.
-  func count(_ query: RecordQuery, for call: Call) throws -> JSON {
-    let records = try records(call.terms.consistency)
-    try requireComplete(query, in: records)
+  /// The same for a request of `list-C`: a query, or one in `count` or `explain`.
+  func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
+    let kind = ["count", "explain"].first { request[$0] != nil && request.object?.count == 1 }
+    var query = try Query(kind.flatMap { request[$0] } ?? request, of: collection)
+    if kind == "count" { query.sort = [] }
+    let (records, plans) = (try records(call.terms.consistency), query.plans)
+    guard let plan = try plans.first(where: { try !records.isIncomplete(for: $0.range) }) else {
+      try plans.first.map { try requireComplete($0.range, in: records) }
+      throw FormError("after: it takes next of the last count")
+    }
+    guard kind != "explain" else { return plan.json }
     let database = try records.database()
+    func answer(_ progress: CallProgress, _ work: inout Int) throws -> JSON {
+      try progress.answer(plan, onlyCounts: kind == "count", in: database, work: &work)
+    }
     var all = Int.max
-    guard let progress = call.progress else { return try CallProgress().count(query, in: database, work: &all) }
-    return try share(of: call.caller) { try progress.count(query, in: database, work: &$0) }
+    guard let progress = call.progress else { return try answer(CallProgress(), &all) }
+    return try share(of: call.caller) { try answer(progress, &$0) }
   }
 
   /// The next signed changes of a collection. If there are none, a call that can be made again waits for them once.
@@ -53,7 +63,7 @@ extension RegistryService {
   }
 
   /// Refuses a query whose answer would lack records.
-  package func requireComplete(_ query: RecordQuery, in records: DatabaseView? = nil) throws {
+  package func requireComplete(_ query: RecordRange, in records: DatabaseView? = nil) throws {
     guard try (records ?? node.records).isIncomplete(for: query) else { return }
     throw RegistryFailure.refused(
       "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "

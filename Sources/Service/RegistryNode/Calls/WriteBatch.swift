@@ -60,6 +60,7 @@ package struct WriteBatch {
   var records: DatabaseView { trial ?? node.records }
   private var node: RegistryNode { service.node }
   private var notes: CallProgress? { turn.notes }
+  package var stamp: Stamp { Stamp(at: node.store.context.clock()) }
   var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
   init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
@@ -186,7 +187,7 @@ package struct WriteBatch {
     for operation in unread {
       switch operation {
       case .change(let change): targets.insert(try change.target())
-      case .write(let changes): targets.formUnion(try changes.map { try $0.target() })
+      case .write(let changes), .edit(let changes): targets.formUnion(try changes.map { try $0.target() })
       case .program, .model: return try flush()
       default: break
       }
@@ -200,16 +201,24 @@ package struct WriteBatch {
   /// - Parameter asOne: whether a single change without a condition is the operation `write`, too.
   package mutating func append(_ changes: [Change], asOne: Bool = false) throws {
     guard let first = changes.first else { return }
-    let isPlain = changes.count == 1 && first.condition == nil && !asOne
+    let (hasPatch, hasUnique) = (
+      changes.contains { $0.kind == .patch }, changes.contains(where: \.collection.hasUniqueIndex)
+    )
+    let isPlain = changes.count == 1 && first.condition == nil && !asOne && !hasPatch
     try checkKeys(changes)
-    let operation = isPlain ? DatabaseOperation.change(first) : .write(changes)
+    // Only a `write` takes a model to the trash.
+    if hasPatch, changes.contains(where: { $0.kind == .delete && $0.collection === RecordCollection.entries }) {
+      throw RegistryFailure.refused("One write cannot both patch and delete entries", .badRequest)
+    }
+    let isEdit = try hasPatch || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
+    let operation = isPlain ? DatabaseOperation.change(first) : isEdit ? .edit(changes) : .write(changes)
     if !isPlain { _ = try gate.admit(operation) }
     let mayBeRefused = changes.contains(where: \.mayBeRefused)
     if mayBeRefused {
       // Any record may have taken the key of a unique index.
-      if changes.contains(where: { $0.collection.indexes.contains(where: \.isUnique) }) { try flush() }
+      if hasUnique { try flush() }
       try applyOperations(on: changes)
-      try check { try $0.rule.check(changes, in: $0.records) }
+      try check { try $0.rule.check(changes, isEdit: isEdit, in: $0.records) }
     }
     try add([operation], hasTicket: mayBeRefused)
   }
@@ -271,7 +280,7 @@ package struct WriteBatch {
   func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
     for change in changes {
       try claim(change.value, of: change.collection)
-      guard change.kind == .put, let flaw = change.collection.flaw(of: change.value) else { continue }
+      guard change.kind != .delete, let flaw = change.collection.flaw(of: change.value) else { continue }
       throw .refused("The \(flaw.text)", flaw.isTooLarge ? .tooLarge : .badEntry)
     }
   }
@@ -332,7 +341,7 @@ extension DatabaseOperation {
   fileprivate var mayUseReserve: Bool {
     switch self {
     case .change(let change): change.kind == .delete
-    case .write(let changes): changes.allSatisfy { $0.kind == .delete }
+    case .write(let changes), .edit(let changes): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
     case .program, .setSchema, .reindex, .once, .rewrite: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true

@@ -11,7 +11,7 @@ public struct Confirmations: Sendable, Hashable {
 
   /// States that `writers` know the operations with ids below `operationCount`, by default all that this program
   /// knows.
-  public init(_ writers: some Sequence<Fixed32>, operationCount: UInt64 = UInt64(RegistryOperation.ids.count)) {
+  public init(_ writers: some Sequence<Fixed32>, operationCount: UInt64 = (RegistryOperation.ids.last ?? 0) + 1) {
     counts = Dictionary(writers.map { ($0, operationCount) }, uniquingKeysWith: max)
   }
 

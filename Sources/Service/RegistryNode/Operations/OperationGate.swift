@@ -59,7 +59,7 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: isRegistry ? Self.trash : .rewrite([]))
+    try doubt(about: .edit([]))
   }
 
   /// Whether deletions can spare later work, and go to the trash.
@@ -90,7 +90,13 @@ package final class OperationGate {
     case .removeWriter: return common(.removeWriter)
     case .replaceIndexers: return common(.replaceIndexers)
     case .write: return common(.write)
-    case .setSchema: return common(.setSchema)
+    case .edit: return common(.edit)
+    // The second format came with that operation.
+    case .setSchema(_, let text):
+      return (
+        Definition.isOfFirstFormat(text) ? DatabaseOperation.Common.setSchema.rawValue : common(.edit).0,
+        common(.setSchema).1
+      )
     case .reindex: return common(.reindex)
     case .once: return common(.once)
     case .rewrite: return common(.rewrite)

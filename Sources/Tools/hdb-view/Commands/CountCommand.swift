@@ -1,7 +1,6 @@
 import ArgumentParser
-import HyperDB
-import IndexEncoder
 import JSON
+import Tables
 import ToolKit
 
 struct CountCommand: ParsableCommand {
@@ -13,29 +12,19 @@ struct CountCommand: ParsableCommand {
   @OptionGroup var version: VersionOptions
   @OptionGroup var filter: RegistryFilter
   @OptionGroup var bounds: BoundOptions
+  @OptionGroup var query: QueryOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: ArgumentHelp("An index or collection, and values of its first fields.", valueName: "index"))
+  @Argument(help: ArgumentHelp("An index or collection, and values of fields.", valueName: "index"))
   var terms: [String] = []
 
   func run() throws {
     let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
-    let specification = reading.specification
-    let (entry, terms) = try filter.target(terms, in: specification)
-    let range = try bounds.bounds(entry, terms)
-    let count = try opened.read {
-      try reading.checkIsComplete(entry)
-      let database = reading.database
-      if filter.isExact {
-        return try range == Bounds()
-          ? reading.state.count(entry.name, of: database) : database.count(entry.name, range)
-      }
-      var records = try database.find(entry.name, range)
-      var count = 0
-      while try records.next(passing: filter) != nil { count += 1 }
-      return count
-    }
+    let (entry, terms) = try filter.target(terms, in: reading.specification)
+    let selection = try Selection(entry, terms, bounds, query.conditions, reading, opened) { try $0.add(filter) }
+    guard !query.explains else { return try selection.explain() }
+    let count = try selection.count()
     let output = Output.standard()
     if options.json { try output.line(["count": .integer(Int64(count))]) } else { try output.line("\(count)") }
     try output.flush()

@@ -1,11 +1,10 @@
 import ArgumentParser
-import CompactEncoding
-import HyperDB
+import Tables
 import ToolKit
 
 struct FindCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "find", abstract: "Print the records that an index finds.")
+    commandName: "find", abstract: "Print the records that fulfil conditions.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -14,44 +13,33 @@ struct FindCommand: ParsableCommand {
   @OptionGroup var filter: RegistryFilter
   @OptionGroup var bounds: BoundOptions
   @OptionGroup var order: OrderOptions
+  @OptionGroup var query: QueryOptions
+  @OptionGroup var list: ListOptions
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: ArgumentHelp("An index or collection, and values of its first fields.", valueName: "index"))
+  @Argument(help: ArgumentHelp("An index or collection, and values of fields.", valueName: "index"))
   var terms: [String] = []
 
   func validate() throws {
-    if terms.isEmpty, filter.search == nil, filter.texts == nil, bounds.isEmpty {
+    if terms.isEmpty, filter.conditions.isEmpty, query.conditions.isEmpty, list.sort.isEmpty, filter.texts == nil,
+      bounds.isEmpty
+    {
       throw ValidationError(
-        "an index, --type, --owner, --drive-key or --search is needed; `hdb-view scan` prints all records")
+        "an index, --where, --type, --owner, --drive-key or --search is needed; `hdb-view scan` prints all records")
     }
   }
 
   func run() throws {
     let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
-    let specification = reading.specification
-    let (entry, terms) = try filter.target(terms, in: specification)
-    let range = try bounds.bounds(entry, terms)
-    let writer = RecordWriter(entry, specification, options)
-    var records = try opened.read {
-      try reading.checkIsComplete(entry)
-      return try reading.database.find(
-        entry.name, range, reverse: order.reverse, limit: filter.isExact ? order.limit : nil)
+    let (entry, terms) = try filter.target(terms, in: reading.specification)
+    let selection = try Selection(entry, terms, bounds, query.conditions, reading, opened) {
+      try $0.add(filter)
+      try $0.add(order, list)
     }
-    var left = order.limit ?? .max
-    try opened.forEach({ left > 0 ? try records.next(passing: filter) : nil }) {
-      if left > 0 { try writer.write($0) }
-      left -= 1
-    }
-    try writer.end()
+    guard !query.explains else { return try selection.explain() }
+    let count = try selection.write(list, options)
     opened.end()
-    if writer.count == 0 { throw NegativeAnswer() }
-  }
-}
-
-extension RecordIterator {
-  mutating func next(passing filter: RegistryFilter) throws -> Value? {
-    while let record = try next() { if filter.wants(record) { return record } }
-    return nil
+    if count == 0 { throw NegativeAnswer() }
   }
 }

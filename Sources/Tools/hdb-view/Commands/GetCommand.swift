@@ -24,11 +24,17 @@ struct GetCommand: ParsableCommand {
     help: ArgumentHelp("A field of the primary key; repeatable.", valueName: "field=value"))
   var key: [String] = []
 
-  @Argument(help: "The value of the primary key, or a JSON object with its fields.")
-  var name: String?
+  @Argument(
+    help: ArgumentHelp(
+      "The value of the primary key, or a JSON object with its fields; or the collection, and a value for each field.",
+      valueName: "name"))
+  var words: [String] = []
+
+  /// The values of the key.
+  private var names: [String] { Array(words.dropFirst(words.count > 1 && collection == nil ? 1 : 0)) }
 
   func validate() throws {
-    if (name == nil) == key.isEmpty { throw ValidationError("the record's name or --key is needed") }
+    if words.isEmpty == key.isEmpty { throw ValidationError("the record's name or --key is needed") }
   }
 
   func run() throws {
@@ -36,7 +42,7 @@ struct GetCommand: ParsableCommand {
     let made = try proof.target.map { (path: $0, file: try opened.beginProof()) }
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
-    let entry = try specification.collection(named: collection)
+    let entry = try specification.collection(named: names.count < words.count ? words[0] : collection)
     let queries = try queries(entry)
     let found = try opened.read { () -> Value? in
       for query in queries { if let record = try reading.database.get(entry.name, query) { return record } }
@@ -45,13 +51,12 @@ struct GetCommand: ParsableCommand {
     opened.end()
     if let made { try made.file.write(to: made.path) }
     guard let found else {
-      throw ToolError(.negative, "there is no \(entry.definition.name) \(name ?? key.joined(separator: " "))")
+      throw ToolError(.negative, "there is no \(entry.definition.name) \((names + key).joined(separator: " "))")
     }
     try RecordWriter(entry, specification, options).writeAlone(found)
   }
 
   private func queries(_ entry: SpecificationEntry) throws -> [Value] {
-    guard let name else { return [try entry.primaryKey(terms: key)] }
-    return try entry.primaryKeys(name)
+    try names.count == 1 ? entry.primaryKeys(names[0]) : [entry.primaryKey(terms: names + key)]
   }
 }

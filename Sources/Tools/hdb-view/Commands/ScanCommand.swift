@@ -4,6 +4,7 @@ import HyperDB
 import Hyperbee
 import IndexEncoder
 import JSON
+import Tables
 import ToolKit
 
 struct ScanCommand: ParsableCommand {
@@ -16,6 +17,8 @@ struct ScanCommand: ParsableCommand {
   @OptionGroup var version: VersionOptions
   @OptionGroup var bounds: BoundOptions
   @OptionGroup var order: OrderOptions
+  @OptionGroup var query: QueryOptions
+  @OptionGroup var list: ListOptions
   @OptionGroup var options: OutputOptions
 
   @Flag(name: .customLong("raw"), help: "Print keys and values of the tree as bytes in hex, indexes included.")
@@ -26,6 +29,9 @@ struct ScanCommand: ParsableCommand {
 
   func validate() throws {
     if raw, collection != nil { throw ValidationError("--raw covers all collections") }
+    if raw, !query.conditions.isEmpty || query.explains || !list.sort.isEmpty || list.csv {
+      throw ValidationError("--raw knows no fields")
+    }
   }
 
   func run() throws {
@@ -34,14 +40,9 @@ struct ScanCommand: ParsableCommand {
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try collection.map { try specification.entry(named: $0) } ?? specification.onlyCollection()
-    let range = try bounds.bounds(entry, [])
-    let writer = RecordWriter(entry, specification, options)
-    var records = try opened.read {
-      try reading.checkIsComplete(entry)
-      return try reading.database.find(entry.name, range, reverse: order.reverse, limit: order.limit)
-    }
-    try opened.forEach({ try records.next() }) { try writer.write($0) }
-    try writer.end()
+    let selection = try Selection(entry, [], bounds, query.conditions, reading, opened) { try $0.add(order, list) }
+    guard !query.explains else { return try selection.explain() }
+    _ = try selection.write(list, options)
     opened.end()
   }
 

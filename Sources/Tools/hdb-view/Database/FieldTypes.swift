@@ -2,6 +2,7 @@ import CompactEncoding
 import HypercoreCrypto
 import Hyperschema
 import JSON
+import SchemaJSON
 import ToolKit
 
 /// Uses the types of a schema to parse values from the command line and to print those of records.
@@ -42,14 +43,7 @@ struct FieldTypes {
   }
 
   /// Resolves aliases: the name of a primitive or of a type that is not an alias.
-  private func target(_ name: String) -> String {
-    var name = name
-    for _ in 0..<types.count {
-      guard case .alias(let next, _)? = types[name]?.kind else { break }
-      name = next
-    }
-    return name
-  }
+  private func target(_ name: String) -> String { schema.types.target(of: name) }
 
   // MARK: Reading
 
@@ -58,6 +52,11 @@ struct FieldTypes {
     if type == "bool" {
       if let value = ["true": true, "false": false][text] { return .bool(value) }
       throw misfit(text, "true or false", name)
+    }
+    if type == "date", let time = Int64(text) { return .date(milliseconds: time) }
+    if type.hasPrefix("float") {
+      guard let number = Double(text), number.isFinite else { throw misfit(text, "a number", name) }
+      return .number(type == "float32" ? Double(Float(number)) : number)
     }
     if Self.isNumber(type) {
       guard let number = Int64(text) else { throw misfit(text, "a number", name) }
@@ -74,6 +73,10 @@ struct FieldTypes {
         throw misfit(json.string ?? json.text(), "a key", name)
       }
       return .fixed32(key)
+    case "date":
+      do { return .date(milliseconds: try json.integer ?? DateText.parse(json.string ?? json.text())) } catch {
+        throw ToolError(.usage, "\(name): \(error)")
+      }
     case "fixed64", "buffer":
       guard let bytes = json.string.flatMap({ Hex.decode($0) }) else {
         throw misfit(json.string ?? json.text(), "bytes in hex", name)

@@ -14,16 +14,16 @@ struct Reading {
     database = state.database(specification, at: length)
   }
 
-  /// Refuses to search an index that does not have all records yet.
-  func checkIsComplete(_ entry: SpecificationEntry) throws {
-    guard let definition = specification.definition, let collection = definition.collection(entry.collection.fullName),
-      collection.index(entry.name)?.isNewest == true,
-      try DatabaseView(database, definition).incompleteCollections().contains(where: { $0 === collection })
-    else { return }
-    throw ToolError(
+  /// Whether an index has all records yet.
+  func isComplete(_ range: RecordRange) throws -> Bool {
+    try specification.definition.map { try !DatabaseView(database, $0).isIncomplete(for: range) } ?? true
+  }
+
+  func incomplete(_ entry: SpecificationEntry) -> ToolError {
+    ToolError(
       .temporary, "the index \(entry.name) is new, and does not have all older records at length \(length)",
       hints: [
-        "`hdb-view scan \(collection.name)` reads all records",
+        "`hdb-view scan \(entry.collection.name)` reads all records",
         "`registry-admin schema set` adds them; if it was interrupted, run it again with the present description",
       ])
   }

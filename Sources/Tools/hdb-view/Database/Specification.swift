@@ -111,6 +111,15 @@ extension Specification {
     return !database.definition.entries.contains { $0.id == id && $0.index != nil }
   }
 
+  /// Whether our nodes write the database, and not only its files are known.
+  var isOfNode: Bool { definition != nil || database === RegistrySpecification.database }
+
+  /// The collection of an entry, as queries need it.
+  func records(of entry: SpecificationEntry) throws -> RecordCollection {
+    try (isOfNode ? definition ?? .registry : nil)?.collection(entry.collection.fullName)
+      ?? RecordCollection(entry.collection, in: database.definition, SchemaTypes(storing: types.schema))
+  }
+
   var collections: [SpecificationEntry] { entries.filter { $0.definition.collection != nil } }
 
   var entries: [SpecificationEntry] {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import CompactEncoding
-import Database
+import Definitions
 import IndexEncoder
 import ToolKit
 
@@ -24,7 +24,11 @@ struct BoundOptions: ParsableArguments {
 
   var isEmpty: Bool { gt.isEmpty && gte.isEmpty && lt.isEmpty && lte.isEmpty }
 
-  /// The bounds for a search in a collection or index, limited to records that match `terms`.
+  var all: [(comparison: Criterion.Comparison, terms: [String])] {
+    [(.gt, gt), (.gte, gte), (.lt, lt), (.lte, lte)].filter { !$0.1.isEmpty }
+  }
+
+  /// The bounds in an index with a function, limited to records that match `terms`.
   func bounds(_ entry: SpecificationEntry, _ terms: [String]) throws -> Bounds<Value> {
     let equal = try entry.tuple([], terms)
     func bound(_ terms: [String]) throws -> Value? {
@@ -67,8 +71,8 @@ struct RegistryFilter: ParsableArguments {
     transform: { [try TextSearch($0)].compactMap(\.self) })
   var texts: [TextSearch]?
 
-  /// The conditions on the entries' fields. The first one is likely to leave the fewest entries.
-  private var conditions: [(field: String, index: String, value: Value)] {
+  /// The first one is likely to leave the fewest entries.
+  var conditions: [(field: String, index: String, value: Value)] {
     var conditions: [(field: String, index: String, value: Value)] = []
     if let driveKey { conditions.append(("driveKey", "entry-by-drive-key", .fixed32(driveKey.key))) }
     if let owner { conditions.append(("owner", "entry-by-owner", .string(owner))) }
@@ -76,32 +80,12 @@ struct RegistryFilter: ParsableArguments {
     return conditions
   }
 
-  /// The index and the terms for the first condition; nil without one.
-  var search: (index: String, terms: [String])? {
-    conditions.first.map { condition in
-      let text = condition.value.fixed32?.description ?? condition.value.string ?? ""
-      return (condition.index, ["\(condition.field)=\(text)"])
-    }
-  }
-
-  /// Whether ``search`` already checks all conditions.
-  var isExact: Bool { conditions.count < 2 && texts?.first == nil }
-
-  /// Whether a record passes all conditions. Texts are equal when their bytes are; a missing text equals "".
-  func wants(_ record: Value) -> Bool {
-    texts?.first?.matches(record) != false
-      && conditions.allSatisfy { condition in
-        if let key = condition.value.fixed32 { return record[condition.field].fixed32 == key }
-        return (record[condition.field].string ?? "").utf8.elementsEqual((condition.value.string ?? "").utf8)
-      }
-  }
-
   /// The index or collection to search, and the remaining terms. Without a name or a shortcut, it is the only
   /// collection.
   func target(_ terms: [String], in specification: Specification) throws -> (SpecificationEntry, [String]) {
-    if let search {
+    if let (field, index, value) = conditions.first {
       if let first = terms.first { throw ToolError(.usage, "--type, --owner and --drive-key exclude \(first)") }
-      return (try specification.entry(named: search.index), search.terms)
+      return (try specification.entry(named: index), ["\(field)=\(value.fixed32?.description ?? value.string ?? "")"])
     }
     guard let first = terms.first, !first.utf8.contains(UInt8(ascii: "=")) else {
       return (try specification.onlyCollection(), terms)

@@ -20,7 +20,7 @@ final class RecordWriter {
   private let output = Output.standard()
   private var page: [[String]] = []
   private var layout: Layout?
-  private(set) var count: UInt64 = 0
+  private var count: UInt64 = 0
 
   init(_ entry: SpecificationEntry, _ specification: Specification, _ options: OutputOptions) {
     self.options = options

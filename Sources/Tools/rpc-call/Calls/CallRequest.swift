@@ -1,9 +1,9 @@
 import JSON
 import RegistryCalls
+import Tables
 
 struct CallRequest: Sendable {
-  /// The largest body, in bytes: it fits into a frame together with the rest of the message.
-  static let maximumSize = 15 << 20
+  static let maximumSize = RequestReader.maximumSize
 
   /// The members by which the user knows the request, such as the key of its record. The result line repeats them.
   var label = JSONObject()

@@ -3,6 +3,7 @@ import Hyperschema
 import JSON
 import RegistryCalls
 import SchemaJSON
+import Tables
 import ToolKit
 
 /// The coding of a method whose requests are bytes: in the types of the registry, in types that the user names, or in hex.

@@ -1,9 +1,11 @@
 import ByteCoding
 import CompactEncoding
+import Glibc
 import Hyperschema
 import JSON
 import RegistryCalls
 import SchemaJSON
+import Tables
 import ToolKit
 
 /// The coding of a method that a node has described. Requests and replies are JSON text; this side only checks them.
@@ -14,17 +16,23 @@ struct DatabaseCoding: MethodCoding {
   private let method: DatabaseMethod
   private let form: WriteForm
   private let rewritesKeys: Bool
+  private let countsOnce: Bool
 
-  init(_ method: DatabaseMethod, of definition: Definition, form: WriteForm, rewritesKeys: Bool) throws(ToolError) {
-    self.rewritesKeys = rewritesKeys
+  init(
+    _ method: DatabaseMethod, of definition: Definition, form: WriteForm, rewritesKeys: Bool, countsOnce: Bool
+  ) throws(ToolError) {
+    (self.rewritesKeys, self.countsOnce) = (rewritesKeys, countsOnce)
     (self.definition, self.method, self.form) = (definition, method, form)
     kind = CallKind(
       method: form.isPlain ? method.name : "write", effect: method.writes ? .mayBeRefusedLater : .reads,
       isAboutRecords: !RegistryMethod.waits(method.name)
-    ) { (try? definition.writeRequest(JSON(parsingExactly: $0), of: form.isPlain ? method : .write)?.meaning()) ?? $0 }
+    ) {
+      (try? definition.writeRequest(JSON(parsingExactly: $0), of: form.isPlain ? method : .write, .blank)?.meaning())
+        ?? $0
+    }
     requestFields = Self.fields(of: method, definition.types)
     switch method {
-    case .put(let collection), .delete(let collection):
+    case .put(let collection), .patch(let collection), .delete(let collection):
       guard case .unchanged(let record) = form.condition else { return }
       do { _ = try collection.record(record) } catch { throw ToolError(.usage, "--if-unchanged: \(error)") }
     case .write where form.condition == nil: break
@@ -34,18 +42,29 @@ struct DatabaseCoding: MethodCoding {
 
   private static func fields(of method: DatabaseMethod, _ types: SchemaTypes) -> [RequestField]? {
     switch method {
-    case .put(let collection): RequestField.all(of: collection.type, types)
+    case .put(let collection):
+      RequestField.all(of: collection.type, types)?.map { field in
+        var field = field
+        if collection.fills[field.name] != nil { field.isRequired = false }
+        return field
+      }
+    // An empty cell changes nothing.
+    case .patch(let collection):
+      RequestField.all(of: collection.type, types)?.map { field in
+        RequestField(name: field.name, isRequired: collection.key.contains { $0.path == field.name }, cell: field.cell)
+      }
     case .get(let collection), .delete(let collection): RequestField.all(of: collection.keyType, types)
     case .program(let program): RequestField.all(of: program.requestType, types)
-    case .list:
-      [RequestField(name: "index", cell: .text)]
-        + ["eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after"].map { RequestField(name: $0) }
+    case .list: Query.members.map { RequestField(name: $0, cell: ["index", "search"].contains($0) ? .text : .json) }
     case .write: [RequestField(name: "changes", isRequired: true)]
     case .outcome:
       [RequestField(name: "writer", isRequired: true, cell: .text), RequestField(name: "length", isRequired: true)]
     case .describe: []
     }
   }
+
+  /// The collection of `list-C`.
+  var listed: RecordCollection? { if case .list(let collection) = method { collection } else { nil } }
 
   // MARK: Requests
 
@@ -56,7 +75,8 @@ struct DatabaseCoding: MethodCoding {
 
   func label(of json: JSON, within item: JSON) -> JSONObject {
     switch method {
-    case .put(let collection), .get(let collection), .delete(let collection): return collection.keyMembers(of: json)
+    case .put(let collection), .patch(let collection), .get(let collection), .delete(let collection):
+      return collection.keyMembers(of: json)
     case .outcome:
       guard var line = item.object, line["ticket"] != nil else { return JSONObject([("ticket", json)]) }
       for name in ["decided", "repeated"] + (line["ok"] == false ? ["ok", "error", "code"] : ["ok"]) {
@@ -70,12 +90,19 @@ struct DatabaseCoding: MethodCoding {
   func request(_ given: JSON?, isStrict: Bool) throws(FormError) -> CallRequest {
     var json = given ?? .object(JSONObject())
     var changes: [NamedChange] = []
-    var isRepeatable = true
+    var (isRepeatable, label) = (true, JSONObject())
     switch method {
-    case .put(let collection): changes = [try change(.put, collection, collection.record(json), json)]
-    case .delete(let collection): changes = [try change(.delete, collection, collection.key(json), json)]
+    case .put(let collection):
+      // An id that is made here can be shown, and the put repeated. Under a key, a second run must ask for the same.
+      if !countsOnce, collection.fillsKey, collection.key.contains(where: { json[$0.path]?.isNull != false }) {
+        json = Stamp(at: UInt64(time(nil)) * 1_000).completing(json, of: collection, only: .id)
+        label = collection.keyMembers(of: json)
+      }
+      changes = [try change(.put, collection, json)]
+    case .patch(let collection): changes = [try change(.patch, collection, json)]
+    case .delete(let collection): changes = [try change(.delete, collection, json)]
     case .write:
-      for (change, item) in zip(try definition.changes(json), json["changes"]?.array ?? []) {
+      for (change, item) in zip(try definition.changes(json, .blank), json["changes"]?.array ?? []) {
         do throws(FormError) { changes.append(try NamedChange(change, json: item)) } catch {
           throw error.inside("changes[\(changes.count)]")
         }
@@ -84,27 +111,27 @@ struct DatabaseCoding: MethodCoding {
       _ = try definition.types.stored(json, program.requestType)
       isRepeatable = false
     case .get(let collection): _ = try collection.key(json)
-    case .list(let collection): _ = try RecordQuery(json, of: collection)
+    case .list(let collection): _ = try Query(json, of: collection)
     case .outcome: _ = try Ticket(json)
     case .describe: return CallRequest(body: [])
     }
     if !form.isPlain { json = ["changes": .array(changes.map(\.json))] }
     var request = try CallRequest(body: json.utf8(), limit: RegistryMethod.maximumWriteSize)
-    request.changes = changes
-    request.isRepeatable = isRepeatable && !changes.contains(where: \.hasCondition)
+    (request.changes, request.label) = (changes, label)
+    request.isRepeatable = isRepeatable && changes.allSatisfy(\.isRepeatable)
     return request
   }
 
   private func change(
-    _ kind: Change.Kind, _ collection: RecordCollection, _ value: Value, _ json: JSON
+    _ kind: Change.Kind, _ collection: RecordCollection, _ json: JSON
   ) throws(FormError) -> NamedChange {
-    var item = JSONObject([(kind.rawValue, .string(collection.name)), (kind == .put ? "record" : "key", json)])
-    var change = Change(kind, collection, value)
+    var item = JSONObject([(kind.rawValue, .string(collection.name)), (kind == .delete ? "key" : "record", json)])
+    var change = try Change(kind, json, in: collection, .blank)
     switch form.condition {
     case .absent: (item["ifAbsent"], change.condition) = (.bool(true), .absent)
     case .unchanged(let record):
       let read = try collection.record(record)
-      guard (try? collection.keyBytes(read) == collection.keyBytes(value)) == true else {
+      guard (try? collection.keyBytes(read) == collection.keyBytes(change.value)) == true else {
         throw FormError("the record of --if-unchanged has another key")
       }
       (item["ifUnchanged"], change.condition) = (record, .unchanged(read))

@@ -3,6 +3,7 @@ import CompactEncoding
 import JSON
 import RegistryCalls
 import SchemaJSON
+import Tables
 
 /// Converts the JSON of users to the requests of a method, and its replies back.
 protocol MethodCoding: Sendable {

@@ -129,7 +129,8 @@ final class MethodLookup {
     guard let definition, let method = definition.method(settings.method) else { return false }
     // The registry takes its own methods in their binary form.
     if definition.isRegistry, isOfRegistry, form.isPlain { return false }
-    coding = try DatabaseCoding(method, of: definition, form: form, rewritesKeys: rewritesKeys)
+    coding = try DatabaseCoding(
+      method, of: definition, form: form, rewritesKeys: rewritesKeys, countsOnce: settings.once?.key != nil)
     return true
   }
 
@@ -148,7 +149,9 @@ final class MethodLookup {
 
   private var isMissing: Bool { (coding as? BinaryCoding)?.hasNamedTypes == false && !names.contains(settings.method) }
 
-  private var hasVerb: Bool { ["put-", "get-", "delete-", "list-"].contains { settings.method.hasPrefix($0) } }
+  private var hasVerb: Bool {
+    ["put-", "patch-", "get-", "delete-", "list-"].contains { settings.method.hasPrefix($0) }
+  }
 
   private var suggestion: String? { isMissing ? Spelling.nearest(to: settings.method, in: names) : nil }
 

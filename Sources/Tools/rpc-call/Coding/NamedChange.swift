@@ -2,7 +2,7 @@ import JSON
 import RegistryCalls
 import SchemaJSON
 
-/// A put or a delete within a request, with what is needed to tell the user of it.
+/// A put, a patch or a delete within a request, with what is needed to tell the user of it.
 struct NamedChange: Sendable {
   /// Its form within a `write`.
   let json: JSON
@@ -12,11 +12,14 @@ struct NamedChange: Sendable {
 
   /// - Throws: when every node would refuse it.
   init(_ change: Change, json: JSON) throws(FormError) {
-    if change.kind == .put, let flaw = change.collection.flaw(of: change.value) { throw FormError("the \(flaw.text)") }
+    if change.kind != .delete, let flaw = change.collection.flaw(of: change.value) {
+      throw FormError("the \(flaw.text)")
+    }
     (self.change, self.json) = (change, json)
   }
 
-  var hasCondition: Bool { change.condition != nil }
+  var isRepeatable: Bool { change.isRepeatable }
+  var isPut: Bool { change.kind == .put }
 
   /// The same bytes for all changes of one record.
   var target: [UInt8] { (try? change.target()) ?? [] }

@@ -40,7 +40,7 @@ struct AtomicWrite {
     let json: JSON = ["changes": .array(write.changes.map(\.json))]
     var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))
     request.label["changes"] = .integer(Int64(write.changes.count))
-    request.isRepeatable = !write.changes.contains(where: \.hasCondition)
+    request.isRepeatable = write.changes.allSatisfy(\.isRepeatable)
     let runner = try lookup.runner()
     runner.post(request)
     do { try runner.run(lookup.coding.kind, take: { try report.add($0) }) } catch let error as ToolError {

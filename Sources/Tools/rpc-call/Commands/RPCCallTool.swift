@@ -5,6 +5,7 @@ import HypercoreCrypto
 import Hyperschema
 import JSON
 import RegistryCalls
+import Tables
 import ToolKit
 import Transport
 import TransportToolKit
@@ -66,6 +67,7 @@ struct RPCCallTool: ToolCommand {
   var check = false
 
   @OptionGroup var write: WriteOptions
+  @OptionGroup var list: ListCallOptions
 
   @Flag(name: .customLong("raw"), help: "The request is standard input, the reply standard output, byte for byte.")
   var raw = false
@@ -127,6 +129,11 @@ struct RPCCallTool: ToolCommand {
     if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
       throw ValidationError("conditions and --atomic take neither --raw nor types")
     }
+    if list.isGiven,
+      isBatch || raw || write.isGiven || requestType != nil || replyType != nil || list.list.csv && output.json
+    {
+      throw ValidationError("a query is a single call of list-COLLECTION, and prints either CSV or JSON")
+    }
     if binary, !raw { throw ValidationError("--binary needs --raw") }
     if schema != nil, requestType == nil, replyType == nil {
       throw ValidationError("--schema needs --request, --response or both")
@@ -159,8 +166,9 @@ struct RPCCallTool: ToolCommand {
     let single = try SingleRequest(method, argument: isBatch ? nil : json)
     let lookup = try MethodLookup(
       check ? checkSettings(coding) : callSettings(once), coding, form: write.form(),
-      hasRequest: isBatch || json != nil,
+      hasRequest: isBatch || json != nil && !list.isGiven,
       rewritesKeys: output.hex)
+    if list.isGiven { return try ListCall(lookup: lookup, asked: list, options: output).run(json) }
     if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run() }
     if write.isAtomic { return try AtomicWrite.run(lookup, options: output) }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }

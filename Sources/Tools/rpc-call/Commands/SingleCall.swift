@@ -24,6 +24,10 @@ struct SingleCall {
       answer = .some(.object(JSONObject(PendingWrite.members(ticket, keyText: options.text))))
       Messages.note("the write is stored, but " + PendingWrite.note)
     }
+    // The key that was made for a new record.
+    if call.request.label.count > 0 {
+      answer = .object(JSONObject(Array(call.request.label) + (answer?.object ?? JSONObject())))
+    }
     guard let answer else { return .success }
     let output = Output.standard()
     try output.line(answer.text(indentation: output.isTerminal && !options.json ? 2 : 0))

@@ -2,6 +2,7 @@ import ByteCoding
 import Glibc
 import JSON
 import SchemaJSON
+import Tables
 import ToolKit
 
 /// The requests on standard input. Until it is settled, it can be read again by another coding, and holds its warnings
@@ -10,6 +11,7 @@ final class RequestInput: @unchecked Sendable {
   private var reader: RequestReader
   private var coding: any MethodCoding
   private var remarks = Remarks()
+  private var account = LoadAccount()
   /// The requests of a batch mostly have the same members.
   private var lastNames: [MemberName] = []
 
@@ -23,12 +25,12 @@ final class RequestInput: @unchecked Sendable {
   private static func reader(for coding: any MethodCoding) -> RequestReader {
     let lines = RecordReader(
       descriptor: 0, name: StandardInput.name, framing: .textLines, limit: 2 * CallRequest.maximumSize)
-    return RequestReader(LineSource(lines), fields: coding.requestFields)
+    return RequestReader(LineSource(lines, name: StandardInput.name), fields: coding.requestFields)
   }
 
   /// Begins again, and forgets the warnings so far.
   func restart(_ coding: any MethodCoding) {
-    (self.coding, remarks, lastNames) = (coding, Remarks(), [])
+    (self.coding, remarks, account, lastNames) = (coding, Remarks(), LoadAccount(), [])
     reader.restart(fields: coding.requestFields)
   }
 
@@ -42,6 +44,7 @@ final class RequestInput: @unchecked Sendable {
   func reread(from start: off_t) {
     lseek(0, start, SEEK_SET)
     reader = Self.reader(for: coding)
+    account = LoadAccount()
     settle()
   }
 
@@ -59,7 +62,10 @@ final class RequestInput: @unchecked Sendable {
   ///
   /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
   func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
-    guard let item = try nextItem() else { return nil }
+    guard let item = try nextItem() else {
+      for warning in account.warnings(coding.requestFields ?? []) { remarks.warn(warning) }
+      return nil
+    }
     var request: CallRequest
     var label = JSONObject()
     do throws(FormError) {
@@ -74,10 +80,12 @@ final class RequestInput: @unchecked Sendable {
       label = coding.label(of: members.json, within: given)
       if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
       request = try coding.request(members.json, isStrict: false)
+      request.line = UInt64(item.line)
+      account.add(request, members.json, coding.requestFields ?? [])
     } catch {
       request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)"))
     }
-    (request.label, request.line) = (label, UInt64(item.line))
+    (request.label, request.line) = (request.label.count > 0 ? request.label : label, UInt64(item.line))
     return request
   }
 }

@@ -1,5 +1,6 @@
 import ByteCoding
 import JSON
+import Tables
 
 /// A request in JSON whose members have got the names of the schema, as ``MemberName`` reads them.
 struct RequestMembers {

@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import SchemaJSON
+import Tables
 import ToolKit
 
 /// Finds the request of a single call: in the argument, or else on standard input.

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 import ToolKit
 
+@testable import Tables
 @testable import rpc_call
 
 @Suite struct RequestReaderTests {
@@ -20,7 +21,7 @@ import ToolKit
   private func read(_ bytes: [UInt8], fields: [RequestField]? = fields) throws -> [String] {
     let folder = TemporaryDirectory()
     let path = try folder.write("input", bytes)
-    let source = LineSource(try RecordReader(path: path, framing: .textLines))
+    let source = LineSource(try RecordReader(path: path, framing: .textLines), name: "input")
     var reader = RequestReader(source, fields: fields)
     var found: [String] = []
     while let item = try reader.next() {

@@ -6,14 +6,16 @@ const menuLength = 500
 /** What stands in the address, in place of an index, for the order of the last changes. */
 const byChange = 'by.change'
 
-const inputs = () => /** @type {HTMLInputElement[]} */ ([$('search'), ...$('fields').querySelectorAll('input, select')])
+const inputs = () =>
+  /** @type {HTMLInputElement[]} */ ([$('search'), $('where'), ...$('fields').querySelectorAll('input, select')])
 
 /**
  * The filters of this place as the node takes them.
  * @param {Collection} collection
  */
 function selection(collection) {
-  const pairs = [['search', 'search'], ...collection.filters.map(({ name }) => ['eq.' + name, slot(name)])]
+  const pairs = [['search', 'search'], ['only.where', 'only.where'],
+    ...collection.filters.map(({ name }) => ['eq.' + name, slot(name)])]
   return new URLSearchParams(pairs.map(([name, from]) => [name, place().get(from) || '']).filter(([, value]) => value))
 }
 
@@ -23,7 +25,8 @@ function selection(collection) {
  */
 function sortedSelection(collection) {
   const [parameters, index] = [selection(collection), place().get('index')]
-  if (index) parameters.set(index === byChange ? byChange : 'index', index === byChange ? 'true' : index)
+  if (index && index[0] === '.') parameters.set('by.field', index.slice(1))
+  else if (index) parameters.set(index === byChange ? byChange : 'index', index === byChange ? 'true' : index)
   if (place().has('reverse') && index !== byChange) parameters.set('reverse', 'true')
   return parameters
 }
@@ -40,6 +43,7 @@ function filterLink(collection, field, value) {
 
 /** @param {Collection} collection */
 function makeFilters(collection) {
+  $('where').hidden = collection.hasModels
   $('fields').replaceChildren(...collection.filters.map((field) => make('span', { className: 'filter' }, make('input', {
     name: slot(field.name), placeholder: field.name, ariaLabel: field.name, autocomplete: 'off', spellcheck: false
   }))))
@@ -109,7 +113,7 @@ function showFilters(collection) {
   }
   /** @type {[string, string][]} */
   const orders = collection.columns.flatMap((field) => {
-    const index = field.isBytes && field.name !== collection.key[0] ? undefined : indexOf(collection, field)
+    const index = field.isBytes && field.name !== collection.key[0] ? undefined : orderOf(collection, field)
     return index === undefined ? [] : [['+' + index, field.name + ' ↑'], ['-' + index, field.name + ' ↓']]
   })
   orders.push(['+' + byChange, 'last change'])

@@ -91,12 +91,12 @@ async function loadList(collection, how) {
 }
 
 /**
- * The title of a column. It sorts when the key or an index begins with its field.
+ * The title of a column. It sorts by its field.
  * @param {Collection} collection
  * @param {Field} field
  */
 function heading(collection, field) {
-  const index = collection.kind ? undefined : indexOf(collection, field)
+  const index = collection.kind ? undefined : orderOf(collection, field)
   if (index === undefined) return make('th', {}, field.name)
   const isChosen = index === (place().get('index') || '')
   const isReversed = isChosen && place().has('reverse')

@@ -4,7 +4,7 @@
 /**
  * @typedef {Record<string, unknown>} Row A record.
  * @typedef {{ name: string, namespace?: string, offset?: number, enum?: { key: string }[] }} Kind
- * @typedef {{ name: string, kind: Kind, isBytes: boolean }} Field
+ * @typedef {{ name: string, kind: Kind, isBytes: boolean, isSingle?: boolean }} Field
  * @typedef {{ name: string, key: string[] }} Index
  * @typedef {object} Collection
  * @property {string} name
@@ -44,7 +44,7 @@ function adopt(schema) {
   /** @param {Kind} thing */
   const fullName = (thing) => thing.namespace ? '@' + thing.namespace + '/' + thing.name : thing.name
   const types = new Map(schema.schema.schema.map((type) => [fullName(type), type]))
-  /** @type {(name: string) => Kind & { fields: { name: string, type: string }[] }} */
+  /** @type {(name: string) => Kind & { fields: { name: string, type: string, array?: boolean }[] }} */
   const resolve = (name) => {
     const type = types.get(name) || { name }
     return type.alias ? resolve(type.alias) : type
@@ -55,9 +55,10 @@ function adopt(schema) {
     /** @param {Field} field */
     const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
       : field.isBytes ? 2 : indexed.includes(field.name) ? 0 : 1
-    const columns = resolve(entry.schema).fields.map(({ name, type }) => {
-      const kind = resolve(type)
-      return { name, kind, isBytes: /^(fixed|buffer|raw)/.test(kind.name) && !kind.namespace }
+    const columns = resolve(entry.schema).fields.map(({ name, type, array }) => {
+      const kind = resolve(type.replace(/\?$/, ''))
+      const isBytes = /^(fixed|buffer|raw)/.test(kind.name) && !kind.namespace
+      return { name, kind, isBytes, isSingle: !array && !kind.fields }
     }).sort((a, b) => rank(a) - rank(b))
     return {
       name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
@@ -132,3 +133,10 @@ function indexOf(collection, field) {
   if (field.name === collection.key[0]) return ''
   return collection.indexes.filter((index) => index.key[0] === field.name).map((index) => index.name)[0]
 }
+
+/**
+ * The order by a field in the address: an index, or else a dot and its name. Lists and objects have none.
+ * @param {Collection} collection
+ * @param {Field} field
+ */
+const orderOf = (collection, field) => indexOf(collection, field) ?? (field.isSingle ? '.' + field.name : undefined)

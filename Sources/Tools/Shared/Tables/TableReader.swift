@@ -6,7 +6,10 @@ import ToolKit
 /// Other columns are ignored with a remark.
 struct TableReader {
   private static let rowLineLimit = 200
-  private static let separators = Array("\t;,|".utf8)
+  static let separators = Array("\t;,|".utf8)
+
+  /// What R, SQL and others write for no value.
+  static let wordsForNone: Set = ["NA", "N/A", "#N/A", "NaN", "nan", "NULL", "null", "\\N"]
 
   private let separator: UInt8
   private let columns: [MemberName]
@@ -18,14 +21,14 @@ struct TableReader {
   /// Creates a reader for a table with this header; nil when the line does not name all required members.
   ///
   /// - Throws: when two columns name the same member.
-  init?(header: LineSource.Line, fields: [RequestField]) throws(ToolError) {
+  init?(header: LineSource.Line, of source: String, fields: [RequestField]) throws(ToolError) {
     for separator in Self.separators {
       let columns = Self.columns(header, separator, fields)
       let names = columns.compactMap { $0.field?.name }
       guard !names.isEmpty, fields.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { continue }
       for column in columns {
         guard case .repeats(let name) = column.meaning else { continue }
-        throw ToolError(.usage, "line \(header.number) of \(StandardInput.name): two columns are called \(name)")
+        throw ToolError(.usage, "line \(header.number) of \(source): two columns are called \(name)")
       }
       self.separator = separator
       self.columns = columns
@@ -81,7 +84,7 @@ struct TableReader {
       do throws(FormError) {
         try check(row, lines)
         return RequestReader.Item(
-          line: first.number, content: .success(try request(row.cells)), remarks: remarks(on: row, lines))
+          line: first.number, content: .success(try request(row)), remarks: remarks(on: row, lines))
       } catch {
         return RequestReader.Item(line: first.number, content: .failure(error))
       }
@@ -108,6 +111,9 @@ struct TableReader {
 
   private func remarks(on row: TableRow, _ lines: [LineSource.Line]) -> [String] {
     var found = zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
+    for (cell, column) in zip(row.cells, columns) where column.field?.takesForNone(cell) == true {
+      found.append("\(cell) in the column \"\(column.text.prefix(100))\" is taken for no value")
+    }
     // A table may end without a line end, so a cut in its last cell cannot be refused.
     if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count == columns.count,
       let field = columns.last?.field
@@ -117,15 +123,18 @@ struct TableReader {
     return found
   }
 
-  private func request(_ cells: [String]) throws(FormError) -> JSON {
+  private func request(_ row: TableRow) throws(FormError) -> JSON {
+    let cells = row.cells
     if let extra = cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
       throw FormError("there are more cells than columns: \(extra)")
     }
     var object = JSONObject()
-    for (cell, column) in zip(cells, columns) {
-      guard let field = column.field else { continue }
+    for (place, (cell, column)) in zip(cells, columns).enumerated() {
+      guard let field = column.field, !field.takesForNone(cell) else { continue }
       if cell.isEmpty {
         if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
+        if field.isNullable, field.isText, row.emptyTexts.contains(place) { object[field.name] = "" }
+        if field.standIn != nil { object[field.name] = .some(.null) }
         continue
       }
       do throws(FormError) { object[field.name] = try field.cell.value(cell) } catch { throw error.inside(field.name) }

@@ -84,7 +84,7 @@ struct ValueSplitter {
       text += line.bytes[(line.number == first.number ? start : 0)...]
       text.append(0x0a)
       // A JSON string cannot contain a line break. The parser reports the error.
-      guard scanner.take(0x0a) != .invalid, text.count <= 2 * CallRequest.maximumSize, let next = try source.next()
+      guard scanner.take(0x0a) != .invalid, text.count <= 2 * RequestReader.maximumSize, let next = try source.next()
       else {
         try skip(later, indentation: start - first.start, &source)
         return item(first.number, text)

@@ -4,9 +4,9 @@ import ToolKit
 /// The name of a column or of a JSON member as a user wrote it, and the member of the request that it stands for.
 ///
 /// A put replaces the whole entry, so a name that is not understood erases what was stored. Letter case, white space,
-/// invisible characters, hyphens and underscores therefore do not matter, and a plain slip is taken as meant.
-struct MemberName {
-  enum Meaning {
+/// invisible characters, hyphens, underscores and dots therefore do not matter, and a plain slip is taken as meant.
+package struct MemberName {
+  package enum Meaning {
     case member(RequestField)
     /// The name is misspelled, and no other one stands for this member.
     case slip(RequestField)
@@ -16,10 +16,10 @@ struct MemberName {
     case unknown(near: String?)
   }
 
-  let text: String
-  var meaning = Meaning.unknown(near: nil)
+  package let text: String
+  package var meaning = Meaning.unknown(near: nil)
 
-  var field: RequestField? {
+  package var field: RequestField? {
     switch meaning {
     case .member(let field), .slip(let field): field
     case .repeats, .unknown: nil
@@ -29,7 +29,7 @@ struct MemberName {
   /// What to tell the user; nil when the name is right.
   ///
   /// - Parameter kind: "column" or "member".
-  func remark(_ kind: String) -> String? {
+  package func remark(_ kind: String) -> String? {
     let subject = "the \(kind) \"\(text.prefix(100))\""
     return switch meaning {
     case .member: nil
@@ -40,7 +40,7 @@ struct MemberName {
   }
 
   /// Reads the names of a header or an object. Each member goes to the name that fits it best.
-  static func match(_ texts: [String], to fields: [RequestField]) -> [MemberName] {
+  package static func match(_ texts: [String], to fields: [RequestField]) -> [MemberName] {
     var names = texts.map { MemberName(text: $0) }
     let words = texts.map(plain)
     var missing = fields
@@ -69,7 +69,8 @@ struct MemberName {
   private static func plain(_ name: String) -> String {
     var scalars = name.lowercased().unicodeScalars
     scalars.removeAll {
-      $0 == "-" || $0 == "_" || $0.properties.isWhitespace || $0.properties.isDefaultIgnorableCodePoint
+      // The name of a field can have no dot and no backslash.
+      "-_.\\".unicodeScalars.contains($0) || $0.properties.isWhitespace || $0.properties.isDefaultIgnorableCodePoint
     }
     return String(scalars)
   }

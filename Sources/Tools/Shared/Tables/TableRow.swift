@@ -2,6 +2,8 @@
 struct TableRow {
   private let separator: UInt8
   private(set) var cells: [String] = []
+  /// The places of the cells that are only two quotation marks.
+  private(set) var emptyTexts: Set<Int> = []
   private var cell: [UInt8] = []
   /// Whether the current cell is in quotation marks.
   private var isQuoted = false
@@ -49,6 +51,10 @@ struct TableRow {
     if !isQuoted {
       while text.first == 0x20 { text.removeFirst() }
       while text.last == 0x20 { text.removeLast() }
+    } else if text.isEmpty {
+      emptyTexts.insert(cells.count)
+    } else if text.first == UInt8(ascii: "'"), TableWriter.looksLikeFormula(text) {
+      text.removeFirst()
     }
     cells.append(String(decoding: text, as: UTF8.self))
     cell = []

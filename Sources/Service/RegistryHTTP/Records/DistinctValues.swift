@@ -7,8 +7,8 @@ import Registry
 ///
 /// It jumps over all other records with a value that it has found. So without filters, the work grows with the number
 /// of values, not with that of the records.
-struct FieldValues: ListScan {
-  private var query: RecordQuery
+struct DistinctValues: ListScan {
+  private var query: RecordRange
   private var values: [JSON] = []
   private var byteCount = 0
   private var checksLeft = RecordList.maximumCheckCount
@@ -18,7 +18,7 @@ struct FieldValues: ListScan {
   /// What it costs to start a search in the tree.
   private static let jumpWork = 8
 
-  init(_ query: RecordQuery) { self.query = query }
+  init(_ query: RecordRange) { self.query = query }
 
   mutating func answer(in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool) throws -> JSON? {
     guard work > 0 else { return nil }

@@ -5,9 +5,10 @@ import JSON
 import SchemaJSON
 
 /// How a cell of a table is read, by the type of its column. What can be read in two ways is refused.
-indirect enum CellType: Sendable {
+package indirect enum CellType: Sendable {
   case text
   case boolean
+  case date
   case number(isWhole: Bool)
   /// An enum with these keys.
   case choice([String])
@@ -23,6 +24,7 @@ indirect enum CellType: Sendable {
     case .some: self = .json
     case nil where types.isText(type): self = .text
     case nil where type == Primitive.bool.rawValue: self = .boolean
+    case nil where type == Primitive.date.rawValue: self = .date
     case nil where type.hasPrefix("float"): self = .number(isWhole: false)
     case nil where ["int", "uint", "lexint"].contains(where: { type.hasPrefix($0) }): self = .number(isWhole: true)
     case nil: self = .json
@@ -38,6 +40,7 @@ indirect enum CellType: Sendable {
       if ["true", "yes", "1"].contains(cell.lowercased()) { return true }
       if ["false", "no", "0"].contains(cell.lowercased()) { return false }
       throw FormError("expected true or false, found \(cell)")
+    case .date: return Int64(cell).map { .integer($0) } ?? .string(cell)
     case .number(let isWhole): return try Self.number(cell, isWhole: isWhole)
     case .choice(let keys):
       if keys.contains(where: { $0.isExactly(cell) }) { return .string(cell) }
@@ -45,6 +48,15 @@ indirect enum CellType: Sendable {
       return similar.count == 1 ? .string(similar[0]) : Int64(cell).map { .integer($0) } ?? .string(cell)
     case .list(let element): return try element.list(cell)
     case .json: return Self.parsed(cell) ?? Bool(cell.lowercased()).map { .bool($0) } ?? .string(cell)
+    }
+  }
+
+  /// The cell that gives a member again.
+  func cell(_ value: JSON) -> String {
+    switch self {
+    case .date: value.integer.flatMap(DateText.text) ?? value.text()
+    case .json: value.text()
+    default: value.string ?? value.text()
     }
   }
 

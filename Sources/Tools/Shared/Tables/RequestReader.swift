@@ -1,21 +1,21 @@
-import JSON
-import SchemaJSON
-import ToolKit
+package import JSON
+package import SchemaJSON
+package import ToolKit
 
 /// Reads the requests of a batch in the forms that people use: JSON values on one line each, over several lines or in
 /// one array, or a table from a spreadsheet.
 ///
 /// The first line with a recognizable form decides. An invalid request does not end the input: the reader returns its
 /// line and the reason, and continues after it.
-struct RequestReader: ~Copyable {
+package struct RequestReader: ~Copyable {
   /// One request, or an invalid part of the text.
-  struct Item {
+  package struct Item {
     /// The line on which the item begins, counted from 1.
-    var line: Int
+    package var line: Int
     /// The request, or what is wrong with it.
-    var content: Result<JSON, FormError>
+    package var content: Result<JSON, FormError>
     /// What the user should know about how it was read.
-    var remarks: [String] = []
+    package var remarks: [String] = []
   }
 
   private enum Form {
@@ -24,6 +24,8 @@ struct RequestReader: ~Copyable {
     case table(TableReader)
   }
 
+  /// The largest request, in bytes: it fits into a frame together with the rest of its message.
+  package static let maximumSize = 15 << 20
   /// How many lines to search for the header of a table.
   static let titleLineLimit = 20
 
@@ -33,32 +35,32 @@ struct RequestReader: ~Copyable {
   private var fields: [RequestField]?
   private var warnings: [String] = []
 
-  init(_ source: consuming LineSource, fields: [RequestField]?) {
+  package init(_ source: consuming LineSource, fields: [RequestField]?) {
     self.source = source
     self.fields = fields
   }
 
   /// Goes back to the start, to read requests with other members. Not possible after ``settle()``.
-  mutating func restart(fields: [RequestField]?) {
+  package mutating func restart(fields: [RequestField]?) {
     source.restart()
     (form, self.fields, warnings) = (.unknown, fields, [])
   }
 
-  mutating func settle() { source.settle() }
+  package mutating func settle() { source.settle() }
 
   /// What the user should know about lines that belong to no item.
-  mutating func takeWarnings() -> [String] {
+  package mutating func takeWarnings() -> [String] {
     defer { warnings = [] }
     return warnings
   }
 
   /// Whether ``next()`` will probably return without waiting.
-  var isReady: Bool {
+  package var isReady: Bool {
     if case .values(let splitter) = form, splitter.hasRest { return true }
     return source.isReady
   }
 
-  mutating func next() throws(ToolError) -> Item? {
+  package mutating func next() throws(ToolError) -> Item? {
     if case .unknown = form { try recognize() }
     switch form {
     case .unknown: return nil
@@ -81,7 +83,7 @@ struct RequestReader: ~Copyable {
         form = .values(ValueSplitter(takesArrays: self.fields == nil))
         return
       }
-      if let table = try TableReader(header: line, fields: fields) {
+      if let table = try TableReader(header: line, of: source.name, fields: fields) {
         // A program that sorts a table may move its header.
         for above in seen.dropLast() where table.resemblesRow(above) {
           warnings.append("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
@@ -96,7 +98,7 @@ struct RequestReader: ~Copyable {
       return
     }
     if let found = TextDecoder.invalidByte(in: first.bytes) {
-      throw .notUnicode(found.byte, "line \(first.number) of \(StandardInput.name)", file: StandardInput.name)
+      throw .notUnicode(found.byte, "line \(first.number) of \(source.name)", file: source.name)
     }
     let required = fields.filter(\.isRequired).map(\.name).joined(separator: ", ")
     let lack = seen.lazy.compactMap { line in
@@ -105,7 +107,7 @@ struct RequestReader: ~Copyable {
       }
     }
     throw ToolError(
-      .usage, "\(StandardInput.name) is neither JSON nor a table whose header names \(required)",
+      .usage, "\(source.name) is neither JSON nor a table whose header names \(required)",
       hint: lack.first ?? "line \(first.number) is: \(String(decoding: first.bytes.prefix(100), as: UTF8.self))")
   }
 }

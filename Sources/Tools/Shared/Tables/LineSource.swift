@@ -1,7 +1,7 @@
-import ToolKit
+package import ToolKit
 
 /// Reads numbered lines of a text, and allows putting them back.
-struct LineSource: ~Copyable {
+package struct LineSource: ~Copyable {
   /// A line without its line ending.
   struct Line {
     /// Counted from 1.
@@ -21,6 +21,8 @@ struct LineSource: ~Copyable {
     }
   }
 
+  /// What messages call the text.
+  let name: String
   private var reader: RecordReader
   private var number = 0
   /// Lines that were put back. The next one is last.
@@ -30,7 +32,10 @@ struct LineSource: ~Copyable {
   private var failure: ToolError?
 
   /// - Parameter reader: reads lines of text.
-  init(_ reader: consuming RecordReader) { self.reader = reader }
+  package init(_ reader: consuming RecordReader, name: String) {
+    self.reader = reader
+    self.name = name
+  }
 
   /// Whether ``next()`` will probably return without waiting.
   var isReady: Bool { !waiting.isEmpty || reader.isReady }

@@ -1,0 +1,72 @@
+/// Dates as in ISO 8601, and as tables have them. A time without a zone is in UTC.
+package enum DateText {
+  private static let day: Int64 = 86_400_000
+
+  /// The milliseconds since 1970.
+  package static func parse(_ text: String) throws(FormError) -> Int64 {
+    var rest = text.utf8[...]
+    func take(_ marks: String) -> UInt8? { rest.first.map(marks.utf8.contains) == true ? rest.removeFirst() : nil }
+    func digits(_ counts: ClosedRange<Int>, in range: ClosedRange<Int64>) -> Int64? {
+      let found = rest.prefix(counts.upperBound).prefix { 48...57 ~= $0 }
+      rest.removeFirst(found.count)
+      let number = found.reduce(Int64(0)) { $0 * 10 + Int64($1 - 48) }
+      return counts ~= found.count && range ~= number ? number : nil
+    }
+    let wrong = FormError("expected a date like 2012-01-31 or 2012-01-31T08:00:00+01:00, found \(text.prefix(100))")
+    guard let year = digits(4...4, in: 0...9_999) else {
+      guard !rest.isEmpty, text.first?.isNumber == true, text.split(whereSeparator: "/.-".contains).count == 3 else {
+        throw wrong
+      }
+      throw FormError("\(text.prefix(100)) may begin with the day or the month: write the year first, like 2012-01-31")
+    }
+    guard let mark = take("-/"), let month = digits(1...2, in: 1...12), take("-/") == mark,
+      let date = digits(1...2, in: 1...days(year, month + 1) - days(year, month))
+    else { throw wrong }
+    var time = (days(year, month) + date - 1) * day
+    guard take("Tt ") != nil else { if rest.isEmpty { return time } else { throw wrong } }
+    guard let hour = digits(1...2, in: 0...23), take(":") != nil, let minute = digits(2...2, in: 0...59) else {
+      throw wrong
+    }
+    time += (hour * 60 + minute) * 60_000
+    if take(":") != nil {
+      guard let second = digits(2...2, in: 0...59) else { throw wrong }
+      time += second * 1_000
+      if take(".") != nil {
+        for scale: Int64 in [100, 10, 1] { time += scale * (digits(1...1, in: 0...9) ?? 0) }
+        while take("0") != nil {}
+        if digits(1...1, in: 0...9) != nil { throw FormError("a date keeps only milliseconds, and \(text) has more") }
+      }
+    }
+    _ = take(" ")
+    if let sign = take("+-") {
+      guard let hours = digits(2...2, in: 0...23),
+        let minutes = take(":") == nil && rest.isEmpty ? 0 : digits(2...2, in: 0...59), rest.isEmpty
+      else { throw wrong }
+      return time + (sign == UInt8(ascii: "+") ? -60_000 : 60_000) * (hours * 60 + minutes)
+    }
+    guard ["", "Z", "z", "UTC"].contains(String(rest)) else { throw wrong }
+    return time
+  }
+
+  /// The shortest text that gives this time again; nil outside the years 0 to 9999.
+  package static func text(_ time: Int64) -> String? {
+    guard days(0, 1) * day..<days(10_000, 1) * day ~= time else { return nil }
+    let clock = (time % day + day) % day
+    let count = (time - clock) / day
+    var year = min(1_971 + count / 365, 9_999)
+    while days(year, 1) > count { year -= 1 }
+    let month = (1...12).last { days(year, $0) <= count } ?? 1
+    func digits(_ number: Int64, _ width: Int = 2) -> String { String(String(number + 10_000).suffix(width)) }
+    let date = "\(digits(year, 4))-\(digits(month))-\(digits(count - days(year, month) + 1))"
+    guard clock > 0 else { return date }
+    return "\(date)T\(digits(clock / 3_600_000)):\(digits(clock / 60_000 % 60)):\(digits(clock / 1_000 % 60))"
+      + (clock % 1_000 == 0 ? "Z" : ".\(digits(clock % 1_000, 3))Z")
+  }
+
+  /// The days from 1970 to the first of a month, which may be the thirteenth.
+  private static func days(_ year: Int64, _ month: Int64) -> Int64 {
+    // In years that begin with March, a leap day is the last one. Another 400 keep them positive.
+    let (years, months) = month > 2 ? (year + 400, month - 3) : (year + 399, month + 9)
+    return years * 365 + years / 4 - years / 100 + years / 400 + (153 * months + 2) / 5 - 865_565
+  }
+}

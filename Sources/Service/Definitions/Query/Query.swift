@@ -1,0 +1,138 @@
+package import CompactEncoding
+package import IndexEncoder
+package import JSON
+package import SchemaJSON
+
+/// A question about the records of one collection. Calls, HTTP, `hdb-view` and Swift programs all ask with this, and
+/// ``plans`` finds the ways to answer it (docs/queries.md).
+package struct Query: Sendable {
+  package let collection: RecordCollection
+  package var conditions: [Criterion] = []
+  package var search: TextSearch?
+  /// Without these, records come in the order of the key or the index that is read.
+  package var sort: [RecordCollection.Field] = []
+  package var reverse = false
+  package var limit = defaultLimit
+  /// The last record of the page before, as far as its place needs it.
+  package var after: FieldValues?
+  /// The only index to read.
+  package var index: RecordCollection.Index?
+  /// Bounds of several fields, which compare them together, in the order of a key.
+  package var bounds = Bounds<FieldValues>()
+
+  package static let defaultLimit = 100
+  /// Of one page. Higher limits are reduced to it.
+  package static let maximumLimit = 1_000
+  /// Each is checked for each record.
+  private static let maximumConditionCount = 100
+  package static let members = [
+    "index", "eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after", "where", "search", "sort",
+  ]
+
+  package init(_ collection: RecordCollection) { self.collection = collection }
+
+  /// Reads the request of `list-C`.
+  package init(_ json: JSON, of collection: RecordCollection) throws(FormError) {
+    _ = try json.members(Self.members)
+    self.init(collection)
+    index = try json.read("index") { (name) throws(FormError) in
+      if let index = name.string.flatMap({ collection.index($0) }) { return index }
+      let names = collection.indexes.map(\.name).joined(separator: ", ")
+      throw FormError("\(collection.name) has no index \(name); it has \(names.isEmpty ? "none" : names)")
+    }
+    limit =
+      try json.read("limit") { (number) throws(FormError) in
+        guard let limit = number.unsigned else { throw FormError("expected a number from 0 on, found \(number)") }
+        return limit == 0 ? Self.defaultLimit : Int(min(limit, UInt64(Self.maximumLimit)))
+      } ?? limit
+    reverse = try json.flag("reverse")
+    for (lax, strict) in [("gte", "gt"), ("lte", "lt")]
+    where json[lax]?.isNull == false && json[strict]?.isNull == false {
+      throw FormError("only one of gt and gte, and one of lt and lte, can be given")
+    }
+    for comparison in Criterion.Comparison.allCases {
+      bound(comparison, try json.read(comparison.rawValue, collection.values) ?? [])
+    }
+    conditions += try json.read("where", collection.conditions) ?? []
+    guard conditions.count <= max(Self.maximumConditionCount, collection.fields.count) else {
+      throw FormError("there are more than \(Self.maximumConditionCount) conditions")
+    }
+    after = try json.read("after", collection.values)
+    sort =
+      try json.read("sort") { (given) throws(FormError) in
+        try (given.array ?? [given]).map { (name) throws(FormError) in try collection.field(name.string ?? name.text())
+        }
+      } ?? []
+    if let words = json["search"], !words.isNull {
+      do { search = try TextSearch(words.string ?? words.text()) } catch { throw FormError("\(error)") }
+    }
+    try requirePlan()
+  }
+
+  /// Adds what `eq`, `gt` and their like say.
+  package mutating func bound(_ comparison: Criterion.Comparison, _ values: FieldValues) {
+    guard comparison.isRange, values.count > 1 else {
+      for (field, value) in values {
+        conditions.append(Criterion(field, comparison, value))
+        conditions[conditions.count - 1].isBound = comparison.isRange
+      }
+      return
+    }
+    bounds[comparison] = values
+  }
+
+  /// Refuses bounds and places that fit no key.
+  package func requirePlan() throws(FormError) {
+    guard plans.isEmpty else { return }
+    var first = self
+    first.after = nil
+    let keys = (index.map { [$0] } ?? [nil] + collection.indexes.map(Optional.some)).map {
+      RecordRange(collection, index: $0).key.map(\.path).joined(separator: ", ")
+    }
+    guard first.plans.isEmpty else { throw FormError("after: it takes next of the last page of the same query") }
+    throw FormError(
+      "a bound with several fields names the first of these: \(keys.joined(separator: "; or ")); where compares any fields"
+    )
+  }
+
+  package func wants(_ record: Value) -> Bool { passesConditions(record) && search?.matches(record) != false }
+
+  package func passesConditions(_ record: Value) -> Bool { conditions.allSatisfy { $0.holds(for: record) } }
+
+  /// The members of an object, and those of objects in it under dotted names.
+  package static func flat(_ json: JSON?, prefix: String = "") -> [(String, JSON)] {
+    (json?.object ?? JSONObject()).flatMap { name, member in
+      member.object == nil ? [(prefix + name, member)] : flat(member, prefix: prefix + name + ".")
+    }
+  }
+}
+
+extension RecordCollection {
+  fileprivate func values(_ json: JSON) throws(FormError) -> FieldValues {
+    guard json.object != nil else { throw FormError("expected an object like {\"\(key[0].path)\": …}, found \(json)") }
+    // The value of `json` may be an object itself.
+    let members = (json.object ?? JSONObject()).flatMap { name, member in
+      member.object == nil || fields.contains { $0.path.isExactly(name) }
+        ? [(name, member)] : Query.flat(member, prefix: name + ".")
+    }
+    return try members.map { (path, member) throws(FormError) in
+      let field = try field(path)
+      return (field, try value(member, of: field))
+    }
+  }
+}
+
+extension Bounds {
+  subscript(comparison: Criterion.Comparison) -> Bound? {
+    get { [.gt: gt, .gte: gte, .lt: lt, .lte: lte][comparison] ?? .none }
+    set {
+      switch comparison {
+      case .gt: gt = newValue
+      case .gte: gte = newValue
+      case .lt: lt = newValue
+      case .lte: lte = newValue
+      case .eq, .ne: break
+      }
+    }
+  }
+}
