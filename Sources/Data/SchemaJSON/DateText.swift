@@ -48,6 +48,11 @@ package enum DateText {
     return time
   }
 
+  /// Whether someone who types these digits means 2015 or 20150101, and not the first hours of 1970.
+  package static func looksLikeYear(_ text: String) -> Bool {
+    [4, 6, 8].contains(text.utf8.count) && ["18", "19", "20"].contains(text.prefix(2)) && UInt(text) != nil
+  }
+
   /// The shortest text that gives this time again; nil outside the years 0 to 9999.
   package static func text(_ time: Int64) -> String? {
     guard days(0, 1) * day..<days(10_000, 1) * day ~= time else { return nil }

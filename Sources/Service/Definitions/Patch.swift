@@ -114,8 +114,14 @@ extension Change {
         else { throw Misfit(cause: "has another \(name)") }
       }
     }
+    // Patches of several nodes could make a record that no block holds, which would stop all members.
+    guard (try? collection.bytes(.object(record)).count) ?? .max <= Self.maximumPatchedSize else {
+      throw Misfit(cause: "would have more than 1 MiB")
+    }
     return .object(record)
   }
+
+  private static let maximumPatchedSize = 1 << 20
 
   /// The patch as ``RecordCollection/patch(_:)`` reads it.
   func patchJSON() throws -> JSON {

@@ -61,8 +61,12 @@ struct Changes {
     guard visibility == "public" || visibility == "private" && request.isPrivate else {
       throw HubError.bad("a model is private only if its registry is, which `registry-admin privacy private` makes it")
     }
-    guard body["private"] != true || visibility == "private" else { throw HubError.bad("private contradicts visibility") }
-    if request.isPrivate, body["visibility"] == "public" { request.warn("all models of this registry are private") }
+    guard body["private"] != true || visibility == "private" else {
+      throw HubError.bad("private contradicts visibility")
+    }
+    if request.isPrivate, body["visibility"] == "public" {
+      request.warn("all models of this registry are private")
+    }
     struct Exists: Error { let name: String }
     func checkFree(_ registry: SignedRegistry) throws {
       guard let found = try registry.model(meantBy: name, owner: nil, followsMoves: false) else { return }

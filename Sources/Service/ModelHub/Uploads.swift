@@ -206,7 +206,9 @@ final class Uploads: Sendable {
   /// What must still arrive of files of which only the sizes are known. An upload that broke off may have left them here.
   func missingByteCount(of sizes: [UInt64], for model: String) -> UInt64 {
     let own = Set(sessions.withLock { $0.filter { $0.key[1] == model }.values })
-    var (counts, missing) = (Dictionary(sizes.map { ($0, 1) }, uniquingKeysWith: +), sizes.reduce(0) { min($0 + $1, 1 << 60) })
+    var (counts, missing) = (
+      Dictionary(sizes.map { ($0, 1) }, uniquingKeysWith: +), sizes.reduce(0) { min($0 + $1, 1 << 60) }
+    )
     items.withLock { items in
       for (name, item) in items where !item.isUsed {
         switch name {

@@ -65,7 +65,8 @@ async function check (definition, steps, transaction, isEdit) {
       if (!holds) return `CONDITION_FAILED ${i}`
     }
     const fields = patch ? stored && patches.apply(stored, patch) : step.fields
-    if (!fields) return `CONDITION_FAILED ${i}`
+    const isTooLarge = fields && patch && c.encode(encoding(collection.type), fields).byteLength > 2 ** 20
+    if (!fields || isTooLarge) return `CONDITION_FAILED ${i}`
     step.fields = fields
     for (const name of isPut ? collection.uniqueIndexes : []) {
       const indexKey = database.resolveIndex(name).encodeKey(fields)

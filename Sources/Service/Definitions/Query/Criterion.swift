@@ -78,21 +78,19 @@ extension RecordCollection {
       let isQuoted = { (value: Substring) in
         value.count > 1 && "'\"".contains(value.first ?? " ") && value.first == value.last
       }
-      func following(_ word: String) -> (value: Substring, next: Beginning)? {
-        for place in rest.indices where rest[place...].prefix(word.count).lowercased() == word {
-          let value = rest[..<place].trimmed
-          guard isQuoted(value) || !"'\"".contains(value.first ?? " "),
-            let more = beginning(of: rest[place...].dropFirst(word.count))
-          else { continue }
-          return (value, more)
-        }
-        return nil
-      }
-      let more = following(" and ")
-      if let other = following(" or "), other.value.endIndex < more?.value.endIndex ?? rest.endIndex {
-        throw FormError("conditions can only be joined by and; put a value that has or in it into quotation marks")
-      }
+      let more = rest.indices.lazy.filter { rest[$0...].prefix(5).lowercased() == " and " }.compactMap { place in
+        let value = rest[..<place].trimmed
+        let isWhole = isQuoted(value) || !"'\"".contains(value.first ?? " ")
+        return isWhole ? self.beginning(of: rest[place...].dropFirst(5)).map { (value: value, next: $0) } : nil
+      }.first
       let value = more?.value ?? rest.trimmed
+      // It would be compared as a whole, and silently find other records.
+      let isOneText = isQuoted(value) && value.count { $0 == value.first } == 2
+      guard isOneText || !value.contains(where: "<>=".contains) else {
+        throw FormError(
+          "the value \(value.prefix(100)) seems to have another condition: these can only be joined by and, and begin with "
+            + "one of \(fields.map(\.path).joined(separator: ", ")); a text with <, > or = needs quotation marks")
+      }
       let json =
         value.isEmpty ? .null : json(String(isQuoted(value) ? value.dropFirst().dropLast() : value), for: field)
       found.append(try condition(field, comparison, json))

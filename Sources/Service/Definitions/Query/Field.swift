@@ -65,7 +65,8 @@ extension RecordCollection {
 
   /// What a text stands for, in an address or an argument: itself if the type takes it, otherwise a number, true or false.
   package func json(_ text: String, for field: Field) -> JSON {
-    guard (try? types.value(.string(text), field.type, isStrict: true)) == nil,
+    guard field.primitive != .date || !DateText.looksLikeYear(text),
+      (try? types.value(.string(text), field.type, isStrict: true)) == nil,
       let parsed = try? JSON(parsingExactly: Array(text.utf8)), parsed.double != nil || parsed.bool != nil
     else { return .string(text) }
     return parsed

@@ -51,7 +51,7 @@ package struct Query: Sendable {
       throw FormError("only one of gt and gte, and one of lt and lte, can be given")
     }
     for comparison in Criterion.Comparison.allCases {
-      bound(comparison, try json.read(comparison.rawValue, collection.values) ?? [])
+      if let values = try json.read(comparison.rawValue, collection.values) { bound(comparison, values) }
     }
     conditions += try json.read("where", collection.conditions) ?? []
     guard conditions.count <= max(Self.maximumConditionCount, collection.fields.count) else {
@@ -69,9 +69,15 @@ package struct Query: Sendable {
     try requirePlan()
   }
 
+  /// A request of `list-C` is a query, or has one as its only member `count` or `explain`.
+  package static func unwrapping(_ request: JSON) -> (kind: String?, query: JSON) {
+    let kind = ["count", "explain"].first { request[$0] != nil && request.object?.count == 1 }
+    return (kind, kind.flatMap { request[$0] } ?? request)
+  }
+
   /// Adds what `eq`, `gt` and their like say.
   package mutating func bound(_ comparison: Criterion.Comparison, _ values: FieldValues) {
-    guard comparison.isRange, values.count > 1 else {
+    guard comparison.isRange, values.count != 1 else {
       for (field, value) in values {
         conditions.append(Criterion(field, comparison, value))
         conditions[conditions.count - 1].isBound = comparison.isRange

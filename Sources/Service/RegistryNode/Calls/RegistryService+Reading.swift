@@ -34,8 +34,8 @@ extension RegistryService {
 
   /// The same for a request of `list-C`: a query, or one in `count` or `explain`.
   func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
-    let kind = ["count", "explain"].first { request[$0] != nil && request.object?.count == 1 }
-    var query = try Query(kind.flatMap { request[$0] } ?? request, of: collection)
+    let (kind, json) = Query.unwrapping(request)
+    var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let (records, plans) = (try records(call.terms.consistency), query.plans)
     guard let plan = try plans.first(where: { try !records.isIncomplete(for: $0.range) }) else {

@@ -82,7 +82,7 @@ struct ColumnSurvey {
     let figures = digits.prefix { $0 | 32 != 101 }.filter { 48...57 ~= $0 }.drop { $0 == 48 }.reversed().drop {
       $0 == 48
     }
-    guard figures.count <= 17, separator != 44 || !digits.contains(44),
+    guard figures.count <= 17, whole.count < 16, separator != 44 || !digits.contains(44),
       let number = (try? CellType.number(isWhole: false).value(text))?.double, number.isFinite,
       number != 0 || figures.isEmpty
     else { return .string }

@@ -63,6 +63,8 @@ struct TableReader {
   }
 
   func next(_ source: inout LineSource) throws(ToolError) -> RequestReader.Item? {
+    // Where no cell is needed, such a row may be meant. Those at the end are only left over from a spreadsheet.
+    var skipped: [String] = []
     while let first = try source.next() {
       var row = TableRow(separator: separator)
       row.take(first.bytes)
@@ -79,12 +81,18 @@ struct TableReader {
           : "text follows a closing quotation mark; write one inside a cell as \"\""
         return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
       }
-      if row.cells.allSatisfy(\.isEmpty) { continue }
+      let takesEmptyRows = !columns.contains { $0.field?.isRequired == true }
+      if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
+        if takesEmptyRows, !first.isBlank || columns.count == 1 {
+          skipped = ["rows without any value are skipped, such as the one before"]
+        }
+        continue
+      }
       let lines = [first] + others
       do throws(FormError) {
         try check(row, lines)
         return RequestReader.Item(
-          line: first.number, content: .success(try request(row)), remarks: remarks(on: row, lines))
+          line: first.number, content: .success(try request(row)), remarks: skipped + remarks(on: row, lines))
       } catch {
         return RequestReader.Item(line: first.number, content: .failure(error))
       }
@@ -133,7 +141,9 @@ struct TableReader {
       guard let field = column.field, !field.takesForNone(cell) else { continue }
       if cell.isEmpty {
         if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
-        if field.isNullable, field.isText, row.emptyTexts.contains(place) { object[field.name] = "" }
+        if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {
+          object[field.name] = ""
+        }
         if field.standIn != nil { object[field.name] = .some(.null) }
         continue
       }

@@ -80,7 +80,7 @@ package struct TableSurvey {
     return String(String.UnicodeScalarView(scalars))
   }
 
-  /// The first row that has as many cells as most of the first rows, with the separator that makes the most; nil for JSON.
+  /// The first row that is no title, with the separator that gives most of the first rows one width; nil for JSON.
   private static func header(_ source: inout LineSource) throws(ToolError) -> (names: [String], separator: UInt8)? {
     var lines: [LineSource.Line] = []
     defer { source.restart() }
@@ -95,9 +95,13 @@ package struct TableSurvey {
         if !row.isOpen { rows.append(exchange(&row, with: TableRow(separator: separator)).cells) }
       }
       let widths = Dictionary(grouping: rows, by: \.count).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }
-      // A title that a spreadsheet has saved has as many cells, but they are empty.
-      let names = widths?.value.first { $0.count { !$0.isEmpty } >= min(2, $0.count) } ?? widths?.value.first ?? []
-      return (names: names, separator: separator, rowCount: names.count > 1 ? widths?.value.count ?? 0 : 0)
+      let width = widths?.key ?? 0
+      // A title that a spreadsheet has saved has as many cells, but text only in the first.
+      let names = rows.first { 2 * $0.count >= width && $0.dropFirst().contains { !$0.isEmpty } }
+      return (
+        names: (width > 1 ? names : nil) ?? rows.first ?? [], separator: separator,
+        rowCount: width > 1 ? widths?.value.count ?? 0 : 0
+      )
     }
     guard let best = readings.max(by: { ($0.rowCount, $0.names.count) < ($1.rowCount, $1.names.count) }) else {
       return nil

@@ -2,9 +2,10 @@ package import JSON
 package import ToolKit
 
 /// Writes records as CSV, from which a ``RequestReader`` reads the same ones.
-package struct TableWriter {
+package final class TableWriter {
   private let fields: [RequestField]
   private let output = Output.standard()
+  private var warned: Set<String> = []
 
   /// Writes the header.
   package init(_ fields: [RequestField]) throws(ToolError) {
@@ -16,6 +17,9 @@ package struct TableWriter {
     let cells = fields.map { field -> String in
       guard let value = record[field.name], !value.isNull else { return "" }
       let text = field.cell.cell(value)
+      if text.utf8.contains(13), warned.insert(field.name).inserted {
+        Messages.warning("\(field.name) has carriage returns, which a load of CSV makes line feeds; JSON keeps them")
+      }
       return value.double == nil ? Self.quoted(text) : text
     }
     try output.line(cells.joined(separator: ","))

@@ -53,7 +53,7 @@ struct FieldTypes {
       if let value = ["true": true, "false": false][text] { return .bool(value) }
       throw misfit(text, "true or false", name)
     }
-    if type == "date", let time = Int64(text) { return .date(milliseconds: time) }
+    if type == "date", !DateText.looksLikeYear(text), let time = Int64(text) { return .date(milliseconds: time) }
     if type.hasPrefix("float") {
       guard let number = Double(text), number.isFinite else { throw misfit(text, "a number", name) }
       return .number(type == "float32" ? Double(Float(number)) : number)

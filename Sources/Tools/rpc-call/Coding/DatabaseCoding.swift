@@ -55,7 +55,10 @@ struct DatabaseCoding: MethodCoding {
       }
     case .get(let collection), .delete(let collection): RequestField.all(of: collection.keyType, types)
     case .program(let program): RequestField.all(of: program.requestType, types)
-    case .list: Query.members.map { RequestField(name: $0, cell: ["index", "search"].contains($0) ? .text : .json) }
+    case .list:
+      (Query.members + ["count", "explain"]).map {
+        RequestField(name: $0, cell: ["index", "search"].contains($0) ? .text : .json)
+      }
     case .write: [RequestField(name: "changes", isRequired: true)]
     case .outcome:
       [RequestField(name: "writer", isRequired: true, cell: .text), RequestField(name: "length", isRequired: true)]
@@ -111,7 +114,7 @@ struct DatabaseCoding: MethodCoding {
       _ = try definition.types.stored(json, program.requestType)
       isRepeatable = false
     case .get(let collection): _ = try collection.key(json)
-    case .list(let collection): _ = try Query(json, of: collection)
+    case .list(let collection): _ = try Query(Query.unwrapping(json).query, of: collection)
     case .outcome: _ = try Ticket(json)
     case .describe: return CallRequest(body: [])
     }
