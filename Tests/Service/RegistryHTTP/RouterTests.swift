@@ -17,7 +17,7 @@ import Testing
     let site = try Site()
     let response = try site.send("POST", "/entries/a")
     #expect(response.status == .methodNotAllowed)
-    #expect(response.fields["Allow"] == "GET, HEAD, PUT, DELETE, OPTIONS")
+    #expect(response.fields["Allow"] == "GET, HEAD, PUT, PATCH, DELETE, OPTIONS")
     #expect(try site.send("OPTIONS", "/entries/a").fields["Allow"] == response.fields["Allow"])
     #expect(try site.send("OPTIONS", "*").status == .noContent)
     #expect(try site.send("OPTIONS", "/status").fields["Access-Control-Allow-Origin"] == nil)

@@ -76,10 +76,11 @@ import Testing
       (["index": "by-city", "eq": ["city": "Oslo"], "gte": ["id": 2], "limit": 1], [4, 7]),
       (["index": "by-city", "eq": ["city": ""], "limit": 1, "reverse": true], [9, 6, 3]),
       (["index": "by-login", "lt": ["login": "user-3"], "limit": 1], [1, 2]),
+      (["index": "by-city", "gte": ["id": 8], "limit": 1], [9, 8]),
     ]
     for (query, expected) in queries { #expect(try ids(all(cluster, query)) == expected, "\(query)") }
     let wrong: [JSON] = [
-      ["index": "by-town"], ["gte": ["city": "Oslo"]], ["index": "by-city", "gte": ["id": 1]], ["gte": 1],
+      ["index": "by-town"], ["gte": ["town": "Oslo"]], ["gte": ["balance": 1, "id": 1]], ["gte": 1],
       ["gte": ["id": "1"]], ["gte": ["id": -1]], ["gt": ["id": 1], "gte": ["id": 1]], ["limit": -1], ["top": 1],
     ]
     for query in wrong { #expect(cluster.call(at: 0, "list-account", query) == "BAD_REQUEST", "\(query)") }
