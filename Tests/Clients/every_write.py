@@ -124,8 +124,10 @@ def record_cases(collection):
     def delete(name):
         must("DELETE", f"/{collection}/{name}?wait=signed")
 
+    step = {"value": {"add": 1}} if collection == "counter" else {"description": {"eq": "2", "set": "3"}}
     requests = {
         f"put-{collection}": (put(1), put(2), lambda name: record(name, 1), leaves(1)),
+        f"patch-{collection}": (nothing, put(2), lambda name: {"name": name, **step}, leaves(3)),
         f"delete-{collection}": (nothing, put(2), lambda name: {"name": name}, leaves(0)),
         "write": (put(1), delete, lambda name: {"changes": [{"put": collection, "record": record(name, 3), "ifAbsent": True}]},
                   leaves(3)),
@@ -153,7 +155,7 @@ def record_cases(collection):
         add(f"POST /calls/{method}", method, by_web("POST", f"/calls/{method}"))
     add("POST /write", "write", by_web("POST", "/write"))
     for path in [f"/{collection}/NAME"] + ["/entries/NAME"] * (collection == "entry"):
-        for verb in ("PUT", "DELETE"):
+        for verb in ("PUT", "PATCH", "DELETE"):
             add(f"{verb} {path}", f"{verb.lower()}-{collection}", by_web(verb, path))
     return cases
 

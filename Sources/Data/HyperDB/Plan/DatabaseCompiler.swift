@@ -15,6 +15,10 @@ struct DatabaseCompiler {
   var maintained: [[IndexPlan]] = []
   var names: [ExactText: DatabaseSchema.Target] = [:]
 
+  var identifiers: [UInt64: Int] {
+    Dictionary(collections.enumerated().map { ($1.key.id, $0) }, uniquingKeysWith: { first, _ in first })
+  }
+
   mutating func compile(_ definition: DatabaseDefinition) throws(DatabaseError) {
     for entry in definition.entries {
       guard let collection = entry.collection else { continue }

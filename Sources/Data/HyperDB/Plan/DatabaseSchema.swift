@@ -33,32 +33,30 @@ public final class DatabaseSchema: Sendable {
   ///   - schemaVersion: the schema version at which records are written and read; by default the schema's own.
   ///   - databaseVersion: the version of the definition that is stored with new records; by default its own.
   /// - Throws: ``DatabaseError`` when a name or path cannot be resolved.
-  public convenience init(
+  public init(
     _ definition: DatabaseDefinition, schema: Schema, maps: [String: Map] = [:], schemaVersion: Int? = nil,
     databaseVersion: Int? = nil
   ) throws(DatabaseError) {
-    try self.init(
-      definition, schema: schema, maps: maps, schemaVersion: schemaVersion, databaseVersion: databaseVersion,
-      sortsNumbers: false)
+    (self.definition, self.schema) = (definition, schema)
+    var compiler = DatabaseCompiler(
+      schema: schema, maps: maps, schemaVersion: schemaVersion ?? schema.version,
+      databaseVersion: databaseVersion ?? definition.version, sortsNumbers: false)
+    try compiler.compile(definition)
+    (collections, indexes, maintained) = (compiler.collections, compiler.indexes, compiler.maintained)
+    (names, identifiers) = (compiler.names, compiler.identifiers)
   }
 
   /// - Parameter sortsNumbers: whether keys may have signed numbers, fractions, dates and nullable fields.
   package init(
-    _ definition: DatabaseDefinition, schema: Schema, maps: [String: Map] = [:], schemaVersion: Int? = nil,
-    databaseVersion: Int? = nil, sortsNumbers: Bool
+    _ definition: DatabaseDefinition, schema: Schema, maps: [String: Map] = [:], sortsNumbers: Bool
   ) throws(DatabaseError) {
-    self.definition = definition
-    self.schema = schema
+    (self.definition, self.schema) = (definition, schema)
     var compiler = DatabaseCompiler(
-      schema: schema, maps: maps, schemaVersion: schemaVersion ?? schema.version,
-      databaseVersion: databaseVersion ?? definition.version, sortsNumbers: sortsNumbers)
+      schema: schema, maps: maps, schemaVersion: schema.version, databaseVersion: definition.version,
+      sortsNumbers: sortsNumbers)
     try compiler.compile(definition)
-    collections = compiler.collections
-    indexes = compiler.indexes
-    maintained = compiler.maintained
-    names = compiler.names
-    identifiers = Dictionary(
-      compiler.collections.enumerated().map { ($1.key.id, $0) }, uniquingKeysWith: { first, _ in first })
+    (collections, indexes, maintained) = (compiler.collections, compiler.indexes, compiler.maintained)
+    (names, identifiers) = (compiler.names, compiler.identifiers)
   }
 
   /// The keys of the bee that a search in a collection or an index reads.

@@ -3,21 +3,23 @@ public import Registry
 
 /// Which operations the programs of members know that send no cards. An operator vouches for them, or a node has
 /// asked them. Other members pass this on in their cards: `uint count ‖ (writer(32) ‖ uint operations)…`, in the
-/// order of the keys. A member knows the operations with ids below that number.
+/// order of the keys. A member knows so many operations, those with the lowest ids.
 public struct Confirmations: Sendable, Hashable {
   private var counts: [Fixed32: UInt64]
 
   init() { counts = [:] }
 
-  /// States that `writers` know the operations with ids below `operationCount`, by default all that this program
+  /// States that `writers` know the first `operationCount` operations by their ids, by default all that this program
   /// knows.
-  public init(_ writers: some Sequence<Fixed32>, operationCount: UInt64 = (RegistryOperation.ids.last ?? 0) + 1) {
+  public init(_ writers: some Sequence<Fixed32>, operationCount: UInt64 = UInt64(RegistryOperation.ids.count)) {
     counts = Dictionary(writers.map { ($0, operationCount) }, uniquingKeysWith: max)
   }
 
   public func knows(_ writer: Fixed32, _ operation: RegistryOperation) -> Bool { knows(writer, operation.id) }
 
-  func knows(_ writer: Fixed32, _ operation: UInt64) -> Bool { counts[writer, default: 0] > operation }
+  func knows(_ writer: Fixed32, _ operation: UInt64) -> Bool {
+    counts[writer, default: 0] > RegistryOperation.ids.count { $0 < operation }
+  }
 
   /// Keeps the higher number for each member, since a program does not forget operations.
   mutating func merge(_ other: Confirmations) { counts.merge(other.counts, uniquingKeysWith: max) }

@@ -35,6 +35,7 @@ struct AtomicWrite {
     input.settle()
     var write = AtomicWrite()
     try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
+    input.tellAccount()
     var report = BatchReport(coding: lookup.coding, options: options)
     guard let first = write.changes.first else { return report.finish() }
     let json: JSON = ["changes": .array(write.changes.map(\.json))]

@@ -20,6 +20,7 @@ struct InputPart {
         requests.append(request)
         if requests.count >= count || weight >= count << 10 || !input.isReady { return }
       }
+      input.tellAccount()
       end = .success(())
     } catch {
       end = .failure(error)

@@ -58,14 +58,14 @@ final class RequestInput: @unchecked Sendable {
     return item
   }
 
+  /// At the end of an input that is sent, or would be.
+  func tellAccount() { for warning in account.warnings(coding.requestFields ?? []) { remarks.warn(warning) } }
+
   /// The next call of a batch. An invalid item becomes a call with a problem.
   ///
   /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
   func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
-    guard let item = try nextItem() else {
-      for warning in account.warnings(coding.requestFields ?? []) { remarks.warn(warning) }
-      return nil
-    }
+    guard let item = try nextItem() else { return nil }
     var request: CallRequest
     var label = JSONObject()
     do throws(FormError) {

@@ -62,7 +62,7 @@ import Testing
     let (page, messages) = try Browser.load(address)
     for part in [
       "<title>1 · shop</title>", ">2 records", ">1 record matches<", ">bob</option>", ">Changed count<", ">Created<",
-      ">stock</a>", "<th>item</th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
+      ">stock</a>", ">item</a></th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
     ] { #expect(page.contains(part), "\(part)") }
     #expect(!page.contains("bob</td>"))
     #expect(messages == "")
