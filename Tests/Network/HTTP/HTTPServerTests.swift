@@ -116,7 +116,7 @@ import Transport
       next.write("POST /later HTTP/1.1\r\nHost: a\r\nContent-Length: 4\r\n\r\necho")
       // As `nc -N` does.
       next.endInput()
-      try eventually("the request is held or refused") { next.isReadable || !echo.held.withLock(\.isEmpty) }
+      try eventually("the request is held or refused") { next.hasServerEnded || !echo.held.withLock(\.isEmpty) }
       return !echo.held.withLock(\.isEmpty)
     }
     async let drained: Void = server.drain(timeoutMilliseconds: 240_000)
@@ -124,6 +124,17 @@ import Transport
     echo.answerLater()
     #expect(client?.readToEnd()?.hasSuffix("\r\n\r\necho") == true)
     await drained
+  }
+
+  /// The event loop starts a connection one turn after it has accepted it. The end of the server, or a time limit, can
+  /// come in between.
+  @Test(arguments: [0, 240_000]) func serverEndsWhileClientsConnect(idleMilliseconds: Int64) async throws {
+    for _ in 0..<25 {
+      let (server, port) = try await start { $0.idleMilliseconds = idleMilliseconds }
+      let clients = try (0..<4).map { _ in try LoopbackSocket(port: port) }
+      await server.drain(timeoutMilliseconds: 0)
+      for client in clients { #expect(client.readToEnd() == "") }
+    }
   }
 
   @Test func furtherConnectionsEndAfterOneAnswer() async throws {

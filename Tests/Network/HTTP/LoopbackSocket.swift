@@ -17,9 +17,10 @@ final class LoopbackSocket {
   /// Says that no more input follows.
   func endInput() { shutdown(descriptor, Int32(SHUT_WR)) }
 
-  /// Whether the server has answered or closed.
-  var isReadable: Bool {
-    var item = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+  /// Whether the server sends nothing more. A byte to read does not tell: the server may send one ahead of its answer.
+  var hasServerEnded: Bool {
+    // `POLLRDHUP`, which Glibc does not show to Swift.
+    var item = pollfd(fd: descriptor, events: 0x2000, revents: 0)
     return poll(&item, 1, 0) > 0
   }
 

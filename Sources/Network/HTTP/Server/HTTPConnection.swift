@@ -361,7 +361,13 @@ final class HTTPConnection: ChannelInboundHandler {
 
   func close() { context?.close(promise: nil) }
 
-  func channelInactive(context: ChannelHandlerContext) {
+  func channelInactive(context: ChannelHandlerContext) { ended() }
+
+  /// A connection that is closed right after it was accepted has never been active, so this is the only sign of its end.
+  func handlerRemoved(context: ChannelHandlerContext) { ended() }
+
+  private func ended() {
+    guard context != nil else { return }
     alarm?.task.cancel()
     alarm = nil
     release()
@@ -369,7 +375,7 @@ final class HTTPConnection: ChannelInboundHandler {
     answerByteCount = 0
     let last = phase
     phase = .ending
-    self.context = nil
+    context = nil
     if case .streaming(let stream) = last { stream.ended() }
     if case .transferring(_, let transfer) = last { transfer.ended() }
     server.ended(self)
