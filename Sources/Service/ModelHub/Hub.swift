@@ -245,7 +245,7 @@ package final class Hub: Sendable {
     case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
       return HubError(503, refusal.reason).response()
     case LogError.blockNotAvailable, ModelFailure.missingBlock:
-      return HubError(503, "the node is still fetching the registry").response()
+      return HubError.stillFetching.response()
     default: return shelf.problem(error).response()
     }
   }

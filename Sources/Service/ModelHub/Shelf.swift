@@ -145,6 +145,10 @@ final class Shelf: @unchecked Sendable {
   }
 }
 
+extension HubError {
+  static let stillFetching = HubError(503, "the node is still fetching the registry")
+}
+
 extension SignedRegistry {
   /// Whether the node has an unsigned change of what a revision names; without one, of any branch or tag of the model.
   fileprivate func awaitsChange(of name: String, _ revision: String, at member: StoreMember) throws -> Bool {
@@ -159,7 +163,7 @@ extension SignedRegistry {
 
   func require(_ name: String) throws {
     guard try !has(name) else { return }
-    guard length > 0 || !isBehind else { throw HubError(503, "the node is still fetching the registry") }
+    guard length > 0 || !isBehind else { throw HubError.stillFetching }
     throw HubError.noModel(name)
   }
 

@@ -57,6 +57,8 @@ final class MirrorWriter: Sendable {
 
   // MARK: What waits
 
+  func hasUnsigned(_ name: String) -> Bool { state.wait().news.keys.contains { $0.name == name } }
+
   func snapshot(_ name: String, _ revision: String) -> HubSnapshot? {
     state.wait().news.first {
       $0.key.name == name && ($0.value.revisions.contains(revision) || $0.value.snapshot.isNamed(by: revision))

@@ -84,16 +84,18 @@ final class Mirrors: Sendable {
         }
         current = found
       }
-    } catch let error where Self.isAboutAbsence(error) {
+    } catch let error where isAboutAbsence(error, of: name) {
       guard shelf.settings.upstream != nil, try isAllowed(name, for: request) else { throw error }
     }
     if let current, !current.snapshot.isBranch(revision) { return .mirrored(doubting(current)) }
     return .mirrored(doubting(try refresh(current, Key(name: name, revision: revision), request)))
   }
 
-  /// A node without a majority denies no id.
-  private static func isAboutAbsence(_ error: any Error) -> Bool {
-    (error as? HubError)?.isAboutAbsentModel ?? (error is NodeClient.Refusal || error is NodeClient.NoAnswer)
+  /// A node without a majority denies no id. And while nothing in the registry is signed, its own first mirror looks like the
+  /// changes of others that it is still fetching.
+  private func isAboutAbsence(_ error: any Error, of name: String) -> Bool {
+    guard let error = error as? HubError else { return error is NodeClient.Refusal || error is NodeClient.NoAnswer }
+    return error.isAboutAbsentModel || error == .stillFetching && writer.hasUnsigned(name)
   }
 
   private func isAllowed(_ name: String, for request: HubRequest) throws -> Bool {
