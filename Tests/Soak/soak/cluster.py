@@ -103,7 +103,8 @@ class Cluster:
             node.options += ["--upstream", self.upstream.address, "--upstream-allow", "far/*"]
 
     def install_program(self, node: Node) -> None:
-        if self.scenario.database == "own":
+        # A backup brings its programs, unless an old node has made it.
+        if self.scenario.database == "own" and not Path(node.store, "programs").exists():
             Path(node.store).mkdir(0o700, exist_ok=True)
             shutil.copytree(DATABASE / "programs", f"{node.store}/programs")
 
