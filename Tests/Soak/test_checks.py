@@ -79,6 +79,30 @@ class Records(Case):
         self.fails("linearizable", *both, order("2:1", "1:1"))
         self.fails("linearizable", *both, order("2:1", "1:2", "2:3"))
 
+    def test_a_patch_changes_its_fields_once(self) -> None:
+        def history(*later: dict[str, Any]) -> list[Entry]:
+            records: list[dict[str, Any]] = [{"description": "1:0"}, first, *later]
+            return [FIRST, entry("patch", 2, 2, 3, field="type", add=2), entry("patch", 3, 2, 3, field="owner", add=1),
+                    Entry(4, "command", "a", "compact", 0, 1),
+                    entry("order", 100, 100, 100, values={"key": [record["description"] for record in records]},
+                          patched={"key": records})]
+
+        first = {"description": "2:0", "type": "2:0", "count": 2}
+        both = {"description": "3:0", "type": "2:0", "owner": "3:0", "count": 3}
+        self.passes(*history(both, both))
+        for name, wrong in [("type", None), ("owner", None), ("count", 1), ("count", 4)]:
+            self.fails("patches", *history(both | {name: wrong}))
+        self.fails("patches", *history(both, both | {"count": 4}))
+        self.fails("nothing-lost", *history())
+
+    def test_a_patch_holds_only_with_its_condition(self) -> None:
+        self.passes(FIRST, entry("patch", 2, 2, 3, expect="1:0"), entry("patch", 3, 2, 3, "refused", expect="1:0"),
+                    order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, expect="7:0"), order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, "refused", expect="7:0"), order("1:0", "2:0"))
+        self.fails("linearizable", FIRST, entry("patch", 2, 2, 3, "refused"), order("1:0"))
+        self.fails("nothing-lost", FIRST, entry("patch", 2, 2, 3, "stored"), order("1:0"))
+
     def test_only_a_new_index_repeats_a_value(self) -> None:
         change = Entry(3, "command", "a", "schema set schema.json", 0, 1)
         self.fails("linearizable", FIRST, order("1:0", "1:0"))

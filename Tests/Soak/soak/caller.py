@@ -35,6 +35,7 @@ class Caller:
     random: Random
     node: Node
     timeout: float
+    patched: str = ""  # the record to patch, in place of other changes
 
     @property
     def collection(self) -> str:

@@ -11,6 +11,7 @@ class Changes:
         self.cluster = cluster
         self.length = 0  # of the view, up to which all changes are known
         self.values: dict[str, list[str | None]] = defaultdict(list)
+        self.patched: dict[str, list[dict[str, Any]]] = defaultdict(list)  # whole records
 
     def collect(self, length: int = 0) -> bool:
         """Takes what the nodes have signed since, and says whether that reaches the length."""
@@ -25,5 +26,7 @@ class Changes:
             for change in changes or []:
                 if not change["value"]["name"].startswith(("soak/", "far/")):
                     self.values[change["value"]["name"]].append(change["value"]["description"] if change["op"] == "put" else None)
+                if change["value"]["name"].startswith("patched-"):
+                    self.patched[change["value"]["name"]].append(change["value"])
             self.length = self.length if changes is None else end
         return self.length >= length

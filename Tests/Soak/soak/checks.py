@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator
 from itertools import groupby
 
 from .history import Entry
-from .order import WRITES, Order
+from .order import WRITES, Order, writer
 
 Entries = list[Entry]
 
@@ -59,6 +59,22 @@ def nothing_lost(entries: Entries) -> Iterator[str]:
         excused |= {entry.id for entry in writes if entry.outcome == "stored" and entry.end >= signed}
     for order in orders(entries):
         yield from order.lost(excused)
+
+
+def patches(entries: Entries) -> Iterator[str]:
+    """A patch sets its fields, adds once, and leaves the rest. Its place and its condition are judged as those of a put."""
+    asked = {entry.id: entry for entry in of(entries, "patch")}
+    for final in of(entries, "order"):
+        for records in final.data.get("patched", {}).values():
+            for before, after in zip(records, records[1:]):
+                if patch := asked.get(writer(value := after["description"])):
+                    expected = {"count": 0, **before}
+                    # Otherwise the nodes have put the record again, which must change nothing.
+                    if value != before["description"]:
+                        expected |= {"description": value, patch.data["field"]: value}
+                        expected["count"] += patch.data["add"]
+                    if {"count": 0, **after} != expected:
+                        yield f"made {after} of {before}: {patch}"
 
 
 def minority(entries: Entries) -> Iterator[str]:
@@ -178,6 +194,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "linearizable": linearizable,
     "reads": reads,
     "nothing-lost": nothing_lost,
+    "patches": patches,
     "minority": minority,
     "downloads": downloads,
     "versions": versions,

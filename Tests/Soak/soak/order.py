@@ -13,7 +13,7 @@ from collections.abc import Iterator
 
 from .history import Entry
 
-WRITES = ("put", "delete", "increment")
+WRITES = ("put", "patch", "delete", "increment")
 
 
 def writer(value: str) -> int:
@@ -73,7 +73,7 @@ class Order:
 
     def _first_place(self, entry: Entry, floor: int) -> int | None:
         """The first place from `floor` on that fits the entry's answer."""
-        if entry.kind in ("put", "increment") and entry.id in self.places:
+        if entry.kind in ("put", "patch", "increment") and entry.id in self.places:
             return self.places[entry.id] if self.places[entry.id] > floor else None
         if "expect" in entry.data:
             return next((p for p in range(floor, len(self.values)) if self.values[p] != entry.data["expect"]), None)

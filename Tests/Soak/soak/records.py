@@ -1,9 +1,11 @@
 """Operations on records. A value is WRITE:COUNT, the id of the entry that wrote it and the increments since a put."""
 
 import json
+from collections.abc import Callable
 from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
 from functools import partial
+from typing import Any
 from uuid import uuid4
 
 from .caller import Caller, Operation
@@ -11,6 +13,8 @@ from .history import Entry, Outcome
 
 # Few, so that writes meet.
 KEYS = [f"record-{number}" for number in range(6)]
+# Patches have records of their own, since a conditional put must know all fields.
+PATCHED = [f"patched-{number}" for number in range(3)]
 
 
 def record(caller: Caller, key: str, value: str) -> dict[str, str]:
@@ -18,12 +22,22 @@ def record(caller: Caller, key: str, value: str) -> dict[str, str]:
     return {"name": key, "description": value, **required}
 
 
-def request(caller: Caller, entry: Entry) -> dict[str, str]:
-    return {"name": entry.key} if entry.kind == "delete" else record(caller, entry.key, f"{entry.id}:0")
+def request(caller: Caller, entry: Entry) -> dict[str, Any]:
+    value = f"{entry.id}:0"
+    if entry.kind == "patch":
+        condition = {"eq": entry.data["expect"]} if "expect" in entry.data else {}
+        sums = {"count": {"add": entry.data["add"]}} if entry.data["add"] else {}
+        return {"name": entry.key, "description": {"set": value, **condition}, entry.data["field"]: value, **sums}
+    return {"name": entry.key} if entry.kind == "delete" else record(caller, entry.key, value)
 
 
 def change(caller: Caller, conditional: bool) -> AbstractContextManager[Entry]:
-    """Begins a put, a deletion or an increment. A conditional put has the value that it expects, or None, in `expect`."""
+    """Begins a write. A conditional put or patch has the value that it expects, or None, in `expect`."""
+    if caller.patched:
+        # An entry of the registry has no number.
+        add = caller.random.randrange(4) * (caller.cluster.scenario.database == "own")
+        condition = {"expect": caller.known.values[caller.patched]} if conditional else {}
+        return caller.record("patch", caller.patched, field=caller.random.choice(["type", "owner"]), add=add, **condition)
     key = caller.random.choice(KEYS)
     if conditional:
         return caller.record("put", key, expect=caller.known.values.get(key))
@@ -32,7 +46,7 @@ def change(caller: Caller, conditional: bool) -> AbstractContextManager[Entry]:
 
 
 def call(caller: Caller, entry: Entry, *options: str) -> str:
-    if "expect" in entry.data:
+    if entry.kind == "put" and "expect" in entry.data:
         expected = entry.data["expect"]
         options += ("--if-unchanged", json.dumps(record(caller, entry.key, expected))) if expected else ("--if-absent",)
     method = "increment" if entry.kind == "increment" else f"{entry.kind}-{caller.collection}"
@@ -44,7 +58,7 @@ def call(caller: Caller, entry: Entry, *options: str) -> str:
         entry.data["sure"] &= signed
     elif entry.outcome == "unknown" and entry.node and "stored at" in result.errors:
         entry.outcome = "stored"
-    if entry.outcome == "done" and entry.kind == "put":
+    if entry.outcome == "done" and entry.kind in ("put", "patch"):
         caller.known.values[entry.key] = f"{entry.id}:0"
     return result.output
 
@@ -56,9 +70,9 @@ def write(caller: Caller, signed: bool, conditional: bool = False) -> Entry:
     return entry
 
 
-def probe(caller: Caller) -> bool:
+def probe(caller: Caller, key: str = "probe") -> bool:
     """Whether a write at the node is signed."""
-    with caller.record("put", "probe") as entry:
+    with caller.record("put", key) as entry:
         call(caller, entry, *caller.access(), "--retries", "0", "--wait-signed")
     return entry.outcome == "done"
 
@@ -86,11 +100,11 @@ def write_once(caller: Caller) -> Entry:
 
 
 def send(caller: Caller, entry: Entry, signed: bool, **headers: str) -> None:
-    path, method = f"/{caller.collection}/{entry.key}", "DELETE" if entry.kind == "delete" else "PUT"
+    path, method = f"/{caller.collection}/{entry.key}", entry.kind.upper()
     body: object = None if entry.kind == "delete" else request(caller, entry)
     if entry.kind == "increment":
         path, method = "/calls/increment", "POST"
-    elif "expect" in entry.data:
+    elif entry.kind == "put" and "expect" in entry.data:
         expected = entry.data["expect"]
         condition: dict[str, object]
         condition = {"ifUnchanged": record(caller, entry.key, expected)} if expected else {"ifAbsent": True}
@@ -124,6 +138,15 @@ def write_twice(caller: Caller) -> Entry:
         if outcomes[0] == "done":
             entry.outcome = "broken" if entry.outcome == "refused" else "done"
     return entry
+
+
+def patch(caller: Caller, ways: list[Callable[[Caller], Entry]]) -> Entry | None:
+    """Sets the value and one more field of a record that surely exists, and may add to its `count`."""
+    key = caller.random.choice(PATCHED)
+    # The last release has no patches, which came with this option.
+    if all(node.tools.knows("--explain") for node in caller.cluster.nodes) and (key in caller.known.values or probe(caller, key)):
+        return caller.random.choice(ways)(replace(caller, patched=key))
+    return None
 
 
 def batch(caller: Caller) -> Entry:
@@ -181,6 +204,10 @@ OPERATIONS = [
     Operation("http-write", 10, write_by_http),
     Operation("once", 5, write_once, needs="--once"),
     Operation("idempotency-key", 5, write_twice, needs="--once"),
+    Operation("patch", 6, partial(patch, ways=[partial(write, signed=False), partial(write, signed=True),
+                                               partial(write, signed=True, conditional=True), write_and_ask])),
+    Operation("patch-once", 4, partial(patch, ways=[write_once])),
+    Operation("http-patch", 4, partial(patch, ways=[write_by_http, write_twice])),
     Operation("batch", 0.5, batch),
     Operation("local-read", 8, partial(read, consistency="local")),
     Operation("signed-read", 8, partial(read, consistency="signed"), needs="--consistency"),

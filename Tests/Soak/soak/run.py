@@ -197,7 +197,7 @@ class Run:
         node = self.random.choice(cluster.nodes)
         length = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store).lines()[0]["signedLength"]
         cluster.wait("recovery", None, "all changes are known", lambda: self.changes.collect(length))
-        self.history.note("order", node.name, values=self.changes.values)
+        self.history.note("order", node.name, values=self.changes.values, patched=self.changes.patched)
         self._get_each_version()
         if cluster.scenario.lose_all:
             self._lose_all()
