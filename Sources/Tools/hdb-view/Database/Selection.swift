@@ -1,3 +1,4 @@
+import ByteCoding
 import CompactEncoding
 import Definitions
 import HyperDB
@@ -26,11 +27,24 @@ struct Selection {
     (self.entry, self.reading, self.opened) = (entry, reading, opened)
     let collection = try reading.specification.records(of: entry)
     var query = Query(collection)
-    func named(_ term: String) -> (field: RecordCollection.Field, text: String)? {
+    func condition(_ term: String) -> (field: RecordCollection.Field, text: String)? {
       guard let sign = term.firstIndex(of: "="), let field = try? collection.field(String(term[..<sign])) else {
         return nil
       }
       return (field, String(term[sign...].dropFirst()))
+    }
+    func namesOtherField(_ term: String) -> Bool {
+      condition(term).map { found in !entry.key.contains { $0.path == found.field.path } } == true
+    }
+    // The value of a key may itself look like a condition, as the name `type=x` does. It is a value if a record has it.
+    let literals = try ([terms] + bounds.all.map { terms + $0.terms }).filter { words in
+      guard words.contains(where: namesOtherField), let key = try? entry.query(entry.tuple([], words)) else {
+        return false
+      }
+      return try opened.read { try reading.database.findOne(entry.name, .exactly(key)) != nil }
+    }.joined().filter(namesOtherField)
+    func named(_ term: String) -> (field: RecordCollection.Field, text: String)? {
+      literals.containsExactly(term) ? nil : condition(term)
     }
     func value(_ field: RecordCollection.Field, _ text: String) throws -> Value {
       if entry.key.contains(where: { $0.path == field.path }), !text.isEmpty {
@@ -46,8 +60,7 @@ struct Selection {
       terms.contains { named($0) == nil } || bounds.all.contains { $0.terms.count > 1 || named($0.terms[0]) == nil }
     let isMapped = entry.definition.index != nil && collection.index(entry.name) == nil
     let ofKey = terms.filter { term in
-      (followsKey || isMapped)
-        && named(term).map { found in entry.key.contains { $0.path == found.field.path } } != false
+      (followsKey || isMapped) && (named(term) == nil || !namesOtherField(term))
     }
     doubtful = ofKey.first { named($0) == nil && $0.dropFirst().contains(where: "=<>".contains) && !isMapped }
     do {
