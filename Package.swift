@@ -193,7 +193,7 @@ let package = Package(
       "Service/RegistryNode",
       [
         "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
-        "Registry", "Hyperbee", "HyperDB", "Hyperdrive",
+        "Registry", "Hyperbee", "HyperDB", "Hyperdrive", "ReadIndex",
       ]),
     library(
       "Service/NodeServer",
@@ -432,7 +432,7 @@ let package = Package(
       name: "bench",
       dependencies: [
         "CLimits", "Hypercore", "HypercoreCrypto", "CompactEncoding", "Autobase", "AutobaseClassic", "Corestore",
-        "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "ProtomuxRPC", "Registry", "Replication",
+        "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "JSON", "ProtomuxRPC", "Registry", "Replication",
         "Transport", "UDX",
       ], path: "Tests/Benchmarks/bench", swiftSettings: settings),
     // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/fuzzing.md.

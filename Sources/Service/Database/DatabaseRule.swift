@@ -25,9 +25,6 @@ package struct DatabaseRule {
   /// All members must have the same. Only tests change it.
   package var generationLength = SeenWrites.standardGenerationLength
 
-  /// How many records one `reindex` writes.
-  package static let reindexCount = 500
-
   package init(programs: (any OperationPrograms)? = nil) { self.programs = programs }
 
   /// Applies one operation.
@@ -51,18 +48,19 @@ package struct DatabaseRule {
   private func apply(
     _ operation: DatabaseOperation, _ definition: Definition, from origin: Origin?, to view: DatabaseView,
     host: some RegistryHost
-  ) throws -> (outcome: Outcome, refusal: WriteRefusal?) {
+  ) throws -> (outcome: Outcome, refusal: WriteRefusal?, reply: [UInt8]?) {
     do {
-      return (try carryOut(operation, definition, from: origin, in: view, host: host), nil)
+      var reply: [UInt8]?
+      return (try carryOut(operation, definition, from: origin, in: view, host: host, reply: &reply), nil, reply)
     } catch let refusal as WriteRefusal {
       try note(refusal, of: origin, in: view)
       if case .program = operation, let origin, let cause = refusal.cause {
         try view.onProgramFailure?(origin.ticket, cause)
       }
-      return (.applied, refusal)
+      return (.applied, refusal, nil)
     } catch  where error is EncodingError || error is IndexError {
       // A value can be read that cannot be written, such as too large a number in a key.
-      return (.undecodable, nil)
+      return (.undecodable, nil, nil)
     }
   }
 
@@ -71,9 +69,15 @@ package struct DatabaseRule {
     try view.setRefusal(refusal, of: origin.ticket)
   }
 
+  private func note(reply: [UInt8]?, of origin: Origin?, in view: DatabaseView) throws {
+    guard let reply else { return }
+    guard let origin else { throw CannotApply.schema("a reply must be noted with its log entry") }
+    try Replies(view, generationLength: generationLength).add(reply, of: origin.ticket)
+  }
+
   private func carryOut(
     _ operation: DatabaseOperation, _ definition: Definition, from origin: Origin?, in view: DatabaseView,
-    host: some RegistryHost
+    host: some RegistryHost, reply: inout [UInt8]?
   ) throws -> Outcome {
     switch operation {
     case .addWriter(let bytes), .addPlainWriter(let bytes), .removeWriter(let bytes):
@@ -87,8 +91,12 @@ package struct DatabaseRule {
     case .change(let change): try write([change], to: view)
     case .write(let changes): try write(changes, to: view)
     case .edit(let changes): try edit(changes, in: view)
-    case .program(let program, let request): try write(changes(of: program, request, in: view), to: view)
-    case .reindex: try reindex(view)
+    case .program(let program, let request):
+      let answer = try answer(of: program, request, in: view)
+      try write(answer.changes, to: view)
+      try note(reply: answer.reply, of: origin, in: view)
+      reply = answer.reply
+    case .reindex: try view.reindex()
     case .rewrite(let keys):
       for key in keys { if let entry = try view.bee.get(key) { try view.bee.put(key, entry.value ?? []) } }
       // A transaction ends with a record or a note, never with a key of an index.
@@ -104,7 +112,11 @@ package struct DatabaseRule {
     case .setSchema(let parent, let text):
       if definition.isRegistry, parent != Fixed32() || origin?.isFirst != true { return .unknownOperation }
       guard definition.isRegistry || parent == definition.hash else { throw WriteRefusal(.staleSchema) }
-      try replace(definition, by: view.load(text), in: view)
+      try view.replace(definition, by: view.load(text))
+    case .extend(let parent, let text):
+      guard parent == definition.asParent else { throw WriteRefusal(.staleSchema) }
+      guard case let next = try view.load(text), next.isRegistry else { return .undecodable }
+      try view.replace(definition, by: next)
     case .once(let once):
       var seen = SeenWrites(view, generationLength: generationLength)
       for write in once.writes {
@@ -112,28 +124,31 @@ package struct DatabaseRule {
         if let outcome = try seen.outcome(of: id) {
           // So the ticket of a repeat tells what has become of the first one.
           if case .refused(let refusal) = outcome { try note(refusal, of: origin, in: view) }
+          try note(reply: seen.reply(of: id), of: origin, in: view)
           continue
         }
-        var refusal: WriteRefusal?
+        var (refusal, reply): (WriteRefusal?, [UInt8]?)
         for message in write.messages where refusal == nil {
           guard let part = try? definition.operation(message), part.changesOnlyRecords else { continue }
-          refusal = try apply(part, definition, from: origin, to: view, host: host).refusal
+          let result = try apply(part, definition, from: origin, to: view, host: host)
+          (refusal, reply) = (result.refusal, result.reply ?? reply)
         }
-        try seen.add(id, refusal: refusal)
+        try seen.add(id, refusal: refusal, reply: refusal == nil ? reply : nil)
       }
       try seen.store()
     }
     return .applied
   }
 
-  /// The changes that the program of an operation would make now.
+  /// What the program of an operation would answer now.
   ///
   /// - Throws: ``WriteRefusal``, ``CannotApply``, and errors of the log.
-  package func changes(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> [Change] {
+  package func answer(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> ProgramAnswer
+  {
     guard let programs else {
       throw CannotApply.program("the operation \(program.operation) needs the program \(program.fileName)")
     }
-    return try programs.changes(of: program, request, in: view)
+    return try programs.answer(of: program, request, in: view)
   }
 
   /// Checks conditions and unique indexes against the records as they are before all these changes.
@@ -185,9 +200,7 @@ package struct DatabaseRule {
   }
 
   private func forgetModels(of changes: [Change], in view: DatabaseView) throws {
-    for change in changes where change.kind == .delete {
-      if try view.definition().isRegistry { try ModelRule(view).forget(change.value["name"].string ?? "") }
-    }
+    for name in changes.compactMap(\.deletedModel) { try ModelRule(view).forget(name) }
   }
 
   private func edit(_ asked: [Change], in view: DatabaseView) throws {
@@ -197,12 +210,7 @@ package struct DatabaseRule {
     var hasMended = false
     for change in changes where changes.count > 1 && change.kind == .put {
       for index in change.collection.indexes where index.isUnique {
-        let schema = try view.definition().database
-        guard let key = try schema.keys(of: index.fullName, .exactly(change.value)).gte, try view.bee.get(key) == nil,
-          let value = try schema.keys(of: change.collection.fullName, .exactly(change.value)).gte
-        else { continue }
-        try view.bee.put(key, value)
-        hasMended = true
+        if try view.addIfMissing(change.value, of: change.collection, to: index) { hasMended = true }
       }
     }
     if hasMended { try view.setNote("rewritten", []) }
@@ -214,8 +222,8 @@ package struct DatabaseRule {
     try check(changes, in: view)
     var removals: [(Removal, entry: Value?)] = []
     let holding = try changes.filter { change in
-      guard change.kind == .delete else { return true }
-      let removal = try Removal(of: change.value["name"].string ?? "", seen, in: ModelNotes(view.bee))
+      guard let name = change.deletedModel else { return true }
+      let removal = try Removal(of: name, seen, in: ModelNotes(view.bee))
       removals.append((removal, removal.meetsLaterWork ? nil : try view.get(change.collection, change.value)))
       return !removal.meetsLaterWork
     }
@@ -233,30 +241,6 @@ package struct DatabaseRule {
       }
     }
     try database.flush()
-  }
-
-  private func replace(_ old: Definition, by new: Definition, in view: DatabaseView) throws {
-    try view.setDefinition(new)
-    for collection in try view.definition().collections where !old.isRegistry {
-      guard let before = old.collection(collection.fullName), before.indexes.count < collection.indexes.count,
-        try view.database().findOne(collection.fullName) != nil
-      else { continue }
-      try view.setReindexed(collection, [])
-    }
-  }
-
-  /// Records carry the version at which they were written, so inserting one again adds it to the newer indexes.
-  private func reindex(_ view: DatabaseView) throws {
-    guard let collection = try view.incompleteCollections().first, let done = try view.reindexed(collection) else {
-      return
-    }
-    let database = try view.database().transaction()
-    let rest = done.isEmpty ? Bounds<Value>() : Bounds(gt: try collection.key(decoding: done))
-    let records = try database.find(collection.fullName, rest, limit: Self.reindexCount).collect()
-    for record in records { try database.insert(collection.fullName, record) }
-    try database.flush()
-    try view.setReindexed(
-      collection, records.count < Self.reindexCount ? nil : collection.keyBytes(records[records.count - 1]))
   }
 }
 

@@ -12,9 +12,10 @@ package import Hypercore
 /// | note | value |
 /// |---|---|
 /// | `definition` | the text of the ``Definition`` |
-/// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them |
+/// | `reindex/ID` | for a collection with records that new indexes lack: the key up to which they have them; empty for a dropped index with entries |
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``SeenWrites`` |
+/// | `reply/…` | see ``Replies`` |
 /// | `rewritten` | empty: the end of a `rewrite`, or of an `edit` that has mended an index |
 /// | `model/…`, `moved/…`, `stand-in/…` | in the registry: see ``ModelNotes`` |
 package final class DatabaseView {
@@ -40,8 +41,7 @@ package final class DatabaseView {
   /// For tree nodes: all of about 40,000 records, or the upper levels of some million.
   package static let standardCacheByteCount = 20 << 20
   package static let notePrefix: UInt8 = 0xfb
-  /// The registry is the database without this note.
-  package static let definitionKey = key("definition")
+  private static let definitionKey = key("definition")
 
   /// - Parameter initial: the definition of a log that holds none.
   package convenience init(_ log: any ReadableLog, initial: Definition, cacheByteCount: Int = standardCacheByteCount) {
@@ -75,11 +75,12 @@ package final class DatabaseView {
     return current.definition
   }
 
-  /// The definition when the log had this length. The first one holds from the start.
+  /// The definition when the log had this length. The first one holds from the start, unless it extends a registry.
   package func definition(at length: UInt64) throws -> Definition {
     let newest = try definition()
-    guard newest.version > 1, let block = current.block, block >= length else { return newest }
+    guard newest.isChanged, let block = current.block, block >= length else { return newest }
     let note = try bee.at(max(length, 2)).get(Self.definitionKey)
+    if note == nil, newest.isRegistry { return initial }
     earlier = try load(note?.value ?? [])
     return earlier ?? newest
   }
@@ -88,8 +89,7 @@ package final class DatabaseView {
 
   /// States that the log still has the definition that was last read.
   func keepDefinition() {
-    // A first definition is the first record, so a log that began otherwise never gets one.
-    if knowledge != .forGood { knowledge = current.block == nil && bee.version > 1 ? .forGood : present }
+    if knowledge != .forGood { knowledge = present }
   }
 
   func load(_ text: [UInt8]) throws(CannotApply) -> Definition {
@@ -142,28 +142,34 @@ package final class DatabaseView {
 
   /// The collections whose newest indexes lack records, until the operation `reindex` has put them there.
   package func incompleteCollections() throws -> [RecordCollection] {
-    try definition().collections.filter { try reindexed($0) != nil }
+    try definition().collections.filter { try reindexed($0.id) != nil }
+  }
+
+  /// Whether the operation `reindex` has anything to do.
+  package func needsReindex() throws -> Bool {
+    try definition().collections.flatMap { [$0.id] + $0.droppedIndexes.map(\.id) }.contains { try reindexed($0) != nil }
   }
 
   /// Whether the index of a query lacks records.
   package func isIncomplete(for query: RecordRange) throws -> Bool {
-    try query.index?.isNewest == true && reindexed(query.collection) != nil
+    guard let index = query.index else { return false }
+    // Queries are made by the signed definition, and this one may be newer.
+    let dropped = try definition().collection(query.collection.fullName)?.droppedIndexes ?? []
+    return try dropped.contains { $0.id == index.id } || index.isNewest && reindexed(query.collection.id) != nil
   }
 
-  /// The key up to which the records are in all indexes: empty for none, nil for all.
-  func reindexed(_ collection: RecordCollection) throws -> [UInt8]? {
-    try definition().version > 1 ? note("reindex/\(collection.id)") : nil
-  }
+  /// For a collection, the key up to which its records are in all indexes: empty for none, nil for all.
+  func reindexed(_ id: UInt64) throws -> [UInt8]? { try definition().isChanged ? note("reindex/\(id)") : nil }
 
-  func setReindexed(_ collection: RecordCollection, _ key: [UInt8]?) throws {
-    try setNote("reindex/\(collection.id)", key)
-  }
+  func setReindexed(_ id: UInt64, _ key: [UInt8]?) throws { try setNote("reindex/\(id)", key) }
 
   func setRefusal(_ refusal: WriteRefusal, of ticket: Ticket) throws { try setNote(Self.name(ticket), refusal.stored) }
 
   func setDefinition(_ definition: Definition) throws {
     try setNote("definition", definition.text)
     (earlier, knowledge) = (definition, .none)
+    // Or ``keepDefinition()`` would keep the old one.
+    _ = try self.definition()
   }
 
   func note(_ name: String) throws -> [UInt8]? { try bee.get(Self.key(name)).map { $0.value ?? [] } }
@@ -172,7 +178,11 @@ package final class DatabaseView {
     if let value { try bee.put(Self.key(name), value) } else { try bee.delete(Self.key(name)) }
   }
 
-  private static func name(_ ticket: Ticket) -> String { "refused/\(Hex.encode(ticket.writer.bytes))/\(ticket.length)" }
+  private static func name(_ ticket: Ticket) -> String { "refused/\(ticket.noteName)" }
 
   static func key(_ name: String) -> [UInt8] { [notePrefix] + name.utf8 }
+}
+
+extension Ticket {
+  var noteName: String { "\(Hex.encode(writer.bytes))/\(length)" }
 }

@@ -38,6 +38,13 @@ package protocol OperationPrograms: AnyObject {
   func didRefuseCall(of program: Definition.Program)
 }
 
+/// What a program makes of a request that it accepts.
+package struct ProgramAnswer {
+  package let changes: [Change]
+  /// As ``Replies`` keeps it.
+  package let reply: [UInt8]?
+}
+
 /// A program has not answered yet. Undo the step, and take it again later.
 package struct SlowProgram: Error, CustomStringConvertible {
   package let description: String
@@ -55,10 +62,8 @@ extension OperationPrograms {
 
   package func isRepeatable(_ program: Definition.Program, again: () throws -> Bool) throws -> Bool { try again() }
 
-  /// The changes that a program makes of a request.
-  ///
   /// - Throws: ``WriteRefusal``, ``CannotApply``, and errors of the log.
-  func changes(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> [Change] {
+  func answer(of program: Definition.Program, _ request: [UInt8], in view: DatabaseView) throws -> ProgramAnswer {
     let definition = try view.definition()
     let request = try definition.json(request, of: program)
     var count = 0
@@ -71,7 +76,12 @@ extension OperationPrograms {
         return try view.get(collection, collection.key(key)).map { try collection.json($0) } ?? .null
       }
       if let text = answer.refusal { throw WriteRefusal(.refused, text) }
-      return try definition.changes(answer, nil)
+      guard program.replyType != nil, var rest = answer.object, let reply = rest["reply"] else {
+        return ProgramAnswer(changes: try definition.changes(answer, nil), reply: nil)
+      }
+      rest["reply"] = .none
+      return try ProgramAnswer(
+        changes: definition.changes(.object(rest), nil), reply: definition.stored(reply: reply, of: program))
     } catch let error as FormError {
       (self as? any LinePrograms)?.interrupt(program)
       throw WriteRefusal(.badAnswer, because: "\(error)")

@@ -2,7 +2,6 @@ import ByteCoding
 package import Definitions
 import Hyperbee
 import HypercoreCrypto
-import IndexEncoder
 
 /// The ids of the writes that a view has applied, and why some of them did not hold (docs/formats/databases.md §10.8).
 ///
@@ -33,16 +32,26 @@ package struct SeenWrites {
 
   /// Nil for an id that is new, or forgotten.
   package mutating func outcome(of id: WriteID) throws -> Outcome? {
-    for generation in max(generation, 1) - 1...generation {
-      let (bits, place) = (try page(Self.page(of: id, generation)), Self.place(of: id))
-      guard place.byte < bits.count, bits[place.byte] & place.mask != 0 else { continue }
-      return try view.note(Self.refusal(of: id, generation)).map { .refused(WriteRefusal(stored: $0)) } ?? .held
+    try generation(of: id).map {
+      try view.note(Self.name("refused", id, $0)).map { .refused(WriteRefusal(stored: $0)) } ?? .held
     }
-    return nil
   }
 
-  mutating func add(_ id: WriteID, refusal: WriteRefusal?) throws {
-    if let refusal { try view.setNote(Self.refusal(of: id, generation), refusal.stored) }
+  /// What a program has replied to that write.
+  package mutating func reply(of id: WriteID) throws -> [UInt8]? {
+    try generation(of: id).flatMap { try view.note(Self.name("reply", id, $0)) }
+  }
+
+  private mutating func generation(of id: WriteID) throws -> UInt64? {
+    try (max(generation, 1) - 1...generation).first { generation in
+      let (bits, place) = (try page(Self.page(of: id, generation)), Self.place(of: id))
+      return place.byte < bits.count && bits[place.byte] & place.mask != 0
+    }
+  }
+
+  mutating func add(_ id: WriteID, refusal: WriteRefusal?, reply: [UInt8]?) throws {
+    if let refusal { try view.setNote(Self.name("refused", id, generation), refusal.stored) }
+    if let reply { try view.setNote(Self.name("reply", id, generation), reply) }
     let (name, place) = (Self.page(of: id, generation), Self.place(of: id))
     var bits = try page(name)
     bits += repeatElement(0, count: max(0, place.byte + 1 - bits.count))
@@ -54,12 +63,7 @@ package struct SeenWrites {
   /// Ends an operation.
   func store() throws {
     for name in changed { try view.setNote(name, pages[name]) }
-    guard generation > 1 else { return }
-    let old = KeyRange(gt: DatabaseView.key("once/"), lt: DatabaseView.key(Self.prefix(generation - 1)))
-    for _ in 0..<Self.sweepCount {
-      guard let entry = try view.bee.peek(old) else { return }
-      try view.bee.delete(entry.key)
-    }
+    try view.sweep("once/", before: generation, count: Self.sweepCount)
   }
 
   private mutating func page(_ name: String) throws -> [UInt8] {
@@ -71,16 +75,13 @@ package struct SeenWrites {
     (Int(id.number % pageSize / 8), 1 << (id.number % 8))
   }
 
-  /// With eight digits, so that the names sort by age.
-  private static func prefix(_ generation: UInt64) -> String {
-    "once/" + String(generation + 1 << 32, radix: 16).dropFirst()
-  }
+  private static func prefix(_ generation: UInt64) -> String { "once/" + DatabaseView.name(ofGeneration: generation) }
 
   private static func page(of id: WriteID, _ generation: UInt64) -> String {
     "\(prefix(generation))/\(Hex.encode(id.series))/\(id.number / pageSize)"
   }
 
-  private static func refusal(of id: WriteID, _ generation: UInt64) -> String {
-    "\(prefix(generation))/\(Hex.encode(id.series))/refused/\(id.number)"
+  private static func name(_ kind: String, _ id: WriteID, _ generation: UInt64) -> String {
+    "\(prefix(generation))/\(Hex.encode(id.series))/\(kind)/\(id.number)"
   }
 }

@@ -10,13 +10,23 @@ public import TypedRecords
 /// Every member runs it for every call, and again when the order changes. So it must give the same changes for the same request
 /// and records: no clock, no random numbers, no order of a `Set`. It runs on the node's thread, which does nothing else meanwhile.
 public struct OperationHandler: Sendable {
-  fileprivate let run: @Sendable (JSON, Shape, OperationContext) throws -> [RecordChange]
+  fileprivate let run: @Sendable (JSON, Shape, OperationContext) throws -> ([RecordChange], reply: (any Encodable)?)
 
   /// - Parameter body: returns the changes, or throws an ``OperationRefusal``. Any other error refuses the call as a failure.
   public init<Request: Decodable & SendableMetatype>(
     _ body: @escaping @Sendable (Request, OperationContext) throws -> [RecordChange]
   ) {
-    run = { try body($1.value($0), $2) }
+    run = { (try body($1.value($0), $2), nil) }
+  }
+
+  /// For an operation with a `replyType`.
+  public init<Request: Decodable & SendableMetatype, Reply: Encodable & SendableMetatype>(
+    replying body: @escaping @Sendable (Request, OperationContext) throws -> (changes: [RecordChange], reply: Reply)
+  ) {
+    run = {
+      let (changes, reply) = try body($1.value($0), $2)
+      return (changes, reply)
+    }
   }
 }
 
@@ -81,8 +91,12 @@ final class HandlerPrograms: OperationPrograms {
       context.read = get
       defer { context.read = nil }
       return Result {
-        let changes = try handler.run(request, Shape(program.requestType, in: definition.types), context)
-        return try RecordChange.json(changes, in: definition)
+        let (changes, reply) = try handler.run(request, Shape(program.requestType, in: definition.types), context)
+        var answer = try RecordChange.json(changes, in: definition).object ?? JSONObject()
+        if let reply, let type = program.replyType {
+          answer["reply"] = try Shape(type, in: definition.types).json(reply)
+        }
+        return JSON.object(answer)
       }
     }
     if let failure = context.failure { throw failure }

@@ -43,6 +43,9 @@ package struct Change: Sendable {
   /// Whether doing it twice can differ from doing it once.
   package var isRepeatable: Bool { condition == nil && kind != .patch && (asked == .none || !collection.fillsKey) }
 
+  /// The name of the entry that it deletes in a registry.
+  package var deletedModel: String? { kind == .delete && collection.isEntries ? value["name"].string : nil }
+
   /// The same bytes for all changes of one record.
   package func target() throws -> [UInt8] { try prefixed(collection.id, collection.keyBytes(value)) }
 
@@ -115,7 +118,7 @@ extension Definition {
   }
 }
 
-func prefixed(_ number: UInt64, _ bytes: [UInt8]) -> [UInt8] {
+package func prefixed(_ number: UInt64, _ bytes: [UInt8]) -> [UInt8] {
   Writer.bytes(count: uintSize(number) + bytes.count) {
     $0.uint(number)
     $0.raw(bytes)

@@ -17,6 +17,7 @@ package enum DatabaseOperation: Sendable {
     case rewrite
     /// Descriptions can give their operations the ids from 16 to a million.
     case edit = 0x10_0000
+    case extend
 
     package var name: String {
       switch self {
@@ -30,6 +31,7 @@ package enum DatabaseOperation: Sendable {
       case .once: "once"
       case .rewrite: "rewrite"
       case .edit: "edit"
+      case .extend: "extend"
       }
     }
   }
@@ -47,7 +49,9 @@ package enum DatabaseOperation: Sendable {
   case edit([Change])
   /// `parent` is the hash of the definition that the text replaces; zeros for the first one.
   case setSchema(parent: Fixed32, text: [UInt8])
-  /// One step of putting old records into new indexes.
+  /// The same for a registry, which ignores that one.
+  case extend(parent: Fixed32, text: [UInt8])
+  /// One step of putting old records into new indexes, or of emptying a dropped one.
   case reindex
   case program(Definition.Program, request: [UInt8])
   /// Only the registry has these.
@@ -67,10 +71,10 @@ package enum DatabaseOperation: Sendable {
   /// The names from which it takes versions in a registry; nil for an operation of another kind.
   package var modelsAtStake: [String]? {
     func names(_ changes: [Change]) -> [String] {
-      changes.filter { $0.kind == .delete }.compactMap { $0.value["name"].string }
+      changes.compactMap(\.deletedModel)
     }
     return switch self {
-    case .change(let change) where change.kind == .delete: names([change])
+    case .change(let change) where change.deletedModel != nil: names([change])
     case .write(let changes): names(changes)
     case .model(.deleteVersion(let name, _)), .model(.renameModel(let name, _)): [name]
     default: nil
@@ -102,6 +106,7 @@ package enum DatabaseOperation: Sendable {
       }
       return message(isEdit ? .edit : .write, bytes)
     case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
+    case .extend(let parent, let text): return message(.extend, parent.bytes, counted(text))
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
@@ -126,6 +131,7 @@ extension Definition {
     case .write: return .write(try changes(from: &reader, haveSteps: false))
     case .edit: return .edit(try changes(from: &reader, haveSteps: true))
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
+    case .extend: return isRegistry ? try .extend(parent: reader.fixed32(), text: reader.buffer()) : nil
     case .reindex: return .reindex
     case .once: return .once(try reader.value())
     case .rewrite:
@@ -155,8 +161,8 @@ extension Definition {
   /// result would depend on the step at which a member finds that out.
   private func storable(from reader: inout Reader, _ encoding: Encoding) throws -> Value {
     let value = try encoding.decode(from: &reader)
-    // The registry has only texts and keys.
-    guard !isRegistry else { return value }
+    // Entries have only texts and keys.
+    guard !isBuiltIn else { return value }
     _ = try encoding.encode(value)
     return value.rounded
   }
@@ -232,6 +238,7 @@ extension Definition {
     case .setSchema(_, let text):
       let json = try JSON(parsing: text)
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])
+    case .extend(_, let text): return common(.extend, ["version": try JSON(parsing: text)["extension"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .rewrite(let keys): return common(.rewrite, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .program(let program, let request): return (program.operation, try json(request, of: program))

@@ -9,8 +9,8 @@ package import JSON
 /// All that members must agree on to compute the same database: its types, collections, indexes and operations.
 ///
 /// It is built from a ``Description``, and travels in the log as JSON text: `{format, version, name, description, schema,
-/// database, dispatch, programs}`. Three of these members are the files of the JavaScript builders. The registry is the
-/// database that has no such text in its log.
+/// database, dispatch, programs}`. Three of these members are the files of the JavaScript builders. A registry has no
+/// such text in its log until it is extended.
 package final class Definition: Sendable {
   /// An operation that a program carries out.
   package struct Program: Sendable, Hashable {
@@ -18,6 +18,8 @@ package final class Definition: Sendable {
     package let operation: String
     package let id: UInt64
     package let requestType: String
+    /// Nil unless the program replies to its caller.
+    package let replyType: String?
     /// `NAME@VERSION`. Another version is another file, so that a member with an old one waits instead of differing.
     package let fileName: String
     /// The SHA-256 that the file must have; nil for any file.
@@ -26,8 +28,10 @@ package final class Definition: Sendable {
 
   package let text: [UInt8]
   package let hash: Fixed32
-  /// 1 for the first definition of a database, and one more with each change; 0 for the registry.
+  /// 1 for the first definition of a database, and one more with each change. A registry begins with 0.
   package let version: Int
+  /// The text of every registry has the version 0, which is how earlier releases know one. It counts in `extension` instead.
+  package let isRegistry: Bool
   /// The namespace.
   package let name: String
   /// What the user wrote.
@@ -39,10 +43,15 @@ package final class Definition: Sendable {
   package let collections: [RecordCollection]
   package let programs: [Program]
 
-  package var isRegistry: Bool { version == 0 }
+  /// Whether it is that of a registry without an extension.
+  package var isBuiltIn: Bool { version == 0 }
+  /// Whether the database had another one before.
+  package var isChanged: Bool { version > (isRegistry ? 0 : 1) }
+  /// What the operation that replaces it must name.
+  package var asParent: Fixed32 { isBuiltIn ? Fixed32() : hash }
 
   static let keyNamespace = "keys"
-  /// Format 2 has nullable fields, or keys of more types. Earlier releases wait at such a definition.
+  /// Format 2 has nullable fields, keys of more types, replies or dropped indexes. Earlier releases wait at such a definition.
   private static let formats: [JSON] = [1, 2]
   /// The largest text, in bytes.
   private static let maximumSize = 1 << 20
@@ -55,7 +64,8 @@ package final class Definition: Sendable {
     else {
       throw DescriptionError(.incompatible, "its format is \(json["format"] ?? .null), not 1 or 2")
     }
-    (self.text, hash, self.name, self.version) = (text, Blake2b.hash(text), name, Int(version))
+    (self.text, hash, self.name, isRegistry) = (text, Blake2b.hash(text), name, version == 0)
+    self.version = Int(version == 0 ? json["extension"]?.integer ?? 0 : version)
     description = json["description"] ?? .null
     let schema = try Schema(SchemaDefinition(json["schema"] ?? .null))
     let database = try DatabaseSchema(
@@ -74,7 +84,7 @@ package final class Definition: Sendable {
     collections = try database.definition.entries.filter { $0.collection != nil }.map {
       try RecordCollection(
         $0, in: database.definition, operations: (operation("put-\($0.name)"), operation("delete-\($0.name)")),
-        fills: json["fills"]?.array ?? [], types)
+        fills: json["fills"]?.array ?? [], isEntries: version == 0 && $0.id == 0, types)
     }
     programs = try (json["programs"]?.array ?? []).map { item in
       let short = item["operation"]?.string ?? ""
@@ -83,9 +93,11 @@ package final class Definition: Sendable {
       else {
         throw DispatchError("the program of \(short) has no valid name and version")
       }
+      let replyType = item["replyType"]?.string
+      _ = try replyType.map(types.encoding)
       return Program(
-        operation: short, id: found.id, requestType: found.requestType, fileName: "\(program)@\(version)",
-        pin: Self.pin(in: item))
+        operation: short, id: found.id, requestType: found.requestType, replyType: replyType,
+        fileName: "\(program)@\(version)", pin: Self.pin(in: item))
     }
   }
 
@@ -104,18 +116,21 @@ package final class Definition: Sendable {
   }
 
   package static func text(
-    _ files: Specification, name: String, version: Int, description: JSON, programs: [JSON] = [], fills: [JSON] = []
+    _ files: Specification, name: String, version: Int, isExtension: Bool = false, description: JSON,
+    programs: [JSON] = [], fills: [JSON] = []
   ) -> [UInt8] {
     let types = TypeTable(files.schema.types)
     let isPlain =
       !files.schema.types.contains { types.structure($0.fullName)?.fields.contains(where: \.isNullable) == true }
-      && (version == 0 || (try? files.link()) != nil)
+      && files.database?.entries.contains { $0.index?.deprecated == true } != true
+      && !programs.contains { $0["replyType"] != nil } && (version == 0 || (try? files.link()) != nil)
     let json: JSON = [
       "format": isPlain ? 1 : 2, "version": .integer(Int64(version)), "name": .string(name), "description": description,
       "schema": files.schema.json, "database": files.database?.json ?? .null, "dispatch": files.dispatch?.json ?? .null,
       "programs": .array(programs),
     ]
     var object = json.object ?? JSONObject()
+    if isExtension { (object["version"], object["extension"]) = (.integer(0), json["version"]) }
     if !fills.isEmpty { object["fills"] = .array(fills) }
     return JSON.object(object).utf8()
   }

@@ -11,6 +11,7 @@ package final class RecordCollection: Sendable {
   package struct Index: Sendable {
     package let name: String
     package let fullName: String
+    package let id: UInt64
     package let key: [Field]
     package let isUnique: Bool
     /// Whether it is among the newest indexes of the collection, which older records enter only by `reindex`.
@@ -26,6 +27,10 @@ package final class RecordCollection: Sendable {
   package let keyType: String
   package let key: [Field]
   package let indexes: [Index]
+  /// These keep their names and numbers, and nothing else.
+  package let droppedIndexes: [Index]
+  /// Whether it has the entries of a registry, to which the versions of models belong.
+  package let isEntries: Bool
   /// Those with a single value, also inside others.
   package let fields: [Field]
   /// The fields that the called node fills in.
@@ -42,7 +47,9 @@ package final class RecordCollection: Sendable {
   /// - Parameter operations: nil for a collection of another program, which is only queried.
   package init(
     _ entry: DatabaseEntry, in database: DatabaseDefinition,
-    operations: (put: OperationDefinition, delete: OperationDefinition)? = nil, fills: [JSON] = [], _ types: SchemaTypes
+    operations: (put: OperationDefinition, delete: OperationDefinition)? = nil, fills: [JSON] = [],
+    isEntries: Bool = false,
+    _ types: SchemaTypes
   ) throws {
     let (table, type) = (TypeTable(types.schema.definition.types), entry.collection?.schema ?? "")
     func key(_ entry: DatabaseEntry) -> [Field] {
@@ -52,11 +59,18 @@ package final class RecordCollection: Sendable {
     (keyType, putID, deleteID) = (
       operations?.delete.requestType ?? type, operations?.put.id ?? 0, operations?.delete.id ?? 0
     )
-    indexes = database.entries.filter { $0.index?.collection == entry.fullName && !$0.keyPaths.isEmpty }.map {
+    let all = database.entries.filter { $0.index?.collection == entry.fullName && !$0.keyPaths.isEmpty }
+    func index(_ index: DatabaseEntry) -> Index {
+      // The indexes of entries have no versions. The first three are built in.
       Index(
-        name: $0.name, fullName: $0.fullName, key: key($0), isUnique: $0.index?.unique == true,
-        isNewest: $0.index?.version == entry.collection?.version)
+        name: index.name, fullName: index.fullName, id: index.id, key: key(index),
+        isUnique: index.index?.unique == true,
+        isNewest: isEntries ? index.id > 3 : index.index?.version == entry.collection?.version)
     }
+    // Other programs leave the entries of a deprecated index where they are, to be searched.
+    let isDropped = { (index: DatabaseEntry) in operations != nil && index.index?.deprecated == true }
+    (indexes, droppedIndexes) = (all.filter { !isDropped($0) }.map(index), all.filter(isDropped).map(index))
+    self.isEntries = isEntries
     var seen: Set<ExactText> = []
     fields = (Field.all(in: type, table) + indexes.flatMap(\.key)).filter { seen.insert(ExactText($0.path)).inserted }
     self.fills = fills.reduce(into: [:]) { found, item in

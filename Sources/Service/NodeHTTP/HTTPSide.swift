@@ -46,17 +46,13 @@ package final class HTTPSide: NodeObserver, @unchecked Sendable {
     on loop: TransportLoop,
     widen: (String) -> String? = { _ in nil }
   ) throws(TransportError) -> NodeServer.SideServer {
-    let index = IndexKeeper(host, reporter)
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
-    router.index = { index.index(at: $0) }
+    router.index = { [index = host.index] in index.index(at: $0) }
     let face = HTTPFace(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in
-      host.onTurn = {
-        face.viewMayHaveChanged()
-        index.follow()
-      }
-      index.follow()
+      host.onTurn = { face.viewMayHaveChanged() }
+      host.index.start()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
       var settings = HTTPServerSettings()

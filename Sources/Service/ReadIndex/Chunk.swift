@@ -5,13 +5,15 @@ struct Row {
   var key: ArraySlice<UInt8>
   /// As in the bee: for the key of an index, the key of its record.
   var value: ArraySlice<UInt8> = []
-  /// For the key of a record: the record as JSON, and as it is searched.
+  /// For the key of a record: the record as JSON, as it is searched, and the ``Sketch`` of each field.
   var json: ArraySlice<UInt8> = []
   var text: ArraySlice<UInt8> = []
+  var sketches: ArraySlice<UInt8> = []
   /// What the record counts towards the size of a page; 0 for a key that was deleted.
   var size = 0
 
   var isDeleted: Bool { size == 0 }
+  var byteCount: Int { key.count + value.count + json.count + text.count + sketches.count }
 }
 
 /// Below, at or above 0, in the order of the bee.
@@ -29,20 +31,27 @@ func compare(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
 /// Rows in the order of their keys, as they are read at once.
 ///
 /// First come five numbers of 32 bits for each row: where its key, value and JSON end, where its text ends, and its size.
-/// Then the keys, values and JSON, and last all texts, so that a search can read these alone.
+/// Then the keys, values and JSON; then as many sketches for each row; and last all texts. So a query can read either of these alone.
 struct Chunk {
   private static let numberCount = 5
 
   let bytes: [UInt8]
   let count: Int
+  private let sketchStart: Int
   private let textStart: Int
   private var dataStart: Int { 4 * Self.numberCount * count }
 
+  var sketchCount: Int { textStart - sketchStart }
+  var allSketches: ArraySlice<UInt8> { bytes[sketchStart..<textStart] }
   var textCount: Int { bytes.count - textStart }
 
   init(_ rows: [Row]) {
     var (numbers, data, text) = ([UInt32](), [UInt8](), [UInt8]())
+    var sketches = [UInt8]()
+    let width = rows.map(\.sketches.count).max() ?? 0
     for row in rows {
+      sketches += row.sketches
+      sketches += repeatElement(0xff, count: width - row.sketches.count)
       for part in [row.key, row.value, row.json] {
         data += part
         numbers.append(UInt32(data.count))
@@ -50,14 +59,16 @@ struct Chunk {
       text += row.text
       numbers += [UInt32(text.count), UInt32(clamping: row.size)]
     }
-    bytes = numbers.withUnsafeBytes { Array($0) } + data + text
+    bytes = numbers.withUnsafeBytes { Array($0) } + data + sketches + text
     (count, textStart) = (rows.count, bytes.count - text.count)
+    sketchStart = textStart - sketches.count
   }
 
   /// Nil unless all parts lie within the bytes: anybody may have written to the file since it was checked.
-  init?(_ bytes: [UInt8], count: Int, textCount: Int) {
+  init?(_ bytes: [UInt8], count: Int, sketchCount: Int, textCount: Int) {
     (self.bytes, self.count, textStart) = (bytes, count, bytes.count - textCount)
-    guard dataStart <= textStart else { return nil }
+    sketchStart = textStart - sketchCount
+    guard count > 0, dataStart <= sketchStart else { return nil }
     var (data, text) = (0, 0)
     for row in 0..<count {
       guard data <= number(row, 0), number(row, 0) <= number(row, 1), number(row, 1) <= number(row, 2),
@@ -65,7 +76,7 @@ struct Chunk {
       else { return nil }
       (data, text) = (number(row, 2), number(row, 3))
     }
-    guard dataStart + data == textStart, text == textCount else { return nil }
+    guard dataStart + data == sketchStart, text == textCount else { return nil }
   }
 
   /// 0 before the first row.
@@ -80,10 +91,16 @@ struct Chunk {
   func key(_ row: Int) -> ArraySlice<UInt8> { bytes[dataStart + number(row - 1, 2)..<dataStart + number(row, 0)] }
   func text(_ row: Int) -> ArraySlice<UInt8> { bytes[textStart + number(row - 1, 3)..<textStart + number(row, 3)] }
 
+  func sketches(_ row: Int) -> ArraySlice<UInt8> {
+    let width = sketchCount / count
+    return bytes[sketchStart + row * width..<sketchStart + (row + 1) * width]
+  }
+
   subscript(row: Int) -> Row {
     let (value, json, end) = (dataStart + number(row, 0), dataStart + number(row, 1), dataStart + number(row, 2))
     return Row(
-      key: key(row), value: bytes[value..<json], json: bytes[json..<end], text: text(row), size: number(row, 4))
+      key: key(row), value: bytes[value..<json], json: bytes[json..<end], text: text(row),
+      sketches: json < end ? sketches(row) : [], size: number(row, 4))
   }
 }
 

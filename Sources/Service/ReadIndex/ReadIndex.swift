@@ -2,12 +2,13 @@ package import CompactEncoding
 package import Database
 import HyperDB
 import IndexEncoder
+package import JSON
 
 /// # ReadIndex
 ///
 /// Answers lists and searches of any database without its bee, and from any thread (docs/adr/0038).
 ///
-/// It has the keys of the bee in sorted files, the ``Run``s, and beside each record its JSON and the text that is searched. An
+/// It has the keys of the bee in sorted files, the ``Run``s, and beside each record its JSON, the text that is searched, and a ``Sketch`` of each field. An
 /// ``Indexer`` makes the runs from the signed part of the view, which is never reordered. An ``IndexTip`` adds a run in memory
 /// for the blocks after these. A value of this type is one state of the view.
 package struct ReadIndex: Sendable {
@@ -17,6 +18,18 @@ package struct ReadIndex: Sendable {
     package var count = 0
     /// The record after which the list goes on; nil at its end.
     package var last: Value?
+
+    /// As `list-C` replies.
+    package func reply(onlyCounts: Bool = false, member: String = "records", next: JSON?) -> [UInt8] {
+      var body: [UInt8] = []
+      body.reserveCapacity(records.count + 256)
+      body += (onlyCounts ? "{\"count\":\(count)" : "{\"\(member)\":[").utf8
+      body += records
+      body += ((onlyCounts ? "" : "]") + (next == nil ? "" : ",\"next\":")).utf8
+      next?.write(to: &body)
+      body += "}".utf8
+      return body
+    }
   }
 
   /// The newest first.
@@ -30,28 +43,24 @@ package struct ReadIndex: Sendable {
   /// Whether a reader has found one of its files changed.
   package var isDamaged: Bool { runs.contains(where: \.isDamaged) }
 
-  /// The records that a ``RecordScan`` would find. Those that a search passes over do not count as checked, so it needs fewer
-  /// pages for rare words.
+  /// The records that a ``RecordScan`` would find. Those that a ``Sieve`` passes over do not count as checked, so it needs fewer
+  /// pages for rare ones.
   ///
   /// - Parameters:
+  ///   - conditions: some that `isWanted` checks.
   ///   - isWanted: nil if the query and the search decide alone. No record is decoded then.
   ///   - onlyCounts: whether to go on beyond the limit of the query.
   /// - Throws: when a file is damaged. The bee still has the answer.
   package func page(
-    _ query: RecordRange, of definition: Definition, search: TextSearch?, onlyCounts: Bool = false,
-    maximumCheckCount: Int, where isWanted: ((Value) -> Bool)?
+    _ query: RecordRange, of definition: Definition, search: TextSearch?, conditions: [Criterion] = [],
+    onlyCounts: Bool = false, maximumCheckCount: Int, where isWanted: ((Value) -> Bool)?
   ) throws -> Page {
-    func record(_ row: Row) throws -> Value {
-      guard let found = try definition.database.record(key: Array(row.key), value: Array(row.value)) else {
-        throw Run.Damage()
-      }
-      return found.record
-    }
-    var (scan, page) = (try RecordRows(runs, query, definition, search), Page())
+    let sieve = Sieve(search, conditions, of: definition.collection(query.collection.fullName))
+    var (scan, page) = (try RecordRows(runs, query, definition, sieve), Page())
     var (checkCount, size) = (0, 0)
     while let row = try scan.next() {
       checkCount += 1
-      if try isWanted?(record(row)) != false {
+      if try isWanted?(row.record(by: definition)) != false {
         page.count += 1
         if !onlyCounts {
           if page.count > 1 { page.records.append(UInt8(ascii: ",")) }
@@ -64,9 +73,9 @@ package struct ReadIndex: Sendable {
           || size >= RecordScan.maximumPageSize
       else { continue }
       var rest = query
-      page.last = try record(row)
+      page.last = try row.record(by: definition)
       page.last.map { rest.continueAfter($0) }
-      if search != nil { scan = try RecordRows(runs, rest, definition, nil) }
+      if sieve != nil { scan = try RecordRows(runs, rest, definition, nil) }
       if try !onlyCounts && scan.next() == nil { page.last = nil }
       break
     }
@@ -74,7 +83,14 @@ package struct ReadIndex: Sendable {
   }
 }
 
-/// The rows of the records of a query that match a search.
+extension Row {
+  func record(by definition: Definition) throws -> Value {
+    guard let found = try definition.database.record(key: Array(key), value: Array(value)) else { throw Run.Damage() }
+    return found.record
+  }
+}
+
+/// The rows of the records of a query that match a search. Without an index, they also pass the rest of a sieve.
 private struct RecordRows {
   /// After so many records of an index that do not match, it is faster to search all records first.
   private static let patience = 128
@@ -88,13 +104,13 @@ private struct RecordRows {
   private var matches: Set<ArraySlice<UInt8>>?
   private var missCount = 0
 
-  init(_ runs: [Run], _ query: RecordRange, _ definition: Definition, _ search: TextSearch?) throws {
-    (self.runs, self.search, finder) = (runs, search, RowFinder(runs))
+  init(_ runs: [Run], _ query: RecordRange, _ definition: Definition, _ sieve: Sieve?) throws {
+    (self.runs, search, finder) = (runs, sieve?.search, RowFinder(runs))
     let (schema, name) = (definition.database, query.collection.fullName)
     records = try query.index.map { _ in try schema.keys(of: name, Bounds()) }
     keys = try RowScan(
       runs, schema.keys(of: query.index?.fullName ?? name, query.bounds), reverse: query.reverse,
-      search: records == nil ? search : nil)
+      sieve: records == nil ? sieve : nil)
   }
 
   mutating func next() throws(Run.Damage) -> Row? {
@@ -111,7 +127,7 @@ private struct RecordRows {
 
   /// Nil when they are so many that the index soon leads to the next.
   private func allMatches(in records: KeyRange) throws(Run.Damage) -> Set<ArraySlice<UInt8>>? {
-    var (scan, found) = (try RowScan(runs, records, search: search), Set<ArraySlice<UInt8>>())
+    var (scan, found) = (try RowScan(runs, records, sieve: Sieve(search)), Set<ArraySlice<UInt8>>())
     while let row = try scan.next() {
       guard found.count < 20_000 else { return nil }
       // A slice would keep its chunk.

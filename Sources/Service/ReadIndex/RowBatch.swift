@@ -27,7 +27,7 @@ struct RowBatch {
   private mutating func add(_ change: HistoryIterator.Change) throws {
     let row = try change.kind == .put ? Row(put: change.entry, definition) : Row(key: change.entry.key[...])
     rows.append(row)
-    byteCount += 300 + row.key.count + row.value.count + row.json.count + row.text.count
+    byteCount += 300 + row.byteCount
   }
 
   func run(treeHash: Fixed32, in file: FileDescriptor?) throws -> Run {
@@ -52,6 +52,6 @@ extension Row {
       let collection = definition.collections.first(where: { $0.fullName == name })
     else { return }
     (json, text) = (try collection.json(record).utf8()[...], TextSearch.text(of: record)[...])
-    size = record.roughSize
+    (sketches, size) = (Sketch.all(of: record, in: collection)[...], record.roughSize)
   }
 }

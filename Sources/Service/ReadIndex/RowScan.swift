@@ -1,20 +1,20 @@
 import Database
 import IndexEncoder
 
-/// The rows of one run in a range; with a search, only those that match it.
+/// The rows of one run in a range; with a sieve, only those that pass it.
 private struct Cursor {
   private let run: Run
   private let range: KeyRange
   private let reverse: Bool
-  private let search: TextSearch?
+  private let sieve: Sieve?
   private let needed: [Int]
   private var chunks: Range<Int>
   private var chunk = Chunk([])
   private var rows = 0..<0
 
-  init(_ run: Run, _ range: KeyRange, reverse: Bool, _ search: TextSearch?) {
-    (self.run, self.range, self.reverse, self.search) = (run, range, reverse, search)
-    needed = search.map(Trigrams.needed) ?? []
+  init(_ run: Run, _ range: KeyRange, reverse: Bool, _ sieve: Sieve?) {
+    (self.run, self.range, self.reverse, self.sieve) = (run, range, reverse, sieve)
+    needed = sieve?.search.map(Trigrams.needed) ?? []
     let end = (range.lt ?? range.lte).map(run.chunkCount) ?? run.places.count
     chunks = min(end, max(0, ((range.gt ?? range.gte).map(run.chunkCount) ?? 0) - 1))..<end
   }
@@ -22,11 +22,15 @@ private struct Cursor {
   mutating func next() throws(Run.Damage) -> Row? {
     while true {
       while let row = reverse ? rows.popLast() : rows.popFirst() {
-        if search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
+        if sieve?.hasTests == true, sieve?.verdict(chunk.sketches(row)) == false { continue }
+        if sieve?.search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
       }
       guard let index = reverse ? chunks.popLast() : chunks.popFirst() else { return nil }
-      if let search {
+      if let search = sieve?.search {
         guard run.places[index].trigrams.has(needed), try search.occurs(in: run.text(index)) else { continue }
+      }
+      if let sieve, sieve.hasTests {
+        guard try sieve.passesAny(of: run.sketches(index), rowCount: run.places[index].count) else { continue }
       }
       chunk = try run.chunk(index)
       let end = range.lt.map { place(of: $0, isAfter: false) } ?? range.lte.map { place(of: $0, isAfter: true) }
@@ -67,15 +71,15 @@ struct RowScan {
   private var cursors: [Cursor]
   private var heads: [Row?] = []
   private let reverse: Bool
-  /// With a search, a cursor passes over the change that has ended a match.
+  /// With a sieve, a cursor passes over the change that has ended a match.
   private var later: RowFinder?
 
   /// - Parameter runs: the newest first.
   init(
-    _ runs: [Run], _ range: KeyRange = KeyRange(), reverse: Bool = false, search: TextSearch? = nil
+    _ runs: [Run], _ range: KeyRange = KeyRange(), reverse: Bool = false, sieve: Sieve? = nil
   ) throws(Run.Damage) {
-    (cursors, self.reverse) = (runs.map { Cursor($0, range, reverse: reverse, search) }, reverse)
-    later = search.map { _ in RowFinder(runs) }
+    (cursors, self.reverse) = (runs.map { Cursor($0, range, reverse: reverse, sieve) }, reverse)
+    later = sieve.map { _ in RowFinder(runs) }
     for index in cursors.indices { heads.append(try cursors[index].next()) }
   }
 
@@ -91,7 +95,9 @@ struct RowScan {
         }
       }
       guard best >= 0, let row = exchange(&heads[best], with: try cursors[best].next()) else { return nil }
-      if withDeleted || !row.isDeleted, try later?.row(row.key, among: best) == nil { return row }
+      guard withDeleted || !row.isDeleted else { continue }
+      if best == 0 { return row }
+      if try later?.row(row.key, among: best) == nil { return row }
     }
   }
 }

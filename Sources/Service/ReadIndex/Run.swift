@@ -21,19 +21,19 @@ final class Run: Sendable {
 
   struct Place {
     let firstKey: [UInt8]
-    let (offset, byteCount, textCount, count): (Int, Int, Int, Int)
+    let (offset, byteCount, sketchCount, textCount, count): (Int, Int, Int, Int, Int)
     let trigrams: Trigrams
     let hash: Fixed32
   }
 
   private enum Source {
-    /// With the sums of each chunk, and of its texts alone.
-    case file(FileDescriptor, [(whole: Sums, text: Sums)])
+    /// With the sums of each chunk, and of its sketches and its texts alone.
+    case file(FileDescriptor, [(whole: Sums, sketches: Sums, text: Sums)])
     case memory([Chunk])
   }
 
   private static let chunkByteCount = 24 << 10
-  private static let format = "hypertools index 1"
+  private static let format = "hypertools index 2"
 
   let origin: Origin
   let places: [Place]
@@ -52,7 +52,7 @@ final class Run: Sendable {
       places.append(
         Place(
           firstKey: Array(first.key), offset: places.last.map { $0.offset + $0.byteCount } ?? 0,
-          byteCount: chunk.bytes.count, textCount: chunk.textCount, count: chunk.count,
+          byteCount: chunk.bytes.count, sketchCount: chunk.sketchCount, textCount: chunk.textCount, count: chunk.count,
           trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount)),
           hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
       if let file { try file.writeAll(chunk.bytes) } else { chunks.append(chunk) }
@@ -62,7 +62,7 @@ final class Run: Sendable {
     do {
       while let row = try next() {
         rows.append(row)
-        size += row.key.count + row.value.count + row.json.count + row.text.count
+        size += row.byteCount
         if size >= Self.chunkByteCount { try endChunk() }
       }
       try endChunk()
@@ -102,7 +102,8 @@ final class Run: Sendable {
     let sums = try places.map { place in
       let bytes = try read(file, at: place.offset, count: place.byteCount)
       guard Blake2b.hash(bytes) == place.hash else { throw Damage() }
-      return (whole: Sums(bytes[...]), text: Sums(bytes.suffix(place.textCount)))
+      let sketches = bytes.dropLast(place.textCount).suffix(place.sketchCount)
+      return (whole: Sums(bytes[...]), sketches: Sums(sketches), text: Sums(bytes.suffix(place.textCount)))
     }
     return .file(file, sums)
   }
@@ -116,7 +117,9 @@ final class Run: Sendable {
       }
       for place in places {
         writer.buffer(place.firstKey)
-        for number in [place.offset, place.byteCount, place.textCount, place.count] { writer.uint(UInt64(number)) }
+        for number in [place.offset, place.byteCount, place.sketchCount, place.textCount, place.count] {
+          writer.uint(UInt64(number))
+        }
         writer.buffer(place.trigrams.bits)
         writer.fixed32(place.hash)
       }
@@ -133,7 +136,7 @@ final class Run: Sendable {
       places.append(
         Place(
           firstKey: try reader.buffer(), offset: Int(try reader.uint()), byteCount: Int(try reader.uint()),
-          textCount: Int(try reader.uint()), count: Int(try reader.uint()),
+          sketchCount: Int(try reader.uint()), textCount: Int(try reader.uint()), count: Int(try reader.uint()),
           trigrams: Trigrams(bits: try reader.buffer()), hash: try reader.fixed32()))
     }
     return (origin, places)
@@ -156,7 +159,18 @@ final class Run: Sendable {
     case .file(let file, let sums):
       let place = places[index]
       let bytes = try read(file, at: place.offset, count: place.byteCount, sums[index].whole)
-      return try checked(Chunk(bytes, count: place.count, textCount: place.textCount))
+      return try checked(Chunk(bytes, count: place.count, sketchCount: place.sketchCount, textCount: place.textCount))
+    }
+  }
+
+  /// The sketches of all rows of a chunk.
+  func sketches(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
+    let place = places[index]
+    switch source {
+    case .memory(let chunks): return chunks[index].allSketches
+    case .file(let file, let sums):
+      let offset = place.offset + place.byteCount - place.textCount - place.sketchCount
+      return try read(file, at: offset, count: place.sketchCount, sums[index].sketches)[...]
     }
   }
 

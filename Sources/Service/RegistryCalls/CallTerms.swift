@@ -6,9 +6,7 @@ package import Definitions
 ///
 /// The terms are a part of the method's name so that a node that does not know them does nothing, and says so.
 package struct CallTerms: Sendable, Hashable {
-  /// The reply to a write under a key that has held before.
-  package static let replayedReply = Array("{\"replayed\":true}".utf8)
-  /// The context of the error if it was refused before.
+  /// The context of the error if a write under a key was refused before.
   package static let replayedContext = "replayed"
 
   package var consistency: Consistency

@@ -12,7 +12,8 @@ import JSON
 /// changing any id, byte or key in them.
 public enum RegistrySpecification {
   static let description = must { try JSON(parsing: PackageResources.registry_schema_json) }
-  static let files = must { try Description(description, name: "the registry").build(after: nil) }
+  static var parts: Description { must { try Description(description, name: "the registry") } }
+  static let files = must { try parts.build(after: nil) }
 
   /// The text of `schema.json`.
   public static let schemaText = files.schema.text()
@@ -68,9 +69,24 @@ extension Definition {
   package static func first(_ description: Description) throws -> Definition {
     (try? description.build(after: nil)) == registry.specification ? registry : try Definition(description, after: nil)
   }
+
+  /// The definition that follows this one. For a registry, the description has only what extends it.
+  package func changed(to description: Description) throws -> Definition {
+    guard isRegistry else { return try Definition(description, after: self) }
+    let next = try Definition(description.extending(RegistrySpecification.parts), after: self)
+    let added = next.methodNames.filter { method($0) == nil }
+    if let name = added.first(where: { RegistryMethod.named($0) != nil || $0 == ModelOperation.method }) {
+      throw DescriptionError(.invalid, "it would have a method \(name), as every registry has: choose another name")
+    }
+    // The feed of changes shows versions and branches as these.
+    if let name = ["version", "ref"].first(where: { next.collection($0) != nil }) {
+      throw DescriptionError(.invalid, "the changes of every registry have a collection \(name): choose another name")
+    }
+    return next
+  }
 }
 
 extension RecordCollection {
-  /// The only collection of the registry.
+  /// The collection that every registry has, without the indexes of an extension.
   package static let entries = Definition.registry.collections[0]
 }

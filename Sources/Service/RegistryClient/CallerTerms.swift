@@ -42,9 +42,13 @@ package struct CallerTerms: Sendable {
   package func call(
     _ name: String, json request: JSON, waits: Bool = false, send: (String) async throws(RPCError) -> JSON
   ) async throws(RPCError) -> JSON {
+    var decision: Decision?
+    func isReplay(_ reply: JSON) -> Bool {
+      decision = Decision(reply)
+      return decision?.isReplay == true
+    }
     // Each process lists a dictionary in another order, and must still come to the same id.
-    try await call(
-      name, request.sortedByName.utf8(), waits: waits, isReplay: { $0.utf8() == CallTerms.replayedReply }, send: send)
-      ?? .null
+    let reply = try await call(name, request.sortedByName.utf8(), waits: waits, isReplay: isReplay, send: send)
+    return reply ?? decision?.shown ?? .null
   }
 }

@@ -144,14 +144,15 @@ public struct RegistryClient: Sendable {
 
   /// The call that a node answers when the write with this reply is final.
   package static func call(awaiting reply: JSON) -> (method: String, request: [UInt8]) {
-    reply.isNull ? (NodeMethod.waitSigned.rawValue, []) : (NodeMethod.outcome.rawValue, reply.utf8())
+    reply.isNull || Decision(reply) != nil
+      ? (NodeMethod.waitSigned.rawValue, []) : (NodeMethod.outcome.rawValue, reply.utf8())
   }
 
   /// Closes the connection.
   public func close() { connection.close() }
 
   private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
-    try await terms.call(method, request, isReplay: { $0 == CallTerms.replayedReply }) { (name) throws(RPCError) in
+    try await terms.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
       try await connection.callUnlessCancelled(name, request)
     } ?? []
   }

@@ -12,7 +12,7 @@ enum Metrics {
   ) -> String {
     var metrics = MetricsText()
     metrics.add("build_info", "The program.", [([("version", figures.software)], 1)])
-    for (collection, count) in counts where collection === RecordCollection.entries {
+    for (collection, count) in counts where collection.isEntries {
       metrics.add("entries", "Entries in the registry.", count)
     }
     metrics.add(

@@ -73,13 +73,13 @@ enum Resource {
 
   /// All paths, for people.
   static func paths(of definition: Definition?) -> [String] {
-    let ofCollections = (definition?.collections ?? []).flatMap { collection in
+    let ofCollections = (definition?.collections ?? []).filter { !$0.isEntries }.flatMap { collection in
       let list = "/" + (isOwn(collection.name) ? collection.fullName : collection.name)
       let record = ([list] + collection.key.map { $0.path.uppercased() }).joined(separator: "/")
       return [list, record, record + "/history"]
     }
     let own = plain.map { "/" + $0.key } + ["/outcome/WRITER/LENGTH", "/calls/METHOD"]
-    return (definition?.isRegistry == true ? EntryPaths.paths : ofCollections) + own
+    return (definition?.isRegistry == true ? EntryPaths.paths : []) + ofCollections + own
   }
 
   /// The methods that the resource has. `HEAD` comes with `GET`.

@@ -30,7 +30,8 @@ public struct Router: Sendable {
   public func step(for request: HTTPRequest) -> Step {
     do { return try followingSchema(request) } catch {
       let refusal = Refusal(explaining: error)
-      guard [.badRequest, .notFound, .serverError].contains(refusal.status), !isRegistry,
+      guard [.badRequest, .notFound, .serverError].contains(refusal.status),
+        refusal.status == .notFound || !isPlainRegistry,
         (try? access.right(of: request, needing: .read)) != nil
       else { return .answer(refusal.response) }
       return Step.ask(Self.describe) { result in
@@ -46,7 +47,7 @@ public struct Router: Sendable {
   /// Reads a request again if the schema has changed while it waited for a fresh state.
   private func followingSchema(_ request: HTTPRequest) throws -> Step {
     let first = try route(request)
-    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.terms.consistency), !isRegistry
+    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.terms.consistency), !isPlainRegistry
     else { return first }
     let hash = try observer.node.definition().hash
     return .ask(call) { result in
@@ -57,7 +58,7 @@ public struct Router: Sendable {
 
   private static let describe = RegistryService.Call(right: .read, method: DatabaseMethod.describe.name, value: [])
 
-  private var isRegistry: Bool { observer.node.isKnownAsRegistry }
+  private var isPlainRegistry: Bool { observer.node.isPlainRegistry }
 
   /// The largest body of a client that may only read: all that such a call names is a key or a range.
   private static let readerByteCount = 64 << 10
@@ -74,7 +75,7 @@ public struct Router: Sendable {
       }
     } catch {
       // The next definition may have it.
-      guard !isRegistry else { return nil }
+      guard !isPlainRegistry else { return nil }
     }
     return (try? access.right(of: head, needing: need)).map { $0 == .read ? Self.readerByteCount : .max }
   }
@@ -86,7 +87,7 @@ public struct Router: Sendable {
     let path = Path(access.address?.inner(target.path) ?? target.path)
     if let path { found = try Resource(own: path) }
     // Only those who may read learn the names of collections.
-    if found == nil, !isRegistry { _ = try access.right(of: request, needing: .read) }
+    if found == nil, !isPlainRegistry { _ = try access.right(of: request, needing: .read) }
     if let path, !Resource.isOwn(path.first) { found = try Resource(path, in: observer.node.definition()) }
     guard let resource = found else {
       let place = access.address.flatMap { $0.path.isEmpty ? nil : ", below \($0.path)" } ?? ""

@@ -27,7 +27,7 @@ struct WriteAnswer {
         }
         if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
         let (reply, response) = (try result.refusing(), try held())
-        if progress.isReplay { return marked(response) }
+        if let decision = Decision(reply) { return marked(decision.shown.map { .json($0) } ?? response) }
         guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
@@ -40,7 +40,9 @@ struct WriteAnswer {
 
   private func decided(_ ticket: Ticket, _ response: HTTPResponse, link: String) -> Step {
     .ask(Self.outcome(of: ticket)) { result in
-      guard case .failure(let failure) = result else { return .answer(response) }
+      guard case .failure(let failure) = result else {
+        return .answer((try? result.get()).flatMap { Decision($0)?.shown }.map { .json($0) } ?? response)
+      }
       var refusal = explain(Refusal(failure))
       refusal.fields["Link"] = link
       return .answer(refusal.response)

@@ -91,6 +91,9 @@ public final class RegistryNode {
         try base.append(DatabaseOperation.setSchema(parent: Fixed32(), text: founding.text).encoded())
       } else {
         try base.appendAck()
+        if let founding, !founding.isBuiltIn {
+          try base.append(DatabaseOperation.extend(parent: Fixed32(), text: founding.text).encoded())
+        }
       }
       return base
     }

@@ -76,6 +76,20 @@ extension DatabaseAccess {
     return try await access.send(operation, json, wait)
   }
 
+  /// Calls an operation with a `replyType`, and returns what its program has replied in the final order. So it waits until the
+  /// write is signed.
+  public func perform<Reply: Decodable>(
+    _ operation: String, _ request: some Encodable, returning type: Reply.Type
+  ) async throws -> Reply {
+    let access = TermedAccess(self)
+    let shape = try await access.withDefinition(.signed) { try Shape(replyOf: operation, in: $0) }
+    var answer = try await perform(operation, request, wait: .signed)
+    if !answer.isNull, Decision(answer) == nil {
+      answer = try await access.read(NodeMethod.outcome.rawValue, answer, .local)
+    }
+    return try shape.value(answer["reply"] ?? .null, as: type)
+  }
+
   /// The same database, whose reads show such a state.
   public func reading(_ consistency: Consistency) -> some DatabaseAccess {
     var access = TermedAccess(self)

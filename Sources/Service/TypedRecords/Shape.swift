@@ -49,6 +49,13 @@ package indirect enum Shape: Sendable {
       }
   }
 
+  init(replyOf operation: String, in definition: Definition) throws(RecordError) {
+    guard case .program(let program)? = definition.method(operation), let type = program.replyType else {
+      throw RecordError("there is no operation \(operation) with a replyType")
+    }
+    self.init(type, in: definition.types)
+  }
+
   /// - Parameter name: has dots in a bound.
   func member(_ name: String) -> Shape {
     switch self {

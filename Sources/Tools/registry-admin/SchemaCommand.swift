@@ -27,13 +27,11 @@ extension SchemaCommand {
       let store = try location.openNode(isReadOnly: true)
       let (newest, signed) = try store.read {
         let node = try RegistryNode(store)
-        return (
-          try node.ownDefinition(refusal: "the schema of a registry is built in, and cannot be edited"),
-          try node.definition()
-        )
+        return (try node.newestDefinition(), try node.definition())
       }
       let output = Output.standard()
-      try output.line(DescriptionFile.text(newest.description))
+      let empty: JSON = ["namespace": "registry", "types": [], "collections": [], "indexes": [], "operations": []]
+      try output.line(DescriptionFile.text(newest.isBuiltIn ? empty : newest.description))
       try output.flush()
       if signed.version < newest.version {
         Messages.warning("version \(newest.version) is not signed yet, so another change may still come first")

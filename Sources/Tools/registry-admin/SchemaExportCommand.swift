@@ -60,7 +60,9 @@ struct SchemaExportCommand: ParsableCommand {
         throw ToolError(
           .temporary, "this node does not know the schema yet", hint: "start it, and let it connect to a member")
       }
-      return try node.definition()
+      // A JavaScript node gets an extension from the log, at its place in the order.
+      let definition = try node.definition()
+      return definition.isRegistry ? .registry : definition
     }
   }
 

@@ -63,6 +63,33 @@ import Transport
     await node.stop()
   }
 
+  @Test(arguments: [false, true]) func anOperationReplies(isClient: Bool) async throws {
+    struct Counter: Codable { var name: String, value: Int }
+    let schema = """
+      {"namespace": "t", "collections": [{"name": "counter", "schema": "@t/counter", "key": ["name"]}],
+       "types": [{"name": "counter", "fields": [
+         {"name": "name", "type": "string", "required": true}, {"name": "value", "type": "int"}]}],
+       "operations": [{"name": "next", "requestType": "string", "replyType": "uint", "program": {"name": "p", "version": 1}}]}
+      """
+    var configuration = DatabaseNode.Configuration(directory: folder.path + "/a", schema: schema)
+    (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
+    configuration.operations["p@1"] = OperationHandler(replying: { (name: String, records) in
+      let value = try records.get(["name": name], in: "counter", as: Counter.self)?.value ?? 0
+      return ([.put(Counter(name: name, value: value + 1), in: "counter")], name == "bad" ? -1 : value)
+    })
+    let node = try await DatabaseNode.start(configuration)
+    let database = try await door(node, isClient: isClient)
+    var replies: [Int] = []
+    for key in ["a", "b", "a"] {
+      replies.append(try await database.once(key).perform("next", "n", returning: Int.self))
+    }
+    #expect(try await replies + [database.perform("next", "n", returning: Int.self)] == [0, 1, 0, 2])
+    #expect(
+      await failure { _ = try await database.perform("next", "bad", returning: Int.self) }?.cause?.code == "BAD_ANSWER")
+    await #expect(throws: RecordError.self) { try await database.perform("put-counter", "n", returning: Int.self) }
+    await node.stop()
+  }
+
   @Test func aBinaryMethodRefusesJSON() async throws {
     let node = try await start(schema: nil)
     let client = try await RegistryClient.connect(to: node.addresses[0], keyPair: writer)

@@ -133,7 +133,45 @@ private final class World {
       query, of: definition, search: search, onlyCounts: true, maximumCheckCount: .max, where: filter)
     let all = try database.find(query.index?.fullName ?? collection.fullName, query.bounds).collect()
     #expect(counted.count == all.count(where: isWanted) && counted.last == nil, "\(request)")
+    try compareCall(index, database, collection)
     return true
+  }
+
+  private func compareCall(_ index: ReadIndex, _ database: HyperDB, _ collection: RecordCollection) throws {
+    let conditions = (0..<number(3)).map { _ -> JSON in
+      let sign = JSON.string(["=", "!=", "<", "<=", ">", ">="][number(6)])
+      return [
+        ["shelf", sign, .integer(Int64(number(4)))], ["name", sign, .string("n\(number(120))")],
+        ["colour", sign, .string(word())], ["code", sign, .integer(Int64(number(code + 1)))],
+      ][number(4)]
+    }
+    var request = JSONObject([
+      ("where", .array(conditions)), ("limit", 40), ("reverse", .bool(number(2) == 0)),
+      ("search", number(4) == 0 ? .string(word()) : .null), ("sort", number(4) == 0 ? ["name", "code"] : .null),
+    ])
+    let whole = try Query(.object(request), of: collection).plans[0]
+    var (wanted, found) = (try whole.range.records(in: database).collect().filter(whole.query.wants), [JSON]())
+    let onlyCounts = !whole.sortsInMemory && number(3) == 0
+    guard IndexScan.suits(whole, onlyCounts: onlyCounts) else { return }
+    if whole.sortsInMemory {
+      wanted.sort { a, b in
+        let place = { (record: Value) in (record["name"].string ?? "", record["code"].unsigned ?? 0) }
+        return (place(a) < place(b)) != whole.query.reverse
+      }
+    }
+    repeat {
+      let plan = try Query(.object(request), of: collection).plans[0]
+      var (scan, reply) = (IndexScan(plan, in: index, of: definition, onlyCounts: onlyCounts), [UInt8]?.none)
+      scan.partChunkCount = 1
+      while reply == nil {
+        var work = 1
+        reply = try scan.reply(work: &work)
+      }
+      let json = try JSON(parsing: reply ?? [])
+      if onlyCounts { return #expect(json["count"]?.integer == Int64(wanted.count), "\(request)") }
+      (found, request["after"]) = (found + (json["records"]?.array ?? []), json["next"])
+    } while request["after"] != nil
+    #expect(try found.map { $0.text() } == wanted.map { try collection.json($0).text() }, "\(request)")
   }
 }
 
@@ -159,6 +197,38 @@ private final class World {
     #expect(answeredCount > 60)
     try world.index(steps: .max)
     #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
+  }
+
+  @Test func aSketchNeverContradictsItsRecord() throws {
+    let texts: [JSON] = ["", "a", "a\u{0}", "abcdefg", "abcdefg\u{0}", "abcdefgh", "abcdefgi", "b", "é"]
+    let values: KeyValuePairs<String, [JSON]> = [
+      "string?": texts, "string": texts, "float64?": [-1e300, -1.5, -0.0, 0, 5e-324, 2, 1e300], "int": [-3, 0, 7],
+      "date?": [-5, 0, "2012-01-31"], "bool?": [false, true], "buffer?": ["", "00", "ffffffffffffffff"],
+      "json?": [1, "a"],
+    ]
+    for (type, values) in values {
+      let fields: JSON = [["name": "id", "type": "uint", "required": true], ["name": "x", "type": .string(type)]]
+      let description: JSON = [
+        "namespace": "t", "types": [["name": "t", "fields": fields]],
+        "collections": [["name": "t", "schema": "@t/t", "key": ["id"]]],
+      ]
+      let collection = try Definition(Description(description, name: ""), after: nil).collections[0]
+      var decidedCount = 0
+      for value in values + [.null] {
+        let record = try collection.record(["id": 1, "x": value])
+        for (other, comparison) in (values + [.null]).flatMap({ other in
+          Criterion.Comparison.allCases.map { (other, $0) }
+        }) {
+          let condition = try collection.condition(collection.field("x"), comparison, other)
+          guard
+            let verdict = Sieve(nil, [condition], of: collection)?.verdict(Sketch.all(of: record, in: collection)[...])
+          else { continue }
+          #expect(verdict == condition.holds(for: record), "\(type): \(value) \(comparison) \(other)")
+          decidedCount += 1
+        }
+      }
+      #expect(decidedCount > (type == "json?" ? 0 : 5 * values.count * values.count), "\(type)")
+    }
   }
 
   @Test func largeRecordsEndAPage() throws {

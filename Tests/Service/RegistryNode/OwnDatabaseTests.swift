@@ -203,7 +203,7 @@ import Testing
     let second = try Bank.widened(after: first)
     let rival = try Bank.definition(after: first, (#""version": 1"#, #""version": 2"#))
     let cluster = try MemoryCluster(seed: 6, of: first, count: 3)
-    let count = DatabaseRule.reindexCount + 20
+    let count = DatabaseView.reindexCount + 20
     cluster.call(
       at: 0, "write", ["changes": .array((1...count).map { ["put": "account", "record": Bank.account($0)] })])
     try cluster.settle()

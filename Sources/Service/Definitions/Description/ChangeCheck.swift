@@ -29,9 +29,13 @@ struct ChangeCheck {
       default: break
       }
     }
-    for program in previous.programs
-    where !description.whole[.operations].contains(where: { $0.name == program.operation }) {
-      throw missing("operation", program.operation)
+    for program in previous.programs {
+      guard let item = description.whole[.operations].first(where: { $0.name == program.operation }) else {
+        throw missing("operation", program.operation)
+      }
+      if let type = program.replyType, item.json["replyType"]?.string != type {
+        throw wrong("\(item.subject): its replyType must stay \(type)", at: item.place)
+      }
     }
     // A member that is behind would need two files under one name.
     for item in description.whole[.operations] {
@@ -46,7 +50,10 @@ struct ChangeCheck {
 
   private func compareEntries(_ old: [DatabaseEntry], _ new: [DatabaseEntry]) throws(DescriptionError) {
     for entry in old where !new.contains(where: { $0.fullName == entry.fullName }) {
-      throw missing(entry.index == nil ? "collection" : "index", entry.name)
+      guard entry.index != nil else { throw missing("collection", entry.name) }
+      throw wrong(
+        "the index \(entry.name) is missing, and nothing can be removed or renamed; \"deprecated\": true drops it",
+        at: [])
     }
     for (entry, item) in zip(new, description.whole[.collections] + description.whole[.indexes]) {
       guard let before = old.first(where: { $0.fullName == entry.fullName }) else {
@@ -54,6 +61,9 @@ struct ChangeCheck {
         throw wrong(
           "\(item.subject): a new index of an existing collection cannot be unique, since stored records may not be",
           at: item.place + ["unique"])
+      }
+      if before.index?.deprecated == true, entry.index?.deprecated != true {
+        throw wrong("\(item.subject): it was dropped, and can only come back under another name", at: item.place)
       }
       let sameness = [
         ("schema", before.collection?.schema == entry.collection?.schema),

@@ -9,8 +9,9 @@ struct DefinitionBuilder {
   private let description: Description
   private let previous: Definition?
 
-  /// Lower ids are for the operations that all databases have.
-  private static let firstID: UInt64 = 16
+  private var isExtension: Bool { previous?.isRegistry == true }
+  /// Lower ids are for the operations that all databases have, and those about models.
+  private var firstID: UInt64 { isExtension ? 32 : 16 }
 
   init(_ description: Description, after previous: Definition?) {
     (self.description, self.previous) = (description.widened, previous)
@@ -23,13 +24,16 @@ struct DefinitionBuilder {
     // The key types are made of the fields of records, so these come first.
     let plain = try build(stage, after: nil)
     let types = TypeTable(plain.schema.types)
-    stage.lists[.types, default: []] += (plain.database?.entries ?? []).compactMap { Self.keyType($0, types) }
+    stage.lists[.types, default: []] += (plain.database?.entries ?? []).dropFirst(isExtension ? 1 : 0).compactMap {
+      Self.keyType($0, types)
+    }
     stage.lists[.operations] = try numbered(operations(in: namespace))
     // What is wrong by itself must not be reported as a wrong change.
     var whole = try build(stage, after: nil)
     if let previous {
       try ChangeCheck(description: description, previous: previous, next: whole).require()
       whole = try build(stage, after: previous.specification)
+      if isExtension { whole.database?.keepBytesOfEntries() }
       do { try Evolution(from: previous.specification, to: whole, isRunning: true).require() } catch {
         throw named(error)
       }
@@ -39,11 +43,12 @@ struct DefinitionBuilder {
       guard let name = item.json["program"]?["name"], let version = item.json["program"]?["version"] else { return nil }
       var program = JSONObject([("operation", .string(item.name)), ("program", name), ("version", version)])
       program["sha256"] = item.json["program"]?["sha256"]
+      if item.has("replyType") { program["replyType"] = item.json["replyType"] }
       return .object(program)
     }
     return Definition.text(
-      whole, name: namespace, version: (previous?.version ?? 0) + 1, description: description.json, programs: programs,
-      fills: fills)
+      whole, name: namespace, version: (previous?.version ?? 0) + 1, isExtension: isExtension,
+      description: description.json, programs: programs, fills: fills)
   }
 
   private var fills: [JSON] {
@@ -84,7 +89,7 @@ struct DefinitionBuilder {
   private func operations(in namespace: String) throws(DescriptionError) -> [Description.Item] {
     var listed = description.whole[.operations].filter { !DescriptionCheck.membership.contains($0.name) }
     var derived: [Description.Item] = []
-    for collection in description.whole[.collections] {
+    for collection in description.whole[.collections] where !collection.isBuiltIn {
       let keyType = JSON.string("@\(Definition.keyNamespace)/\(collection.name)")
       for (verb, type) in [("put", collection.json["schema"] ?? .null), ("delete", keyType)] {
         let name = "\(verb)-\(collection.name)"
@@ -93,6 +98,7 @@ struct DefinitionBuilder {
           guard verb == "delete" || item.json["requestType"] == type else {
             throw description.wrong("its requestType must be \(type)", item)
           }
+          if item.has("replyType") { throw description.wrong("only a program can reply", item, at: ["replyType"]) }
           json["id"] = item.json["id"]
         }
         derived.append(Description.Item(list: .operations, name: name, namespace: namespace, json: .object(json)))
@@ -107,12 +113,12 @@ struct DefinitionBuilder {
   /// An operation keeps its id, wherever the description has it now.
   private func numbered(_ operations: [Description.Item]) throws(DescriptionError) -> [Description.Item] {
     let taken = (previous?.dispatch.routes.map(\.id) ?? []) + operations.compactMap { $0.json["id"]?.unsigned }
-    var last = max(taken.max() ?? 0, Self.firstID - 1)
+    var last = max(taken.max() ?? 0, firstID - 1)
     var result = operations
     for (index, item) in operations.enumerated() {
       if let id = item.json["id"] {
-        guard (Self.firstID...1_000_000).contains(id.unsigned ?? 0) else {
-          throw description.wrong("id must be a number from \(Self.firstID) to 1000000", item)
+        guard (firstID...1_000_000).contains(id.unsigned ?? 0) else {
+          throw description.wrong("id must be a number from \(firstID) to 1000000", item)
         }
         continue
       }
@@ -123,5 +129,20 @@ struct DefinitionBuilder {
       result[index].json = .object(json)
     }
     return result
+  }
+}
+
+extension DatabaseDefinition {
+  /// A new index gives its collection a version, which then stands before each record. No reader of entries expects that.
+  fileprivate mutating func keepBytesOfEntries() {
+    for (place, entry) in entries.enumerated() {
+      if place == 0, var collection = entry.collection {
+        collection.version = 0
+        entries[place].kind = .collection(collection)
+      } else if var index = entry.index, index.collection == entries[0].fullName {
+        index.version = 0
+        entries[place].kind = .index(index)
+      }
+    }
   }
 }

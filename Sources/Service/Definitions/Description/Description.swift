@@ -17,7 +17,7 @@ package struct Description {
         ]
       case .collections: ["name", "namespace", "schema", "key", "versionField", "trigger", "unsafe"]
       case .indexes: ["name", "namespace", "collection", "key", "unique", "deprecated", "unsafe"]
-      case .operations: ["name", "namespace", "requestType", "id", "program"]
+      case .operations: ["name", "namespace", "requestType", "replyType", "id", "program"]
       }
     }
   }
@@ -29,6 +29,8 @@ package struct Description {
     var namespace: String?
     var json: JSON
     var place: SourceLines.Place = []
+    /// Whether every registry has it.
+    var isBuiltIn = false
     var fullName: String { namespace.map { "@\($0)/\(name)" } ?? name }
     /// Whether an operation has no `id` of its own and gets the next number.
     var isNumbered: Bool { json["id"] == nil }
@@ -64,6 +66,7 @@ package struct Description {
   /// The file as it was read, and what messages call it.
   let json: JSON
   let name: String
+  package var namespace: String? { json["namespace"]?.string }
   /// Whether it is for a database of our nodes, whose keys can have more types than those of the reference.
   var isOfDefinition = false
   private let lines: SourceLines
@@ -166,6 +169,28 @@ package struct Description {
       throw wrong("\(member) is not a number from 0 to \(Int32.max)", at: [member])
     }
     return Int(number)
+  }
+
+  /// The same as the extension of a registry, which has all of `base` before it. It may repeat what that has.
+  package func extending(_ base: Description) throws(DescriptionError) -> Description {
+    var copy = self
+    if databaseVersion == base.databaseVersion { copy.databaseVersion = nil }
+    for list in List.allCases {
+      var items = list == .operations ? [] : base.whole[list]
+      for index in items.indices { (items[index].isBuiltIn, items[index].place) = (true, []) }
+      for item in whole[list] {
+        if let twin = base.whole[list].first(where: { $0.fullName.isExactly(item.fullName) }) {
+          guard twin.json.sortedByName != item.json.sortedByName else { continue }
+          throw DescriptionError(
+            .incompatible,
+            "\(name(of: item.place)): \(item.subject): every registry has one of this name, which cannot change",
+            hint: "choose another name; further facts about a model go into a collection with its name in the key")
+        }
+        items.append(item)
+      }
+      copy.whole.lists[list] = items
+    }
+    return copy
   }
 
   /// The same, in which the optional fields for which a type has no flags left are nullable.

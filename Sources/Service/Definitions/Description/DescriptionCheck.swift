@@ -37,6 +37,9 @@ struct DescriptionCheck {
     for item in whole[.indexes] { try checkKey(item, of: collection(of: item), schema, &builder) }
     for item in whole[.operations] where item.has("program") {
       try types.checkReference(item.json["requestType"], "requestType", item, at: ["requestType"])
+      if item.has("replyType") {
+        try types.checkReference(item.json["replyType"], "replyType", item, at: ["replyType"])
+      }
       try checkProgram(item)
     }
     return namespace
@@ -50,7 +53,8 @@ struct DescriptionCheck {
         json["namespace"].map { "the namespace cannot be \($0)" } ?? "namespace is missing", at: ["namespace"],
         hint: "it names the database with \(Self.nameRule); only \(Definition.keyNamespace) is taken")
     }
-    for member in ["databaseVersion", "databaseOffset", "dispatchOffset"] where json[member] != nil {
+    for member in ["databaseVersion", "databaseOffset", "dispatchOffset"]
+    where member == "databaseVersion" ? description.databaseVersion != nil : json[member] != nil {
       throw description.wrong("\(member) cannot be used: the nodes count versions and ids themselves", at: [member])
     }
     guard !whole[.collections].isEmpty else {
@@ -72,7 +76,7 @@ struct DescriptionCheck {
       throw description.wrong("it must be in the namespace \(namespace)", item, at: ["namespace"])
     }
     guard Self.isName(item.name) else { throw description.wrong("a name has \(Self.nameRule)", item, at: ["name"]) }
-    for member in ["external", "versions", "trigger", "unsafe", "versionField", "deprecated"] where item.has(member) {
+    for member in ["external", "versions", "trigger", "unsafe", "versionField"] where item.has(member) {
       throw description.wrong("\(member) is not supported in a database that runs without code", item, at: [member])
     }
   }
@@ -103,8 +107,9 @@ struct DescriptionCheck {
   // MARK: Keys
 
   private func collection(of index: Description.Item) throws(DescriptionError) -> Description.Item {
-    if let unique = index.json["unique"], !unique.isNull, unique.bool == nil {
-      throw description.wrong("unique must be true or false, not \(unique)", index, at: ["unique"])
+    for member in ["unique", "deprecated"] {
+      guard let flag = index.json[member], !flag.isNull, flag.bool == nil else { continue }
+      throw description.wrong("\(member) must be true or false, not \(flag)", index, at: [member])
     }
     let (all, name) = (description.whole[.collections], index.json["collection"]?.string)
     if let found = all.first(where: { $0.fullName.isExactly(name ?? "") }) { return found }

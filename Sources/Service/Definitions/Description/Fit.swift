@@ -11,6 +11,7 @@ extension Definition {
   /// - Parameter wanted: the first definition that the description gives.
   package func fit(of other: Description, founding wanted: Definition) -> Fit {
     guard wanted.hash != hash else { return .same }
+    if isRegistry, wanted.isRegistry { return .earlier }
     guard !isRegistry, !wanted.isRegistry, name == wanted.name else { return .otherDatabase }
     if (try? Definition(other, after: self))?.meansTheSame(as: self) == true { return .same }
     guard version > 1, let present = try? Description(description, name: ""),

@@ -12,6 +12,18 @@ package struct Criterion: Sendable {
     var isLower: Bool { self == .gt || self == .gte }
     var isRange: Bool { self != .eq && self != .ne }
 
+    /// - Parameter order: below, at or above 0, as the field's value is beside the other one.
+    func holds(_ order: Int) -> Bool {
+      switch self {
+      case .eq: order == 0
+      case .ne: order != 0
+      case .lt: order < 0
+      case .lte: order <= 0
+      case .gt: order > 0
+      case .gte: order >= 0
+      }
+    }
+
     fileprivate static let signs = [("==", .eq), ("<>", .ne)] + [ne, lte, gte, eq, lt, gt].map { ($0.sign, $0) }
   }
 
@@ -34,15 +46,7 @@ package struct Criterion: Sendable {
     if found.isAbsent || value.isAbsent {
       return comparison == .eq ? found.isAbsent == value.isAbsent : comparison == .ne && !found.isAbsent
     }
-    let order = found.order(value)
-    return switch comparison {
-    case .eq: order == 0
-    case .ne: order != 0
-    case .lt: order < 0
-    case .lte: order <= 0
-    case .gt: order > 0
-    case .gte: order >= 0
-    }
+    return comparison.holds(found.order(value))
   }
 }
 

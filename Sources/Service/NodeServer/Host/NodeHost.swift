@@ -21,6 +21,7 @@ package final class NodeHost: @unchecked Sendable {
   package let service: RegistryService
   package let calls: NodeCalls
   package let directory: String
+  package let index: IndexKeeper
   /// The key pair by which callers know the node.
   package let keyPair: KeyPair
   /// The invitation with which the node has joined.
@@ -100,6 +101,8 @@ package final class NodeHost: @unchecked Sendable {
       generator: DelayGenerator(), notes: notes)
     service = RegistryService(node, rights: rights.last.rights, software: settings.software)
     service.presentRights = { [rights] in rights.current.rights }
+    index = IndexKeeper(node, directory: directory, reporter)
+    service.index = index.index
     calls = NodeCalls(driver, service, writeMilliseconds: UInt64(store.patienceMilliseconds)) { TransportLoop.now }
     calls.patienceMilliseconds = TimeScale.scaled(calls.patienceMilliseconds)
     driver.cards.contact.tools = try store.keyPair(named: "replicate").publicKey
@@ -169,6 +172,7 @@ package final class NodeHost: @unchecked Sendable {
   /// Call this as the last thing on the event loop.
   func stop() {
     scrubber.take()?.stop()
+    index.stop()
     deputy?.dismiss()
     calls.close()
   }
@@ -198,6 +202,7 @@ package final class NodeHost: @unchecked Sendable {
       body()
       calls.look()
       onTurn?()
+      index.follow()
     }
     gate.followCards()
     deputy?.look()

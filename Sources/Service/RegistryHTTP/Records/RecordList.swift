@@ -108,7 +108,10 @@ struct RecordList: Sendable {
     let (query, range) = (plan.query, plan.range)
     if plan.sortsInMemory {
       var scan = SortedScan(plan)
-      _ = try index.page(range, of: definition, search: query.search, onlyCounts: true, maximumCheckCount: .max) {
+      _ = try index.page(
+        range, of: definition, search: query.search, conditions: query.conditions, onlyCounts: true,
+        maximumCheckCount: .max
+      ) {
         if query.passesConditions($0) { scan.top.add($0) }
         return false
       }
@@ -117,18 +120,13 @@ struct RecordList: Sendable {
     }
     if plan.checksFields { filter = query.passesConditions }
     let page = try index.page(
-      range, of: definition, search: query.search, onlyCounts: onlyCounts,
+      range, of: definition, search: query.search, conditions: plan.checksFields ? query.conditions : [],
+      onlyCounts: onlyCounts,
       maximumCheckCount: Self.maximumCheckCount,
       where: filter)
     var next = try page.last.map { try range.position(of: $0) }
     if form.isEntries { next = next?["name"] }
-    var body: [UInt8] = []
-    body.reserveCapacity(page.records.count + 256)
-    body += (onlyCounts ? "{\"count\":\(page.count)" : form.isEntries ? "{\"entries\":[" : "{\"records\":[").utf8
-    body += page.records
-    body += ((onlyCounts ? "" : "]") + (next == nil ? "" : ",\"next\":")).utf8
-    next?.write(to: &body)
-    body += "}".utf8
+    let body = page.reply(onlyCounts: onlyCounts, member: form.isEntries ? "entries" : "records", next: next)
     return response(body, next: next, state, tag)
   }
 

@@ -2,12 +2,15 @@ import Autobase
 import CompactEncoding
 import HyperDB
 package import JSON
+import ReadIndex
 import Registry
 
 /// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
 package final class CallProgress: @unchecked Sendable {
   private var scan: RecordScan?
   private var list: (any ListScan)?
+  /// Answers in place of ``list``, until it meets a damaged file.
+  private var indexScan: IndexScan?
   /// The signed length at which the call has found no changes.
   var knownLength: UInt64?
   private var goal: SigningGoal?
@@ -48,11 +51,17 @@ package final class CallProgress: @unchecked Sendable {
   }
 
   /// The same for the answer to a query.
-  func answer(_ plan: QueryPlan, onlyCounts: Bool, in database: HyperDB, work: inout Int) throws -> JSON {
-    if list == nil { list = plan.scan(onlyCounts: onlyCounts) }
-    guard let reply = try list?.answer(in: database, work: &work, where: plan.query.wants) else {
-      throw RegistryFailure.repliesAreLarge
-    }
+  ///
+  /// - Parameter indexed: is asked at the first part.
+  func answer(
+    _ plan: QueryPlan, onlyCounts: Bool, in database: HyperDB, or indexed: () throws -> IndexScan? = { nil },
+    work: inout Int
+  ) throws -> [UInt8] {
+    if list == nil { (list, indexScan) = (plan.scan(onlyCounts: onlyCounts), try indexed()) }
+    var reply: [UInt8]?
+    do { reply = try indexScan?.reply(work: &work) } catch { indexScan = nil }
+    if indexScan == nil { reply = try list?.answer(in: database, work: &work, where: plan.query.wants)?.utf8() }
+    guard let reply else { throw RegistryFailure.repliesAreLarge }
     return reply
   }
 

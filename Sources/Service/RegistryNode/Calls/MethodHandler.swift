@@ -117,7 +117,7 @@ enum MethodHandler: Sendable {
       self = .read { service, call in
         let request = try Self.json(call.value)
         if request["since"] != nil { return try service.changes(request, of: collection, for: call).utf8() }
-        return try service.answer(request, of: collection, for: call).utf8()
+        return try service.answer(request, of: collection, for: call)
       }
     case .outcome:
       self = .read { service, call in
@@ -127,7 +127,11 @@ enum MethodHandler: Sendable {
         try service.node.records.refusal(of: ticket).map {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
         }
-        return Array("{}".utf8)
+        let (records, definition) = (service.node.records, try service.node.records.definition())
+        guard definition.programs.contains(where: { $0.replyType != nil }),
+          let reply = try Replies(records).reply(of: ticket)
+        else { return Array("{}".utf8) }
+        return Decision(reply: try definition.json(reply: reply)).bytes
       }
     }
   }

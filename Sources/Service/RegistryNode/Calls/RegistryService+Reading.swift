@@ -1,6 +1,8 @@
 import Autobase
 import CompactEncoding
+import Hyperbee
 import JSON
+import ReadIndex
 package import Registry
 
 /// What calls read, in the state that they have asked for.
@@ -33,7 +35,7 @@ extension RegistryService {
   }
 
   /// The same for a request of `list-C`: a query, or one in `count` or `explain`.
-  func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
+  func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> [UInt8] {
     let (kind, json) = Query.unwrapping(request)
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
@@ -42,10 +44,15 @@ extension RegistryService {
       try plans.first.map { try requireComplete($0.range, in: records) }
       throw FormError("after: it takes next of the last count")
     }
-    guard kind != "explain" else { return plan.json }
+    guard kind != "explain" else { return plan.json.utf8() }
     let database = try records.database()
-    func answer(_ progress: CallProgress, _ work: inout Int) throws -> JSON {
-      try progress.answer(plan, onlyCounts: kind == "count", in: database, work: &work)
+    let onlyCounts = kind == "count"
+    func indexed() throws -> IndexScan? {
+      guard IndexScan.suits(plan, onlyCounts: onlyCounts), let index = index(records.bee.version) else { return nil }
+      return IndexScan(plan, in: index, of: try node.records.definition(), onlyCounts: onlyCounts)
+    }
+    func answer(_ progress: CallProgress, _ work: inout Int) throws -> [UInt8] {
+      try progress.answer(plan, onlyCounts: onlyCounts, in: database, or: indexed, work: &work)
     }
     var all = Int.max
     guard let progress = call.progress else { return try answer(CallProgress(), &all) }

@@ -3,6 +3,7 @@ public import ByteCoding
 import CompactEncoding
 import Corestore
 import JSON
+package import ReadIndex
 public import Registry
 
 /// Answers batches of calls to a registry node; see ``RegistryNode`` for the order of commits and replies.
@@ -88,6 +89,8 @@ public final class RegistryService {
   public var membersInDoubt: ((RegistryOperation) throws -> MembersInDoubt?)?
   /// The last card of a member. The store can be seconds behind, as when another process wrote to it.
   package var card: ((Fixed32) throws -> NodeCard?)?
+  /// The index for reading, as the view was at a length; nil when the bee must answer.
+  package var index: (UInt64) -> ReadIndex? = { _ in nil }
   /// Name and version of the program, reported by `status`.
   public let software: String?
 

@@ -30,7 +30,7 @@ struct TermKeeper {
     }
     if batch.turn.isRepeat {
       if case .failure(let failure) = answer { throw call.progress?.ownRefusal ?? failure }
-      return call.progress?.isReplay == true ? CallTerms.replayedReply : []
+      return Decision(isReplay: call.progress?.isReplay == true, reply: batch.turn.reply).bytes
     }
     var final = answer
     if terms.consistency == .settled {
@@ -107,7 +107,8 @@ struct TermKeeper {
   /// The failure, or the wait for a schema that may know the method and its fields.
   func judging(_ failure: RegistryFailure) -> RegistryFailure {
     guard FailureCode(failure.code)?.dependsOnSchema == true,
-      terms.consistency == .settled || terms.consistency == .fresh && !call.writes, !service.node.isKnownAsRegistry
+      terms.consistency == .settled || terms.consistency == .fresh && !call.writes,
+      FailureCode(failure.code) == .unknownMethod || !service.node.isPlainRegistry
     else { return failure }
     do { try requireFresh() } catch { return error }
     return failure
@@ -131,6 +132,6 @@ struct TermKeeper {
 }
 
 extension RegistryNode {
-  /// Whether the node is known to serve the registry, whose definition never changes.
-  package var isKnownAsRegistry: Bool { base.info.members > 0 && (try? definition().isRegistry) == true }
+  /// Whether the node is known to serve a registry without an extension. Few get one, so a wrong request is refused at once.
+  package var isPlainRegistry: Bool { base.info.members > 0 && (try? definition().isBuiltIn) == true }
 }

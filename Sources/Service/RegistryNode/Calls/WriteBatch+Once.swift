@@ -1,5 +1,6 @@
 import CompactEncoding
 package import Definitions
+import JSON
 import Registry
 
 /// Idempotent writes: each request counts once, and keeps its first outcome.
@@ -26,6 +27,7 @@ extension WriteBatch {
     seen = try keeper.signedNotes(of: id)
     turn.isRepeat = true
     if case .refused(let refusal) = try seen.outcome(of: id) { throw refusal }
+    turn.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
     turn.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
     return false
   }

@@ -4,6 +4,8 @@ import Registry
 /// The operations of programs. Every member will run them, so the called node lets only those into the log that its own program
 /// answers, and always in the same way.
 extension WriteBatch {
+  private typealias Answer = Result<ProgramAnswer, WriteRefusal>
+
   /// Adds the operation of a program, which must accept it as the records are now.
   mutating func run(_ program: Definition.Program, _ request: [UInt8]) throws {
     try claim(.null)
@@ -13,27 +15,25 @@ extension WriteBatch {
     // The refusal of a call with an id goes into the log, too.
     case .failure(let refusal) where !countsOnce || refusal.isFailure: throw refusal
     case .failure: break
-    case .success(let changes): try checkKeys(changes)
+    case .success(let answer): try checkKeys(answer.changes)
     }
-    try check { try $0.rule.check(answer.get(), in: $0.records) }
+    try check { try $0.rule.check(answer.get().changes, in: $0.records) }
     try requireRepeatable(program, request, answer)
     try add([.program(program, request: request)], hasTicket: true)
   }
 
-  private func answer(of program: Definition.Program, _ request: [UInt8]) throws -> Result<[Change], WriteRefusal> {
-    do { return .success(try rule.changes(of: program, request, in: records)) } catch let refusal as WriteRefusal {
+  private func answer(of program: Definition.Program, _ request: [UInt8]) throws -> Answer {
+    do { return .success(try rule.answer(of: program, request, in: records)) } catch let refusal as WriteRefusal {
       if refusal.isFailure { rule.programs?.didRefuseCall(of: program) }
       return .failure(refusal)
     }
   }
 
   /// Once in the log, an answer that depends on the time or on chance would give each member a view of its own.
-  private func requireRepeatable(
-    _ program: Definition.Program, _ request: [UInt8], _ first: Result<[Change], WriteRefusal>
-  ) throws {
-    func effect(_ answer: Result<[Change], WriteRefusal>) throws -> [UInt8] {
+  private func requireRepeatable(_ program: Definition.Program, _ request: [UInt8], _ first: Answer) throws {
+    func effect(_ answer: Answer) throws -> [UInt8] {
       switch answer {
-      case .success(let changes): try DatabaseOperation.write(changes).encoded()
+      case .success(let answer): try DatabaseOperation.write(answer.changes).encoded() + (answer.reply ?? [])
       case .failure(let refusal): refusal.stored
       }
     }

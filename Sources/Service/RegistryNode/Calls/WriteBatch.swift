@@ -28,6 +28,8 @@ package struct WriteBatch {
     var id: WriteID?
     var request: WriteRequest?
     var (isRepeat, wasMissing) = (false, false)
+    /// What a program has replied to the write that is repeated.
+    var reply: JSON?
     /// Whether the call is `rename-entry`.
     var isOfEntry = false
 
@@ -113,9 +115,9 @@ package struct WriteBatch {
   /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members
   /// that do not know how, gets the operation as it is.
   private mutating func asSeen(_ operation: DatabaseOperation) throws -> DatabaseOperation {
-    guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty,
-      try records.definition().isRegistry
-    else { return operation }
+    guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty else {
+      return operation
+    }
     // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
     if case .model(.renameModel) = operation, turn.isOfEntry { return operation }
     guard try gate.allKnowTrash() else { return operation }
@@ -207,7 +209,7 @@ package struct WriteBatch {
     let isPlain = changes.count == 1 && first.condition == nil && !asOne && !hasPatch
     try checkKeys(changes)
     // Only a `write` takes a model to the trash.
-    if hasPatch, changes.contains(where: { $0.kind == .delete && $0.collection === RecordCollection.entries }) {
+    if hasPatch, changes.contains(where: { $0.deletedModel != nil }) {
       throw RegistryFailure.refused("One write cannot both patch and delete entries", .badRequest)
     }
     let isEdit = try hasPatch || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
@@ -280,7 +282,10 @@ package struct WriteBatch {
   func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
     for change in changes {
       try claim(change.value, of: change.collection)
-      guard change.kind != .delete, let flaw = change.collection.flaw(of: change.value) else { continue }
+      // The registry's own methods know nothing of further indexes.
+      let collection =
+        (change.collection.isEntries ? try? records.definition().collections[0] : nil) ?? change.collection
+      guard change.kind != .delete, let flaw = collection.flaw(of: change.value) else { continue }
       throw .refused("The \(flaw.text)", flaw.isTooLarge ? .tooLarge : .badEntry)
     }
   }
@@ -343,7 +348,7 @@ extension DatabaseOperation {
     case .change(let change): change.kind == .delete
     case .write(let changes), .edit(let changes): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
-    case .program, .setSchema, .reindex, .once, .rewrite: false
+    case .program, .setSchema, .extend, .reindex, .once, .rewrite: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
     }
   }

@@ -49,7 +49,7 @@ struct SignedModels {
     return try bee.log.reading {
       let length = min(view.signedLength, bee.log.length)
       guard try catalogue.advance(in: bee, to: length, work: &work) else { return (false, true) }
-      guard sharing.settings.sharesDrives, try bee.at(length).get(DatabaseView.definitionKey) == nil else {
+      guard sharing.settings.sharesDrives, try node.records.definition().isRegistry else {
         plain = PlainDrives()
         return (true, true)
       }

@@ -59,7 +59,7 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: .edit([]))
+    try doubt(about: isRegistry ? .extend(parent: Fixed32(), text: []) : .edit([]))
   }
 
   /// Whether deletions can spare later work, and go to the trash.
@@ -83,7 +83,7 @@ package final class OperationGate {
   private static func requirement(of operation: DatabaseOperation) -> (id: UInt64, name: String)? {
     func common(_ id: DatabaseOperation.Common) -> (UInt64, String) { (id.rawValue, id.name) }
     switch operation {
-    case .change(let change) where change.kind == .delete && change.collection === RecordCollection.entries:
+    case .change(let change) where change.deletedModel != nil:
       return (RegistryOperation.deleteEntry(EntryName("")).id, "delete-entry")
     case .addWriter, .change, .program: return nil
     case .addPlainWriter: return common(.addPlainWriter)
@@ -97,6 +97,7 @@ package final class OperationGate {
         Definition.isOfFirstFormat(text) ? DatabaseOperation.Common.setSchema.rawValue : common(.edit).0,
         common(.setSchema).1
       )
+    case .extend: return common(.extend)
     case .reindex: return common(.reindex)
     case .once: return common(.once)
     case .rewrite: return common(.rewrite)

@@ -3,8 +3,8 @@ package import Definitions
 import Hypercore
 import Registry
 
-/// Changes the schema of a database: `set-schema`, its signature, and then the steps that fill new indexes. Its owner appends
-/// and waits.
+/// Changes the schema of a database: `set-schema` or `extend`, its signature, and then the steps that fill new indexes and empty
+/// dropped ones. Its owner appends and waits.
 ///
 /// The view tells what remains to do, so any writer can go on after an interruption.
 package struct SchemaChange: Sendable {
@@ -30,13 +30,14 @@ package struct SchemaChange: Sendable {
   /// - Parameter present: the newest definition, signed or not.
   /// - Throws: ``DescriptionError``.
   package init(_ description: Description, after present: Definition) throws {
-    let next = try Definition(description, after: present)
+    let next = try present.changed(to: description)
     guard !next.meansTheSame(as: present) else {
       (definition, operation) = (present, nil)
       return
     }
     try next.requireCallable(after: present)
-    (definition, operation) = (next, .setSchema(parent: present.hash, text: next.text))
+    let make = present.isRegistry ? DatabaseOperation.extend : DatabaseOperation.setSchema
+    (definition, operation) = (next, make(present.asParent, next.text))
   }
 
   package mutating func step(at node: RegistryNode) throws -> Step {
@@ -56,8 +57,8 @@ package struct SchemaChange: Sendable {
       isSigned = true
     }
     let wait = Step.wait("the newest step of filling the indexes is recorded")
-    guard try !node.records.incompleteCollections().isEmpty else {
-      return try node.records.at(view.signedLength)?.incompleteCollections().isEmpty == true ? .done : wait
+    guard try node.records.needsReindex() else {
+      return try node.records.at(view.signedLength)?.needsReindex() == false ? .done : wait
     }
     // Each step is signed before the next one, so that other writes get their turn, and no reordering repeats many.
     length = min(length, view.length)

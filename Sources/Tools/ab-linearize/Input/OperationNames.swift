@@ -41,8 +41,9 @@ struct OperationNames {
   /// Takes the value at a place in the order. Forgets those that were noted at this place and later ones.
   mutating func note(_ value: [UInt8]?, at place: UInt64) {
     while let last = later.last, last.place >= place { later.removeLast() }
-    guard let present = later.last?.definition ?? initial, let (parent, text) = Self.schema(in: value),
-      present.isRegistry ? place == 0 : parent == present.hash, let definition = try? Definition(text: text)
+    guard let present = later.last?.definition ?? initial, let (parent, text, extends) = Self.schema(in: value),
+      extends == present.isRegistry ? parent == present.asParent : place == 0,
+      let definition = try? Definition(text: text)
     else { return }
     later.append((place, definition))
   }
@@ -51,11 +52,14 @@ struct OperationNames {
   ///
   /// - Parameter place: that of a log entry; nil if it is not known.
   mutating func note(_ logs: [any CausalLog], place: (Checkout) -> Int?) {
-    guard initial?.isRegistry == true, Self.beginsWithSchema(logs) else { return }
+    guard initial?.isBuiltIn == true else { return }
+    let isRegistry = !Self.beginsWithSchema(logs)
     var found: [(place: Int, value: [UInt8])] = []
     for log in logs {
       for length in 1..<log.length + 1 {
-        guard let message = log.message(length), let value = message.value, Self.schema(in: value) != nil else {
+        guard let message = log.message(length), let value = message.value,
+          Self.schema(in: value)?.extends == isRegistry
+        else {
           continue
         }
         found.append((message.heads.isEmpty ? 0 : place(Checkout(key: log.key, length: length)) ?? .max, value))
@@ -66,14 +70,20 @@ struct OperationNames {
 
   /// Whether the first log entry of a base is among the logs, and defines a database.
   static func beginsWithSchema(_ logs: [any CausalLog]) -> Bool {
-    logs.contains { log in log.message(1).map { $0.heads.isEmpty && schema(in: $0.value) != nil } == true }
+    logs.contains { log in log.message(1).map { $0.heads.isEmpty && schema(in: $0.value)?.extends == false } == true }
   }
 
-  private static func schema(in value: [UInt8]?) -> (parent: Fixed32, text: [UInt8])? {
-    guard let value, value.first == UInt8(DatabaseOperation.Common.setSchema.rawValue),
-      case .setSchema(let parent, let text)? = try? Definition.registry.operation(value)
-    else { return nil }
-    return (parent, text)
+  private static let starts = [DatabaseOperation.setSchema, DatabaseOperation.extend].compactMap {
+    try? $0(Fixed32(), []).encoded().dropLast(33)
+  }
+
+  private static func schema(in value: [UInt8]?) -> (parent: Fixed32, text: [UInt8], extends: Bool)? {
+    guard let value, starts.contains(where: value.starts) else { return nil }
+    return switch try? Definition.registry.operation(value) {
+    case .setSchema(let parent, let text): (parent, text, false)
+    case .extend(let parent, let text): (parent, text, true)
+    default: nil
+    }
   }
 }
 

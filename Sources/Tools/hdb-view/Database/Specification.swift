@@ -28,7 +28,7 @@ struct Specification {
   }
 
   init(_ definition: Definition) {
-    guard !definition.isRegistry else {
+    guard !definition.isBuiltIn else {
       self = .registry
       return
     }
@@ -123,7 +123,10 @@ extension Specification {
   var collections: [SpecificationEntry] { entries.filter { $0.definition.collection != nil } }
 
   var entries: [SpecificationEntry] {
-    database.definition.entries.map { SpecificationEntry($0, self) }
+    // Our nodes empty an index that is dropped.
+    database.definition.entries.filter { definition == nil || $0.index?.deprecated != true }.map {
+      SpecificationEntry($0, self)
+    }
   }
 
   /// Finds a collection or index by its name, with or without the namespace. An index may also go without the name of its
@@ -143,7 +146,7 @@ extension Specification {
         : "there are \(names)")
   }
 
-  /// Finds a collection by name; without a name, the only one.
+  /// Finds a collection by name; without a name, the only one, or the entries of a registry.
   func collection(named name: String?) throws -> SpecificationEntry {
     guard let name else { return try onlyCollection(option: " with --collection") }
     let entry = try entry(named: name)
@@ -154,7 +157,7 @@ extension Specification {
   /// - Parameter option: how the user names one, for the message.
   func onlyCollection(option: String = "") throws -> SpecificationEntry {
     let collections = collections
-    if collections.count == 1 { return collections[0] }
+    if collections.count == 1 || definition?.isRegistry == true { return collections[0] }
     if collections.isEmpty { throw ToolError(.usage, "the definition has no collection") }
     throw ToolError(
       .usage, "there are several collections: name one\(option)",

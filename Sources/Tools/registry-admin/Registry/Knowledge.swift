@@ -15,23 +15,13 @@ extension RegistryNode {
     return try forTool(store)
   }
 
-  /// The newest definition of a database of one's own.
-  ///
-  /// - Parameter refusal: the message for a registry.
-  func ownDefinition(refusal: String) throws -> Definition {
+  /// The newest definition, signed or not.
+  func newestDefinition() throws -> Definition {
     let unknown = ToolError(
       .temporary, "the node has not got the schema from its peers yet",
       hint: "let it run; `registry-admin status` shows what it waits for")
     guard base.info.members > 0 else { throw unknown }
-    let definition: Definition
-    do { definition = try records.definition() } catch LogError.blockNotAvailable { throw unknown }
-    guard definition.isRegistry else { return definition }
-    throw ToolError(
-      .refused, refusal,
-      hints: [
-        "`registry-admin schema print schema.json` prints its types",
-        "`registry-admin init --schema FILE` creates a database of your own, in another store",
-      ])
+    do { return try records.definition() } catch LogError.blockNotAvailable { throw unknown }
   }
 
   /// - Parameters:

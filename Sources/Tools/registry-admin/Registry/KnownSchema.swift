@@ -26,11 +26,12 @@ struct KnownSchema {
     }
   }
 
-  /// The definition, unless the database is the registry.
-  var own: Definition? { definition?.isRegistry == false ? definition : nil }
+  /// The definition, unless it is the built-in one of a registry.
+  var own: Definition? { definition?.isBuiltIn == false ? definition : nil }
+  var hasEntries: Bool { definition?.isRegistry != false }
 
   /// What messages call the database.
-  var noun: String { own == nil ? "registry" : "database" }
+  var noun: String { hasEntries ? "registry" : "database" }
 
   var json: JSON {
     guard let definition else { return .null }

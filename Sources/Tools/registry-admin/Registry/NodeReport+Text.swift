@@ -16,11 +16,10 @@ extension NodeReport {
     table.add("system key", options.text(keys.system))
     table.add("RPC server public key", keys.serverText(options))
     table.add("readers", status.isPrivate ? "members and named keys and tokens: it is private" : "all who reach a node")
-    if let own = schema.own {
-      table.add("schema", own.title)
-    } else if schema.definition == nil {
+    if let own = schema.own { table.add("schema", own.title) }
+    if schema.definition == nil {
       table.add("schema", "not known yet")
-    } else {
+    } else if schema.hasEntries {
       table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
     }
     if let copies = status.live?.copies, copies.versionCount > 0 {

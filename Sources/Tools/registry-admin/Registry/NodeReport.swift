@@ -53,7 +53,7 @@ struct NodeReport {
 
   /// A step of its own, since it reads the whole view while the node has stored no count.
   mutating func countEntries(_ node: RegistryNode) throws {
-    guard schema.own == nil else { return }
+    guard schema.hasEntries else { return }
     do { entries = try node.entryCount() } catch  where error is LogError || error is CannotApply { entries = nil }
   }
 

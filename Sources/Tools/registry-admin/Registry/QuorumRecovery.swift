@@ -89,7 +89,7 @@ extension RecoverQuorumCommand {
     let schema = try KnownSchema(node)
     var plan = Plan(
       evidence: evidence, lost: lost.sorted(by: <), stages: [], status: status, viewKey: try node.status().viewKey,
-      noun: schema.noun, entryCount: schema.own == nil ? try? node.entryCount() : nil)
+      noun: schema.noun, entryCount: schema.hasEntries ? try? node.entryCount() : nil)
     let strangers = lost.filter { !status.indexers.contains($0) }
     // These members are not indexers any more: the change was made before.
     if !lost.isEmpty, strangers == lost, lost.isSubset(of: members.map(\.key)) { return plan }

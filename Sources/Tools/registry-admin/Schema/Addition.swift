@@ -1,6 +1,7 @@
 import Hyperschema
 import JSON
 import Registry
+import ToolKit
 
 /// A part of a schema that the one before did not have.
 struct Addition: Hashable {
@@ -8,6 +9,9 @@ struct Addition: Hashable {
   let name: String
 
   var json: JSON { ["kind": .string(kind), "name": .string(name)] }
+  var text: String { "\(kind == Self.drop ? "" : "new ")\(kind) \(SafeText.line(name))" }
+
+  private static let drop = "dropped index"
 
   static func all(in new: Definition, after old: Definition) -> [Addition] {
     let known = Set(parts(of: old).map(\.part))
@@ -34,9 +38,13 @@ struct Addition: Hashable {
     }
     for collection in definition.collections { add("collection", collection.name) }
     for index in definition.collections.flatMap(\.indexes) { add("index", index.name) }
+    for index in definition.collections.flatMap(\.droppedIndexes) { add(drop, index.name) }
     for program in definition.programs {
       add("operation", program.operation)
       add("program", "\(program.fileName) for \(program.operation)")
+      if program.replyType != nil {
+        add("reply", "of \(program.operation)", of: Addition(kind: "operation", name: program.operation))
+      }
       if program.pin != nil { add("pin", "of \(program.fileName) for \(program.operation)") }
     }
     return parts

@@ -44,7 +44,7 @@ struct SchemaJob {
     try plan.shortage.map { try tell($0, KnownNodes(node, nil)) }
     if !command.json {
       let output = Output.standard()
-      for addition in plan.additions { try output.line("new \(addition.kind) \(SafeText.line(addition.name))") }
+      for addition in plan.additions { try output.line(addition.text) }
       try output.flush()
     }
     plan.definition.warnOfMissingPrograms(in: directory)
@@ -53,10 +53,18 @@ struct SchemaJob {
   }
 
   private func start(_ description: Description, _ node: RegistryNode) throws -> Plan {
-    let present = try node.ownDefinition(refusal: "the schema of a registry cannot be changed")
+    let present = try node.newestDefinition()
+    guard !present.isRegistry || description.namespace == present.name else {
+      throw ToolError(
+        .refused, "the store holds a registry, and what extends that has the namespace registry",
+        hints: [
+          "`registry-admin schema show` prints a description to begin with",
+          "`registry-admin init --schema FILE` creates a database of your own, in another store",
+        ])
+    }
     var plan: Plan
     do { plan = Plan(change: try SchemaChange(description, after: present)) } catch let error as DescriptionError
-      where error.kind == .incompatible && present.version > 1
+      where error.kind == .incompatible && present.isChanged
     {
       let hint =
         "another node may have changed the schema: `registry-admin schema show` prints version \(present.version)"

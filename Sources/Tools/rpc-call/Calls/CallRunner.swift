@@ -259,9 +259,6 @@ final class CallRunner {
     link.answered()
     var reply: [UInt8]
     switch result {
-    case .success(CallTerms.replayedReply) where terms.sendsKey:
-      window[number].isReplayed = true
-      return _ = window.answer(number, .success([]))
     case .failure(var error):
       if error.cause?.context == CallTerms.replayedContext {
         window[number].isReplayed = true
@@ -269,6 +266,10 @@ final class CallRunner {
       }
       return _ = window.answer(number, .failure(error))
     case .success(let bytes): reply = bytes
+    }
+    if terms.countsOnce, let decision = Decision(reply) {
+      window[number].isReplayed = decision.isReplay
+      return _ = window.answer(number, .success(Decision(reply: decision.reply).bytes))
     }
     var question = StoredWrites.Question.status
     // A command would have refused the terms.

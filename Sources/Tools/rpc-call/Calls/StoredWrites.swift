@@ -71,7 +71,9 @@ struct StoredWrites {
         }
       }
       return []
-    case .success: return take { $0.question == question }.map { ($0.number, .success($0.reply), true) }
+    case .success(let bytes):
+      let reply = Decision(bytes)?.bytes
+      return take { $0.question == question }.map { ($0.number, .success(reply ?? $0.reply), true) }
     case .failure(let error):
       let code = error.cause?.code ?? ""
       // The question is asked again, after the end of a connection at the next server.

@@ -146,7 +146,10 @@ struct DatabaseCoding: MethodCoding {
   // MARK: Replies
 
   func answer(_ bytes: [UInt8], keyText: (Fixed32) -> String) throws(CallFailure) -> JSON? {
-    guard kind.effect == .reads else { return .none }
+    switch method {
+    case .program, .outcome: return Decision(bytes)?.shown
+    default: guard kind.effect == .reads else { return .none }
+    }
     guard let json = try? JSON(parsingExactly: bytes) else { throw .unreadable(.invalid("The reply is not JSON")) }
     switch method {
     case .get(let collection):
@@ -156,7 +159,6 @@ struct DatabaseCoding: MethodCoding {
       guard var page = json.object, let records = page["records"]?.array else { return json }
       page["records"] = .array(records.map { record($0, collection, keyText) })
       return .object(page)
-    case .outcome: return .none
     default: return json
     }
   }

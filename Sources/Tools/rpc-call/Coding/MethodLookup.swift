@@ -108,8 +108,8 @@ final class MethodLookup {
   ///
   /// - Returns: whether the schema has changed.
   private func refresh() throws -> Bool {
-    guard settings.waitsUntilSigned || settings.consistency == .fresh, let old = definition, !old.isRegistry,
-      !exchange(&hasRefreshed, with: true)
+    guard settings.waitsUntilSigned || settings.consistency == .fresh, let old = definition,
+      !old.isBuiltIn || old.method(settings.method) == nil && !isOfRegistry, !exchange(&hasRefreshed, with: true)
     else { return false }
     connected = try runner()
     guard let text = try connected?.askFresh(.describe), text != old.text else { return false }

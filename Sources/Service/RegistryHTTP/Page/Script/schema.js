@@ -27,7 +27,7 @@ let collections = []
 /** @type {Promise<boolean> | null} */
 let describing = null
 
-/** The first collection of the schema; in the registry, its only one. */
+/** The first collection of the schema; in a registry, that of its entries. */
 const entries = () => collections.filter(({ kind }) => !kind)[0]
 
 /** A node that has just joined answers when it knows its schema. Returns whether that is a new one. */
@@ -40,7 +40,7 @@ function describe() {
 function adopt(schema) {
   if (JSON.stringify(schema) === schemaText) return false
   schemaText = JSON.stringify(schema)
-  const hasModels = schema.version === 0
+  const isRegistry = schema.version === 0
   /** @param {Kind} thing */
   const fullName = (thing) => thing.namespace ? '@' + thing.namespace + '/' + thing.name : thing.name
   const types = new Map(schema.schema.schema.map((type) => [fullName(type), type]))
@@ -50,7 +50,8 @@ function adopt(schema) {
     return type.alias ? resolve(type.alias) : type
   }
   collections = schema.database.schema.filter((entry) => !entry.collection).map((entry) => {
-    const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry))
+    const hasModels = isRegistry && entry.id === 0
+    const indexes = schema.database.schema.filter((index) => index.collection === fullName(entry) && !index.deprecated)
     const indexed = [...(entry.key.length > 1 ? entry.key : []), ...indexes.flatMap((index) => index.key)]
     /** @param {Field} field */
     const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
@@ -67,8 +68,8 @@ function adopt(schema) {
       nouns: hasModels ? 'entries' : 'records', hasModels
     }
   })
-  if (hasModels) collections.unshift(...hubCollections(collections[0]))
-  $('title').textContent = hasModels ? 'Registry' : schema.name
+  if (isRegistry) collections.unshift(...hubCollections(collections[0]))
+  $('title').textContent = isRegistry ? 'Registry' : schema.name
   return true
 }
 

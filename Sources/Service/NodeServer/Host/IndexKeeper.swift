@@ -4,15 +4,14 @@ import ByteCoding
 import Corestore
 import Glibc
 import Hypercore
-import NodeServer
 import Pipelines
-import ReadIndex
+package import ReadIndex
 import Registry
 import RegistryNode
 import Synchronization
 
 /// Lets a thread keep the index of a node's view, and gives that to lists. No write waits for it. Use it only on the event loop.
-final class IndexKeeper: @unchecked Sendable {
+package final class IndexKeeper: @unchecked Sendable {
   /// The signed part of the view.
   private struct Goal: Equatable {
     let key: Fixed32
@@ -27,24 +26,44 @@ final class IndexKeeper: @unchecked Sendable {
 
   /// The bee of a smaller view answers as soon, and the node needs no thread and no memory for an index.
   private static let minimumLength: UInt64 = 4_096
+  /// Calls begin an index only for a view whose tree is too large for the cache, since it takes room.
+  private static let minimumLengthForCalls: UInt64 = 100_000
   private static let pauseMicroseconds: UInt32 = 100_000
   private static let retryMicroseconds = UInt32(TimeScale.scaled(UInt64(5_000))) * 1_000
 
-  private let host: NodeHost
+  /// Nil once the node has stopped.
+  private var node: RegistryNode?
+  private let directory: String
   private let reporter: Reporter
   /// What the thread has not taken yet.
   private let goal = Monitor(Goal?.none)
   private let stored = Mutex(ReadIndex())
   private let wasAsked = Atomic(false)
+  private let hasStopped = Atomic(false)
+  private var isWanted = false
   private var lastGoal: Goal?
   private var tip = IndexTip()
 
-  init(_ host: NodeHost, _ reporter: Reporter) { (self.host, self.reporter) = (host, reporter) }
+  init(_ node: RegistryNode, directory: String, _ reporter: Reporter) {
+    (self.node, self.directory, self.reporter) = (node, directory, reporter)
+  }
+
+  /// Keeps the index from now on.
+  package func start() {
+    isWanted = true
+    follow()
+  }
+
+  func stop() {
+    node = nil
+    hasStopped.store(true, ordering: .relaxed)
+    goal.change { [lastGoal] in $0 = lastGoal }
+  }
 
   /// Call it whenever the view may have changed.
   func follow() {
-    guard let view = try? host.node.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
-      let definition = try? host.node.records.definition(),
+    guard isWanted, let view = try? node?.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
+      let definition = try? node?.records.definition(),
       case let new = Goal(
         key: view.key, length: min(view.signedLength, view.length), definition: definition, cut: view.cut),
       new != lastGoal
@@ -55,12 +74,13 @@ final class IndexKeeper: @unchecked Sendable {
   }
 
   /// The index of the view at a length; nil when the bee must answer.
-  func index(at length: UInt64) -> ReadIndex? {
-    guard let view = try? host.node.base.view(RegistryView.name) else { return nil }
+  package func index(at length: UInt64) -> ReadIndex? {
+    if !isWanted, length >= Self.minimumLengthForCalls { start() }
+    guard isWanted, let node, let view = try? node.base.view(RegistryView.name) else { return nil }
     let index = stored.withLock { $0 }
     wasAsked.store(true, ordering: .relaxed)
     if index.isDamaged { goal.change { [lastGoal] in $0 = lastGoal } }
-    return try? tip.complete(index, to: length, of: host.node.records, treeHash: view.treeHash)
+    return try? tip.complete(index, to: length, of: node.records, treeHash: view.treeHash)
   }
 
   // MARK: On its thread
@@ -78,12 +98,12 @@ final class IndexKeeper: @unchecked Sendable {
     // On Linux this concerns the calling thread alone. At a lower priority, a busy machine would keep it waiting while it holds
     // a lock of the allocator or of SQLite, and with it the event loop.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
-    let indexer = Indexer(folder: host.directory + "/index")
+    let indexer = Indexer(folder: directory + "/index")
     var (store, hasFailed) = (Corestore?.none, false)
-    while let goal = goal.change(when: { $0 != nil }, { $0.take() }) {
+    while let goal = goal.change(when: { $0 != nil }, { $0.take() }), !hasStopped.load(ordering: .relaxed) {
       do {
         let open =
-          try store ?? Corestore(directory: host.directory, options: StoreOptions(create: false, isReadOnly: true))
+          try store ?? Corestore(directory: directory, options: StoreOptions(create: false, isReadOnly: true))
         store = open
         let log = try open.get(key: goal.key, isReadOnly: true)
         defer { log.close() }
@@ -93,9 +113,10 @@ final class IndexKeeper: @unchecked Sendable {
         }
         repeat {
           stored.withLock { [index = indexer.index] in $0 = index }
-        } while try indexer.step(
-          log, to: goal.length, goal.definition, cut: goal.cut, treeHash: { try log.treeHash(at: $0) })
-        StoreOwner.handOver(host.directory + "/index")
+        } while try !hasStopped.load(ordering: .relaxed)
+          && indexer.step(
+            log, to: goal.length, goal.definition, cut: goal.cut, treeHash: { try log.treeHash(at: $0) })
+        StoreOwner.handOver(directory + "/index")
         hasFailed = false
         rest()
       } catch {

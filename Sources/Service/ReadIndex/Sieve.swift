@@ -1,0 +1,53 @@
+import Database
+
+/// What passes over the rows that a query does not want, without decoding them.
+struct Sieve: Sendable {
+  let search: TextSearch?
+  /// With the place of each field among the sketches of a row.
+  private let tests: [(offset: Int, test: Sketch.Test)]
+  private let hasAllConditions: Bool
+
+  var hasTests: Bool { !tests.isEmpty }
+
+  /// Nil if it would let all rows through.
+  ///
+  /// - Parameter collection: by which the rows were made.
+  init?(_ search: TextSearch?, _ conditions: [Criterion] = [], of collection: RecordCollection? = nil) {
+    self.search = search
+    tests = conditions.compactMap { condition in
+      guard let place = collection?.fields.firstIndex(of: condition.field), let test = Sketch.Test(condition) else {
+        return nil
+      }
+      return (8 * place, test)
+    }
+    hasAllConditions = tests.count == conditions.count
+    if search == nil, tests.isEmpty { return nil }
+  }
+
+  /// Whether the conditions hold for a row; nil when only its record can tell.
+  func verdict(_ sketches: ArraySlice<UInt8>) -> Bool? { sketches.withUnsafeBytes { verdict($0) } }
+
+  /// Whether they may hold for any row of a chunk.
+  func passesAny(of sketches: ArraySlice<UInt8>, rowCount: Int) -> Bool {
+    sketches.withUnsafeBytes { all in
+      let size = all.count / max(1, rowCount)
+      return (0..<rowCount).contains {
+        verdict(UnsafeRawBufferPointer(rebasing: all[$0 * size..<($0 + 1) * size])) != false
+      }
+    }
+  }
+
+  @inline(__always)
+  private func verdict(_ row: UnsafeRawBufferPointer) -> Bool? {
+    var isSure = hasAllConditions
+    for (offset, test) in tests {
+      let sketch = offset + 8 <= row.count ? row.loadUnaligned(fromByteOffset: offset, as: UInt64.self) : Sketch.unknown
+      switch test.holds(for: sketch) {
+      case false?: return false
+      case true?: break
+      case nil: isSure = false
+      }
+    }
+    return isSure ? true : nil
+  }
+}
