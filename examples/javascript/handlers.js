@@ -20,22 +20,30 @@ const registry = new Definition(JSON.stringify({
  * its own two handlers are added: require('./handlers')(this.applyRouter)
  *
  * @param {any} router
+ * @param {Record<string, import('./database/rule').Program>} [programs] by NAME@VERSION, for an extended registry
  */
-module.exports = function addHandlers (router) {
+module.exports = function addHandlers (router, programs) {
   // The router insists on a handler for each operation of dispatch.json, though these never reach it.
   for (const name of ['remove-writer', 'delete-entry', 'replace-indexers']) router.add('@registry/' + name, () => {})
 
   const dispatch = router.dispatch.bind(router)
   /** @type {WeakMap<object, View>} */
   const views = new WeakMap()
-  router.dispatch = (/** @type {Uint8Array} */ message, /** @type {any} */ context) => {
+  /** A local batch can have the same buffer in several log entries. */
+  const applied = new WeakSet()
+  router.dispatch = async (/** @type {Uint8Array} */ message, /** @type {any} */ context) => {
     const { db } = context.view
     if (!views.has(db)) mendLookups(db)
     const view = views.get(db) ?? new View(db.core, registry)
     views.set(db, view)
-    if (message[0] <= 1) return dispatch(message, context)
+    // The solution's put-entry keeps only the indexes that it was built with.
+    if (message[0] === 0 || (message[0] === 1 && await view.definition() === registry)) {
+      return dispatch(message, context)
+    }
     // A refusal is noted under the name of its log entry, which the solution does not pass on.
-    const node = context.base.state.applyBatch.find((/** @type {any} */ node) => node.value === message)
-    return apply(node, view, context.base)
+    const { applyBatch } = context.base.state
+    const node = applyBatch.find((/** @type {any} */ node) => node.value === message && !applied.has(node))
+    applied.add(node)
+    return apply(node, view, context.base, programs)
   }
 }

@@ -110,9 +110,7 @@ async function mend (definition, steps, view) {
   for (const { collection, isPut, fields, key } of steps) {
     for (const name of isPut ? collection.uniqueIndexes : []) {
       const indexKey = definition.code.database.resolveIndex(name).encodeKey(fields)
-      if (await view.db.db.get(indexKey, { update: false })) continue
-      await view.db.db.put(indexKey, key)
-      hasMended = true
+      if (await view.putIfMissing(indexKey, key)) hasMended = true
     }
   }
   if (hasMended) await view.setNote('rewritten', '')

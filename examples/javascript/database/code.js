@@ -44,7 +44,9 @@ module.exports = function generate (schema, database) {
     Builder.toDisk(Builder.from(plain, database), folder)
     const messages = run('messages.js', { 'hyperschema/runtime': { c: primitives } })
     const tables = run('index.js', { 'hyperdb/runtime': types.runtime, './messages.js': messages })
-    return { encoding: (type) => storable(messages.getStruct(type)), types, database: tables }
+    /** @type {(type: string) => Encoding} */
+    const find = (type) => type[0] === '@' ? messages.getStruct(type) : primitives[type]
+    return { encoding: (type) => storable(find(types.target(type))), types, database: tables }
   } finally {
     fs.rmSync(folder, { recursive: true })
   }

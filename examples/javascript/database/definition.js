@@ -4,7 +4,7 @@ const b4a = require('b4a')
 const c = require('compact-encoding')
 const crypto = require('hypercore-crypto')
 const generate = require('./code')
-const { common, conditions, encode, ofRegistry } = require('./operations')
+const { common, conditions, encode, ofRegistry, split } = require('./operations')
 
 /**
  * @typedef {Record<string, any>} Fields a record, or the fields of its key
@@ -23,8 +23,9 @@ const { common, conditions, encode, ofRegistry } = require('./operations')
  * @property {number} id
  * @property {string} type
  * @property {string[]} key
- * @property {string[]} indexes full names
+ * @property {string[]} indexes full names, also of those that are dropped
  * @property {string[]} uniqueIndexes
+ * @property {boolean} isEntry whether it is the first of a registry, whose records name models
  *
  * @typedef {object} Operation
  * @property {string} name without the namespace
@@ -33,22 +34,27 @@ const { common, conditions, encode, ofRegistry } = require('./operations')
  * @property {Collection} [puts]
  * @property {Collection} [deletes]
  * @property {string} [program] NAME@VERSION
+ * @property {string} [replyType]
  */
+
+/** In bytes of its encoding. */
+const maximumReplySize = 4096
 
 /** One version of the schema of a database: what its operations mean, and how they are written. */
 module.exports = class Definition {
   /** @param {Uint8Array | string} text as in the log, and as the call `describe` gives it */
   constructor (text) {
     this.text = b4a.from(text)
-    const { format, version, name, schema, database, dispatch, programs } = JSON.parse(b4a.toString(this.text))
+    const { format, version, extension, name, schema, database, dispatch, programs } =
+      JSON.parse(b4a.toString(this.text))
     if (format !== 1 && format !== 2) throw new Error(`it has format ${format}`)
 
-    /** @type {number} 0 for the registry, whose definition is not in its log */
+    /** @type {number} 0 for the registry, whose log has a definition only if it is extended */
     this.version = version
     /** @type {string} */
     this.name = name
     /** @type {Uint8Array} what the next definition names as its parent */
-    this.hash = this.isRegistry ? b4a.alloc(32) : crypto.hash(this.text)
+    this.hash = this.isRegistry && !extension ? b4a.alloc(32) : crypto.hash(this.text)
     this.code = generate(schema, database)
 
     /** @type {any[]} */
@@ -64,8 +70,12 @@ module.exports = class Definition {
       type: entry.schema,
       key: entry.key,
       indexes: entry.indexes,
-      uniqueIndexes: entry.indexes.filter((/** @type {string} */ index) => unique.has(index))
+      uniqueIndexes: entry.indexes.filter((/** @type {string} */ index) => unique.has(index)),
+      isEntry: this.isRegistry && entry.id === 0
     }))
+    /** @type {{ id: number, isDropped: boolean }[]} of all collections */
+    this.indexes = entries.filter((entry) => entry.type === 2)
+      .map((entry) => ({ id: entry.id, isDropped: !!entry.deprecated }))
 
     /** @type {Map<number, Operation>} */
     this.operations = new Map()
@@ -78,7 +88,8 @@ module.exports = class Definition {
         type: requestType,
         puts: this.collections.find((collection) => name === 'put-' + collection.name),
         deletes: this.collections.find((collection) => name === 'delete-' + collection.name),
-        program: program && `${program.program}@${program.version}`
+        program: program && `${program.program}@${program.version}`,
+        replyType: program?.replyType
       })
     }
   }
@@ -106,11 +117,27 @@ module.exports = class Definition {
     if (name === 'write') return encode(common.write, request.map((/** @type {Wish} */ wish) => this.change(wish)))
     const builtIn = Object.keys(this.builtIn).includes(name) ? this.builtIn[name] : null
     const { id } = builtIn ?? this.operation(name)
-    const encoding = builtIn?.request ?? this.code.encoding(this.operation(name).type)
-    const bytes = c.encode(encoding, request)
-    // The writer should hear of a request that all members would ignore.
-    c.decode(encoding, bytes)
-    return encode({ id, request: c.raw }, bytes)
+    return encodeReadable(id, builtIn?.request ?? this.code.encoding(this.operation(name).type), request)
+  }
+
+  /**
+   * @param {Operation} operation
+   * @param {unknown} reply of its program
+   * @returns {Uint8Array} as it is noted
+   * @throws if the reply does not fit
+   */
+  encodeReply ({ id, name, replyType }, reply) {
+    if (!replyType) throw new Error(`The operation ${name} has no replyType`)
+    const note = encodeReadable(id, this.code.encoding(replyType), reply)
+    if (split(note).bytes.byteLength > maximumReplySize) throw new Error('The reply is too large')
+    if (!survives(reply, this.decodeReply(note))) throw new Error('The reply does not fit its type')
+    return note
+  }
+
+  /** @type {(note: Uint8Array) => unknown} */
+  decodeReply (note) {
+    const { id, bytes } = split(note)
+    return c.decode(this.code.encoding(String(this.operations.get(id)?.replyType)), bytes)
   }
 
   /**
@@ -125,6 +152,19 @@ module.exports = class Definition {
     return { message, condition: conditions.unchanged, read: c.encode(this.code.encoding(type), ifUnchanged) }
   }
 }
+
+/** @type {(id: number, encoding: import('./code').Encoding, value: unknown) => Uint8Array} */
+const encodeReadable = (id, encoding, value) => {
+  const bytes = c.encode(encoding, value)
+  // Some values can be written but not read, and all members would ignore them.
+  c.decode(encoding, bytes)
+  return encode({ id, request: c.raw }, bytes)
+}
+
+/** @type {(given: any, read: any) => boolean} The encoders take much that does not fit, such as 1.5 for a `uint`. */
+const survives = (given, read) => given instanceof Object
+  ? Object.keys(given).every((name) => survives(given[name], read?.[name]))
+  : !given || given === read || (typeof given === 'number' && Math.fround(given) === read)
 
 /** @type {<T extends { name: string }>(items: T[], name: string, what: string) => T} */
 const named = (items, name, what) => {

@@ -6,7 +6,7 @@ const { primitives } = require('./limits')
 
 /**
  * @typedef {import('./code').Encoding} Encoding
- * @typedef {{ name: string, type: string, array?: boolean }} Field
+ * @typedef {{ name: string, type: string, array?: boolean, required?: boolean }} Field
  */
 
 const { IndexEncoder } = runtime

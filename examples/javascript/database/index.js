@@ -3,6 +3,7 @@
 const Autobase = require('autobase')
 const b4a = require('b4a')
 const Definition = require('./definition')
+const patches = require('./patches')
 const apply = require('./rule')
 const View = require('./view')
 
@@ -12,7 +13,7 @@ class Database {
    * @param {any} store a Corestore
    * @param {Uint8Array | string | null} key of the database; null founds one, or opens the one that the store has
    * @param {object} options any others go to Autobase
-   * @param {Definition} options.definition for founding, and for the registry, whose log has none
+   * @param {Definition} options.definition for founding, and for a registry that is not extended
    * @param {Record<string, import('./rule').Program>} [options.programs] by NAME@VERSION
    */
   constructor (store, key, { definition, programs, ...options }) {
@@ -49,15 +50,22 @@ class Database {
   }
 
   /**
-   * Appends an operation, see `Definition.encode`. It uses the signed definition, since a newer one may not stay.
+   * Appends an operation, see `Definition.encode`, or `patch-C`. It uses the signed definition, since a newer one may
+   * not stay.
    *
    * @param {string} name
    * @param {any} [request]
-   * @returns {Promise<import('./view').Ticket>} for `view.refusal`
+   * @returns {Promise<import('./view').Ticket>} for `view.refusal` and `view.reply`
    */
   async append (name, request) {
     const definition = await this.view.definition(this.view.core.signedLength)
     if (!definition) throw new Error('This node does not know the schema yet')
+    const patched = definition.collections.find((collection) => name === 'patch-' + collection.name)
+    if (patched) {
+      const stored = await this.view.get(patched.name, request)
+      if (!stored) throw new Error(`There is no such ${patched.name}`)
+      return this.append('edit', [patches.encode(definition, patched, stored, request)])
+    }
     return { length: await this.base.append(definition.encode(name, request)), writer: this.base.local.key }
   }
 

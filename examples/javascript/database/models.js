@@ -312,7 +312,7 @@ const asSeen = {
 
   async write (steps, seen, place) {
     const removals = []
-    for (const step of steps.filter((/** @type {Step} */ { isPut }) => !isPut)) {
+    for (const step of steps.filter(deletesEntry)) {
       const taken = await removal(place.view, step.fields.name, seen)
       step.isVoid = taken.meetsLaterWork
       removals.push({ taken, record: step.isVoid ? null : await entry(place, 'get', step.fields) })
@@ -322,6 +322,9 @@ const asSeen = {
     for (const { taken, record } of removals) await carryOut(taken, seen, record, place)
   }
 }
+
+/** @type {(step: Step) => boolean} */
+const deletesEntry = ({ collection, isPut }) => collection.isEntry && !isPut
 
 /** @type {(view: View, name: string) => Promise<void>} Deletes what belongs to an entry that was deleted. */
 const forget = (view, name) => new Model(view, name).clear()
@@ -336,4 +339,4 @@ async function read (view, name, ref) {
   return { id, ...fields, parent: fields.parent.byteLength === idSize ? fields.parent : null }
 }
 
-module.exports = { handlers, asSeen, forget, read }
+module.exports = { handlers, asSeen, deletesEntry, forget, read }

@@ -99,7 +99,7 @@ const sight = sequence({
   name: c.string, finished: c.array(id), unfinished: c.array(id), refs: c.array(sequence({ ref: c.string, id }))
 })
 
-/** @type {typeof common} The registry also has those about the versions of models. */
+/** @type {typeof common} The registry also has those about the versions of models, and `extend`. */
 const ofRegistry = {
   ...common,
   'put-version': { id: 9, request: sequence({ name, version }) },
@@ -112,7 +112,8 @@ const ofRegistry = {
   },
   undelete: { id: 17, request: sequence({ name, time: safeUint, newName: name }) },
   'empty-trash': { id: 18, request: sequence({ name, time: safeUint }) },
-  'show-main': { id: 19, request: sequence({ name, id, driveKey: c.fixed32 }) }
+  'show-main': { id: 19, request: sequence({ name, id, driveKey: c.fixed32 }) },
+  extend: { id: 2 ** 20 + 1, request: common['set-schema'].request }
 }
 
 /**

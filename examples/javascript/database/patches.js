@@ -3,7 +3,7 @@
 // The steps of a patch change some fields of a stored record.
 const b4a = require('b4a')
 const c = require('compact-encoding')
-const { actions } = require('./operations')
+const { actions, conditions } = require('./operations')
 
 /**
  * @typedef {import('./definition').Fields} Fields
@@ -30,11 +30,42 @@ function decode ({ code }, collection, values, steps) {
     const [plain, isKey] = [type.replace(/\?$/, ''), collection.key.includes(name)]
     const fits = action === 'set'
       ? !isKey
-      : !array && (isSum(action) ? !isKey && ranges.has(plain) : comparable.includes(plain) || code.types.isEnum(type))
+      : isSum(action) ? !array && !isKey && ranges.has(plain) : isComparable(code, { name, type, array })
     if (!action || !fits) throw new Error('A step does not fit its field')
     return { action, name, type, operand: (operand ? c.decode(code.encoding(collection.type), operand) : values)[name] }
   })
 }
+
+/**
+ * @param {import('./definition')} definition
+ * @param {import('./definition').Collection} collection
+ * @param {Fields} stored gives the required fields, which each record of a patch has, though they do not count
+ * @param {Fields} patch as the call patch-C takes it
+ * @returns {import('./operations').Change}
+ * @throws if it does not fit the collection
+ */
+function encode (definition, collection, stored, patch) {
+  const [fields, encoding] = [definition.code.types.fields(collection.type), definition.code.encoding(collection.type)]
+  const required = Object.fromEntries(fields.filter((field) => field.required).map(({ name }) => [name, stored[name]]))
+  const record = { ...required }
+  const steps = Object.keys(patch).filter((name) => !collection.key.includes(name)).flatMap((name) => {
+    const position = fields.findIndex((field) => field.name === name)
+    if (position < 0) throw new Error(`There is no field ${name}`)
+    const hasActions = patch[name]?.constructor === Object && isComparable(definition.code, fields[position])
+    return Object.entries(hasActions ? patch[name] : { set: patch[name] }).map(([action, value]) => {
+      if (action === 'set') record[name] = value
+      else if (action === 'add' && value < 0) [action, value] = ['subtract', -value]
+      else if (!actions.includes(action)) throw new Error(`There is no action ${action}`)
+      return { action: actions.indexOf(action), position, operand: c.encode(encoding, { ...required, [name]: value }) }
+    })
+  })
+  if (decode(definition, collection, record, steps).length === 0) throw new Error('The patch has only a key')
+  return { message: definition.encode('put-' + collection.name, record), condition: conditions.none, steps }
+}
+
+/** @type {(code: import('./code').Code, field: import('./fields').Field) => boolean} */
+const isComparable = (code, { type, array }) =>
+  !array && (comparable.includes(type.replace(/\?$/, '')) || code.types.isEnum(type))
 
 /** @type {(action: string) => boolean} */
 const isSum = (action) => action === 'add' || action === 'subtract'
@@ -74,4 +105,4 @@ function holds (found, comparison, value) {
   return fulfilled.includes(comparison)
 }
 
-module.exports = { apply, decode }
+module.exports = { apply, decode, encode }

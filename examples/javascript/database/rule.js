@@ -7,8 +7,8 @@ const c = require('compact-encoding')
 const changes = require('./changes')
 const Definition = require('./definition')
 const models = require('./models')
-const { common, conditions, split } = require('./operations')
-const { Seen } = require('./seen')
+const { common, conditions, ofRegistry, split } = require('./operations')
+const { Seen, noteReply } = require('./seen')
 const View = require('./view')
 
 /**
@@ -21,7 +21,7 @@ const View = require('./view')
  * @param {(collection: string, key: Fields) => Promise<Fields | null>} get
  * @returns {Answer | Promise<Answer>}
  *
- * @typedef {{ changes?: import('./definition').Wish[], refuse?: string }} Answer
+ * @typedef {{ changes?: import('./definition').Wish[], reply?: unknown, refuse?: string }} Answer
  *
  * @typedef {object} Place Where an operation is applied.
  * @property {{ value: Uint8Array, from: { key: Uint8Array }, length: number }} node the log entry, as Autobase gives it
@@ -29,9 +29,10 @@ const View = require('./view')
  * @property {any} host
  * @property {Record<string, Program>} programs by NAME@VERSION
  * @property {Definition} definition
+ * @property {Uint8Array} [reply] the last one that was noted here
  */
 
-/** How many records one `reindex` writes again. */
+/** How many records one `reindex` writes again, or how many entries of a dropped index it deletes. */
 const reindexStep = 500
 /** How many records a program may ask for in one operation. */
 const maximumQuestions = 10000
@@ -66,6 +67,16 @@ async function noteRefusal (refusal, { node, view }) {
 }
 
 /**
+ * @param {Uint8Array | null | undefined} reply
+ * @param {Place} place
+ */
+async function keepReply (reply, place) {
+  if (!reply) return
+  await noteReply(place.view, { writer: place.node.from.key, length: place.node.length }, reply)
+  place.reply = reply
+}
+
+/**
  * @param {Uint8Array} message
  * @param {number} id
  * @param {Uint8Array} bytes
@@ -86,14 +97,24 @@ async function carryOut (message, id, bytes, place) {
 
 /** @type {(id: number) => boolean} */
 const changesOnlyRecords = (id) => [common.write.id, common.edit.id].includes(id) ||
-  Object.values(common).every((other) => other.id !== id)
+  [...Object.values(common), ofRegistry.extend].every((other) => other.id !== id)
+
+/**
+ * @param {import('./changes').Step[]} steps
+ * @param {Place} place
+ * @param {boolean} [isEdit]
+ * @returns {Promise<string | void>} the refusal
+ */
+async function write (steps, { definition, view }, isEdit = false) {
+  const refusal = await changes.apply(definition, steps, view, isEdit)
+  if (refusal) return refusal
+  for (const { fields } of steps.filter(models.deletesEntry)) await models.forget(view, fields.name)
+}
 
 /** @type {(isEdit: boolean) => (list: any, place: Place) => Promise<string | null | void>} */
-const writing = (isEdit) => async (list, { definition, view }) => {
-  const steps = attempt(() => changes.decode(definition, list))
-  const refusal = steps && await changes.apply(definition, steps, view, isEdit)
-  if (!steps || refusal || !definition.isRegistry) return refusal
-  for (const { isPut, fields } of steps) if (!isPut) await models.forget(view, fields.name)
+const writing = (isEdit) => async (list, place) => {
+  const steps = attempt(() => changes.decode(place.definition, list))
+  return steps && write(steps, place, isEdit)
 }
 
 /** @type {Record<string, (request: any, place: Place) => Promise<string | null | void>>} */
@@ -137,16 +158,18 @@ const handlers = {
       const first = await seen.outcome(number)
       if (first) {
         await noteRefusal(first.refusal, place)
+        await keepReply(first.reply, place)
         continue
       }
+      const own = { ...place, reply: undefined }
       let refusal
       for (const message of messages) {
         const { id, bytes } = attempt(() => split(message)) ?? {}
         if (refusal || id === undefined || !bytes || !changesOnlyRecords(id)) continue
-        refusal = await carryOut(message, id, bytes, place)
+        refusal = await carryOut(message, id, bytes, own)
       }
       await noteRefusal(refusal, place)
-      await seen.add(number, refusal)
+      await seen.add(number, refusal, own.reply)
     }
     await seen.store()
   },
@@ -156,23 +179,37 @@ const handlers = {
     return b4a.equals(parent, definition.hash) ? adopt(text, definition, view, host) : 'STALE_SCHEMA'
   },
 
+  async extend ({ parent, text }, { definition, view, host }) {
+    return b4a.equals(parent, definition.hash) ? adopt(text, definition, view, host) : 'STALE_SCHEMA'
+  },
+
   async rewrite (keys, { view }) {
     for (const key of keys) await view.rewrite(key)
     await view.setNote('rewritten', '')
   },
 
   async reindex (_, { definition, view }) {
-    for (const { id, name, fullName } of definition.collections) {
+    for (const { id, name, fullName, isEntry } of definition.collections) {
       const after = await view.note(`reindex/${id}`)
       if (!after) continue
       const keyType = definition.code.encoding(definition.operation('delete-' + name).type)
       const records = await changes.inTransaction(definition, view, async (transaction) => {
         const range = { gt: after.byteLength > 0 ? c.decode(keyType, after) : undefined, limit: reindexStep }
         const records = await transaction.find(fullName, range).toArray()
-        for (const record of records) await transaction.insert(fullName, record)
+        for (const record of isEntry ? [] : records) await transaction.insert(fullName, record)
         return records
       })
+      // Entries have no version that would tell which indexes they lack, so to insert them again does nothing.
+      for (const record of isEntry ? records : []) {
+        for (const index of definition.code.database.resolveCollection(fullName).indexes) {
+          await view.putIfMissing(index.encodeIndexKeys(record)[0], index.encodeValue(record))
+        }
+      }
       return view.setNote(`reindex/${id}`, records.length < reindexStep ? null : c.encode(keyType, records.pop()))
+    }
+    for (const { id } of definition.indexes) {
+      if (!await view.note(`reindex/${id}`)) continue
+      return view.setNote(`reindex/${id}`, await view.deleteEntries(id, reindexStep) < reindexStep ? null : '')
     }
   }
 }
@@ -191,12 +228,17 @@ async function adopt (text, previous, view, host) {
   } catch (error) {
     return host.interrupt(`This node cannot use the new schema: ${/** @type {Error} */ (error).message}`)
   }
+  if (previous?.isRegistry && !next.isRegistry) return
   await view.setNote('definition', text)
   for (const { id, fullName, indexes } of next.collections) {
     const old = previous?.collections.find((collection) => collection.id === id)
     if (!old || indexes.length === old.indexes.length) continue
     const record = await changes.inTransaction(next, view, (transaction) => transaction.findOne(fullName, {}))
     if (record) await view.setNote(`reindex/${id}`, '')
+  }
+  for (const { id, isDropped } of next.indexes) {
+    const wasKept = previous?.indexes.some((index) => index.id === id && !index.isDropped)
+    if (isDropped && wasKept) await view.setNote(`reindex/${id}`, '')
   }
 }
 
@@ -207,7 +249,8 @@ async function adopt (text, previous, view, host) {
  * @param {Place} place
  * @returns {Promise<string | null | void>} the refusal
  */
-async function runProgram (operation, needed, bytes, { definition, view, host, programs }) {
+async function runProgram (operation, needed, bytes, place) {
+  const { definition, view, host, programs } = place
   const decoded = attempt(() => ({ request: c.decode(definition.code.encoding(operation.type), bytes) }))
   if (!decoded) return
   const program = programs[needed]
@@ -233,10 +276,13 @@ async function runProgram (operation, needed, bytes, { definition, view, host, p
     answer = { refuse: 'it fails on this request' }
   }
   if (unreadable) throw unreadable
-  const { refuse, changes: wishes } = (!isBad && answer) || {}
+  const { refuse, changes: wishes, reply } = (!isBad && answer) || {}
   if (refuse && b4a.byteLength(refuse) <= 1024) return `REFUSED ${refuse}`
   const steps = wishes && attempt(() => changes.decode(definition, wishes.map((wish) => definition.change(wish))))
-  return steps ? changes.apply(definition, steps, view) : 'BAD_ANSWER'
+  const hasReply = reply !== undefined && (reply !== null || !operation.replyType)
+  const note = hasReply ? attempt(() => definition.encodeReply(operation, reply)) : undefined
+  if (!steps || note === null) return 'BAD_ANSWER'
+  return await write(steps, place) ?? keepReply(note, place)
 }
 
 /**

@@ -5,6 +5,7 @@ const HyperDB = require('hyperdb')
 const Definition = require('./definition')
 const mendLookups = require('./lookup')
 const models = require('./models')
+const { findReply } = require('./seen')
 
 /**
  * @typedef {{ writer: Uint8Array, length: number }} Ticket names a log entry: its log, and the length up to it
@@ -83,6 +84,15 @@ module.exports = class View {
     return text && b4a.toString(text)
   }
 
+  /**
+   * @param {Ticket} ticket
+   * @returns {Promise<any>} what its program has replied; null if nothing, or if that is forgotten. It can change, too.
+   */
+  async reply (ticket) {
+    const note = await findReply(this, ticket)
+    return note && (await this.definition())?.decodeReply(note)
+  }
+
   /** @param {Ticket} ticket */
   static refusalName ({ writer, length }) { return `refused/${b4a.toString(writer, 'hex')}/${length}` }
 
@@ -127,6 +137,34 @@ module.exports = class View {
     await this.db.ready()
     const entry = await this.db.db.get(key, { update: false })
     if (entry) await this.db.db.put(key, entry.value ?? b4a.alloc(0))
+  }
+
+  /**
+   * @param {Uint8Array} key of the Hyperbee
+   * @param {Uint8Array} value
+   * @returns {Promise<boolean>} whether it was missing
+   */
+  async putIfMissing (key, value) {
+    if (await this.db.db.get(key, { update: false })) return false
+    await this.db.db.put(key, value)
+    return true
+  }
+
+  /**
+   * Deletes the first entries of an index, in one batch.
+   *
+   * @param {number} id below 251, so it is the first byte of their keys
+   * @param {number} limit
+   * @returns {Promise<number>} how many there were
+   */
+  async deleteEntries (id, limit) {
+    const range = { gte: b4a.from([id]), lt: b4a.from([id + 1]) }
+    const keys = []
+    for await (const { key } of this.db.db.createReadStream(range, { limit, update: false })) keys.push(key)
+    const batch = this.db.db.batch()
+    for (const key of keys) await batch.del(key)
+    await batch.flush()
+    return keys.length
   }
 
   close () { return this.db.close() }
