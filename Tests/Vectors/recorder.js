@@ -22,7 +22,7 @@ const registry = new Definition(JSON.stringify({
 }))
 settings.generationLength = 64
 
-async function run (seed, store, count, operations) {
+async function run (seed, store, count, operations, programs) {
   let state = seed
   const below = (count) => (state = state * 48271 % 2147483647) % count
   const pick = (...items) => items[below(items.length)]
@@ -30,21 +30,21 @@ async function run (seed, store, count, operations) {
   const core = store.get({ name: `${seed}` })
   await core.ready()
   const [view, host, steps] = [new View(core, registry), { key: Buffer.alloc(32, 9), addWriter () {} }, []]
-  const next = operations({ below, pick, some }, view)
+  const next = operations({ below, pick, some }, view, seed)
   for (let length = 1; length <= count; length++) {
     const value = await next()
     const byte = length === 1 && value[0] === 7 ? 9 : below(3)
-    await apply({ value, length, from: { key: Buffer.alloc(32, byte) } }, view, host)
+    await apply({ value, length, from: { key: Buffer.alloc(32, byte) } }, view, host, programs)
     steps.push([Buffer.from(value).toString('hex'), core.length, (await core.treeHash()).toString('hex', 0, 4), byte])
   }
   return { seed, ...settings, treeHash: (await core.treeHash()).toString('hex'), steps }
 }
 
-/** `operations` gets the dice and the view of a run, and gives the function that makes its next operation. */
-async function record ({ about, seeds, count, operations }) {
+/** `operations` gets the dice, the view and the seed of a run, and gives the function that makes its next operation. */
+async function record ({ about, seeds, count, operations, programs }) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'vector-'))
   const [store, runs] = [new Corestore(folder), []]
-  for (const seed of seeds) runs.push(JSON.stringify(await run(seed, store, count, operations)))
+  for (const seed of seeds) runs.push(JSON.stringify(await run(seed, store, count, operations, programs)))
   await store.close()
   fs.rmSync(folder, { recursive: true })
   console.log(`{"about":${JSON.stringify(about)},\n"runs":[\n${runs.join(',\n')}]}`)

@@ -15,7 +15,31 @@ import Testing
     func isRemovable(_ key: Fixed32) -> Bool { true }
   }
 
-  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash", "10-edit"])
+  /// The program of `record-extend.js`, which answers what its request says.
+  private final class Puppet: OperationPrograms {
+    func answer(
+      _ request: JSON, by program: Definition.Program, of definition: Definition, get: (JSON?, JSON) throws -> JSON
+    ) throws -> JSON {
+      let size = Int(request["size"]?.unsigned ?? 0)
+      switch program.operation {
+      case "pad": return ["changes": [], "reply": .string(String(repeating: "x", count: size))]
+      case "fill":
+        let zeros = JSON.string(String(repeating: "y", count: 52))
+        let changes = (0..<size).flatMap { number -> [JSON] in
+          let name = JSON.string("n\(number)")
+          let entry: JSON = ["name": name, "driveKey": zeros, "type": "t"]
+          let score: JSON = ["name": name, "seat": name, "points": 1]
+          return [["put": "entry", "record": entry], ["put": "score", "record": score]]
+        }
+        return ["changes": .array(changes)]
+      default: return request["answer"] ?? .null
+      }
+    }
+
+    func fingerprint(of program: Definition.Program) -> Fixed32? { Fixed32() }
+  }
+
+  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash", "10-edit", "11-extend"])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")
     #expect(!runs.isEmpty)
@@ -25,7 +49,7 @@ import Testing
   private func replay(_ run: JSON) throws {
     let (log, seed) = (MemoryLog(), try run.number("seed"))
     let view = DatabaseView(log, initial: .registry)
-    var rule = DatabaseRule()
+    var rule = DatabaseRule(programs: Puppet())
     rule.generationLength = run["generationLength"]?.unsigned ?? rule.generationLength
     var hashed = MerkleBatch(MerkleTree())
     for (position, item) in try run.list("steps").enumerated() {
