@@ -19,13 +19,14 @@ struct Row {
 /// Below, at or above 0, in the order of the bee.
 @inline(__always)
 func compare(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
-  a.withUnsafeBytes { a in
-    b.withUnsafeBytes { b in
-      let count = min(a.count, b.count)
-      let order = count == 0 ? 0 : memcmp(a.baseAddress!, b.baseAddress!, count)
-      return order == 0 ? a.count - b.count : Int(order)
-    }
-  }
+  a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
+}
+
+@inline(__always)
+func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
+  let count = min(a.count, b.count)
+  let order = count == 0 ? 0 : memcmp(a.baseAddress!, b.baseAddress!, count)
+  return order == 0 ? a.count - b.count : Int(order)
 }
 
 /// Rows in the order of their keys, as they are read at once.
@@ -89,6 +90,19 @@ struct Chunk {
   }
 
   func key(_ row: Int) -> ArraySlice<UInt8> { bytes[dataStart + number(row - 1, 2)..<dataStart + number(row, 0)] }
+
+  /// The first row with this key or a later one; with `isAfter`, only a later one.
+  func place(of key: ArraySlice<UInt8>, isAfter: Bool = false) -> Int {
+    bytes.withUnsafeBytes { bytes in
+      key.withUnsafeBytes { key in
+        (0..<count).firstPlace { row in
+          let found = bytes[dataStart + number(row - 1, 2)..<dataStart + number(row, 0)]
+          return compare(UnsafeRawBufferPointer(rebasing: found), key) >= (isAfter ? 1 : 0)
+        }
+      }
+    }
+  }
+
   func text(_ row: Int) -> ArraySlice<UInt8> { bytes[textStart + number(row - 1, 3)..<textStart + number(row, 3)] }
 
   func sketches(_ row: Int) -> ArraySlice<UInt8> {

@@ -46,6 +46,11 @@ package struct IndexScan: Sendable {
     let sieve = Sieve(query.search, query.conditions, of: definition.collection(range.collection.fullName))
     parts = try parts ?? split(definition.database.keys(of: range.name, range.bounds))
     while work > 0, let part = range.reverse ? parts?.popLast() : parts?.popFirst() {
+      work -= 16
+      if onlyCounts, let count = try sieve.flatMap({ try count(part, by: $0) }) {
+        page.count += count
+        continue
+      }
       var (rows, rowCount) = (try RowScan(index.runs, part, reverse: range.reverse, sieve: sieve), 0)
       while let row = try rows.next() {
         rowCount += 1
@@ -53,10 +58,33 @@ package struct IndexScan: Sendable {
           return try reply(after: row.record(by: definition))
         }
       }
-      work -= 16 + rowCount / 16
+      work -= rowCount / 16
     }
     guard parts?.isEmpty == true else { return nil }
     return try sorted?.page().utf8() ?? reply(after: .none)
+  }
+
+  /// Counts by sketches alone. Nil unless the part is whole chunks of one run, in which no other has a key.
+  private func count(_ part: KeyRange, by sieve: Sieve) throws -> Int? {
+    guard let lower = part.gte, let upper = part.lt, part.gt == nil else { return nil }
+    var count: Int?
+    for run in index.runs {
+      let (first, end) = (run.chunkCount(upTo: lower[...]) - 1, run.chunkCount(upTo: upper[...]) - 1)
+      guard count == nil, first >= 0, run.places[first].firstKey == lower, run.places[end].firstKey == upper else {
+        var rows = try RowScan([run], part)
+        if try rows.next(withDeleted: true) != nil { return nil }
+        continue
+      }
+      var sum = 0
+      for chunk in first..<end {
+        guard let found = try sieve.count(in: run.sketches(chunk), rowCount: run.places[chunk].count) else {
+          return nil
+        }
+        sum += found
+      }
+      count = sum
+    }
+    return count
   }
 
   /// - Returns: whether the answer ends with this row.

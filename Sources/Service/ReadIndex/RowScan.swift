@@ -15,8 +15,8 @@ private struct Cursor {
   init(_ run: Run, _ range: KeyRange, reverse: Bool, _ sieve: Sieve?) {
     (self.run, self.range, self.reverse, self.sieve) = (run, range, reverse, sieve)
     needed = sieve?.search.map(Trigrams.needed) ?? []
-    let end = (range.lt ?? range.lte).map(run.chunkCount) ?? run.places.count
-    chunks = min(end, max(0, ((range.gt ?? range.gte).map(run.chunkCount) ?? 0) - 1))..<end
+    let end = (range.lt ?? range.lte).map { run.chunkCount(upTo: $0[...]) } ?? run.places.count
+    chunks = min(end, max(0, ((range.gt ?? range.gte).map { run.chunkCount(upTo: $0[...]) } ?? 0) - 1))..<end
   }
 
   mutating func next() throws(Run.Damage) -> Row? {
@@ -33,14 +33,10 @@ private struct Cursor {
         guard try sieve.passesAny(of: run.sketches(index), rowCount: run.places[index].count) else { continue }
       }
       chunk = try run.chunk(index)
-      let end = range.lt.map { place(of: $0, isAfter: false) } ?? range.lte.map { place(of: $0, isAfter: true) }
-      let start = range.gt.map { place(of: $0, isAfter: true) } ?? range.gte.map { place(of: $0, isAfter: false) }
+      let end = range.lt.map { chunk.place(of: $0[...]) } ?? range.lte.map { chunk.place(of: $0[...], isAfter: true) }
+      let start = range.gt.map { chunk.place(of: $0[...], isAfter: true) } ?? range.gte.map { chunk.place(of: $0[...]) }
       rows = min(start ?? 0, end ?? chunk.count)..<(end ?? chunk.count)
     }
-  }
-
-  private func place(of key: [UInt8], isAfter: Bool) -> Int {
-    (0..<chunk.count).firstPlace { compare(chunk.key($0), key[...]) >= (isAfter ? 1 : 0) }
   }
 }
 
@@ -54,12 +50,11 @@ struct RowFinder {
 
   /// The last change of a key in the first `count` runs.
   mutating func row(_ key: ArraySlice<UInt8>, among count: Int = .max) throws(Run.Damage) -> Row? {
-    let whole = Array(key)
     for (number, run) in runs.prefix(count).enumerated() {
-      guard case let index = run.chunkCount(upTo: whole) - 1, index >= 0 else { continue }
+      guard case let index = run.chunkCount(upTo: key) - 1, index >= 0 else { continue }
       if last[number]?.index != index { last[number] = (index, try run.chunk(index)) }
       guard let chunk = last[number]?.chunk else { continue }
-      let place = (0..<chunk.count).firstPlace { compare(chunk.key($0), key) >= 0 }
+      let place = chunk.place(of: key)
       if place < chunk.count, compare(chunk.key(place), key) == 0 { return chunk[place] }
     }
     return nil

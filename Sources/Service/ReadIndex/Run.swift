@@ -196,7 +196,9 @@ final class Run: Sendable {
   }
 
   /// How many chunks begin with this key or an earlier one.
-  func chunkCount(upTo key: [UInt8]) -> Int {
-    places.indices.firstPlace { compare(places[$0].firstKey[...], key[...]) > 0 }
+  func chunkCount(upTo key: ArraySlice<UInt8>) -> Int {
+    key.withUnsafeBytes { key in
+      places.indices.firstPlace { place in places[place].firstKey.withUnsafeBytes { compare($0, key) > 0 } }
+    }
   }
 }

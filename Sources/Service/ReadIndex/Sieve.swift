@@ -29,12 +29,26 @@ struct Sieve: Sendable {
 
   /// Whether they may hold for any row of a chunk.
   func passesAny(of sketches: ArraySlice<UInt8>, rowCount: Int) -> Bool {
-    sketches.withUnsafeBytes { all in
-      let size = all.count / max(1, rowCount)
-      return (0..<rowCount).contains {
-        verdict(UnsafeRawBufferPointer(rebasing: all[$0 * size..<($0 + 1) * size])) != false
+    sketches.withUnsafeBytes { all in (0..<rowCount).contains { verdict(all, $0, of: rowCount) != false } }
+  }
+
+  /// For how many rows of a chunk they hold; nil when that takes a record or a text.
+  func count(in sketches: ArraySlice<UInt8>, rowCount: Int) -> Int? {
+    guard search == nil else { return nil }
+    return sketches.withUnsafeBytes { all in
+      var count = 0
+      for row in 0..<rowCount {
+        guard let holds = verdict(all, row, of: rowCount) else { return nil }
+        count += holds ? 1 : 0
       }
+      return count
     }
+  }
+
+  @inline(__always)
+  private func verdict(_ all: UnsafeRawBufferPointer, _ row: Int, of rowCount: Int) -> Bool? {
+    let size = all.count / rowCount
+    return verdict(UnsafeRawBufferPointer(rebasing: all[row * size..<(row + 1) * size]))
   }
 
   @inline(__always)

@@ -21,7 +21,7 @@ public struct RegistryMethod: Sendable {
 
   /// All methods: name, required right, request and reply.
   ///
-  /// The server, `rpc-call` and the tests of the manual read this table. A new method needs a row here, and one among
+  /// The server, `rpc-call` and the tests of the manual read this table. A new built-in method needs a row here, and one among
   /// the handlers of `RegistryNode`. Add a new request type to `RegistrySpecification.callSchema`.
   public static let all: [RegistryMethod] = [
     write("put-entry", "@registry/entry"),

@@ -82,6 +82,11 @@ extension Definition {
     if let name = ["version", "ref"].first(where: { next.collection($0) != nil }) {
       throw DescriptionError(.invalid, "the changes of every registry have a collection \(name): choose another name")
     }
+    // Tools know the built-in indexes by their short names, too.
+    for entry in next.database.definition.entries.dropFirst(Self.registry.database.definition.entries.count) {
+      guard let index = RecordCollection.entries.index(entry.name) else { continue }
+      throw DescriptionError(.invalid, "in every registry, \(entry.name) means \(index.name): choose another name")
+    }
     return next
   }
 }

@@ -10,7 +10,10 @@ extension RegistryNode {
   /// The number of entries; in another database, that of the records of all collections.
   ///
   /// - Throws: `LogError` while blocks of the view are missing.
-  public func entryCount() throws -> Int { try recordCounts().reduce(0) { $0 + $1.count } }
+  public func entryCount() throws -> Int {
+    let counts = try recordCounts()
+    return counts.first(where: \.collection.isEntries)?.count ?? counts.reduce(0) { $0 + $1.count }
+  }
 
   /// The number of records of each collection.
   ///

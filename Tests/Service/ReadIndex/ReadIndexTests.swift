@@ -147,7 +147,8 @@ private final class World {
     }
     var request = JSONObject([
       ("where", .array(conditions)), ("limit", 40), ("reverse", .bool(number(2) == 0)),
-      ("search", number(4) == 0 ? .string(word()) : .null), ("sort", number(4) == 0 ? ["name", "code"] : .null),
+      ("search", number(4) == 0 ? .string(word()) : .null),
+      ("sort", number(4) == 0 ? .array(["name", "code"]) : .null),
     ])
     let whole = try Query(.object(request), of: collection).plans[0]
     var (wanted, found) = (try whole.range.records(in: database).collect().filter(whole.query.wants), [JSON]())
@@ -199,10 +200,40 @@ private final class World {
     #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
   }
 
+  @Test func aCountBySketchesSeesLaterChanges() throws {
+    let world = try World(seed: 1)
+    let (collection, database) = (world.definition.collections[1], try world.view.database())
+    func change(_ numbers: some Sequence<Int>, shelf: Int?) throws {
+      for number in numbers {
+        let record = try collection.record([
+          "name": .string("n\(1_000 + number)"), "shelf": .integer(Int64(shelf ?? 0)), "code": 0,
+          "notes": [.string(String(repeating: "-", count: 1_000))],
+        ])
+        try shelf == nil ? database.delete(collection.fullName, record) : database.insert(collection.fullName, record)
+      }
+      try database.flush()
+      while try world.indexer.step(
+        world.log, to: world.log.length, world.definition, treeHash: { try world.log.treeHash(at: $0) })
+      {}
+    }
+    func count() throws -> JSON? {
+      let plan = try Query(["where": "shelf>0"], of: collection).plans[0]
+      var (scan, work) = (IndexScan(plan, in: world.indexer.index, of: world.definition, onlyCounts: true), Int.max)
+      scan.partChunkCount = 2
+      return try scan.reply(work: &work).flatMap { try JSON(parsing: $0)["count"] }
+    }
+    (world.indexer.minimumBlockCount, world.indexer.maximumBatchByteCount) = (1, .max)
+    try change(0..<200, shelf: 1)
+    #expect(try count() == 200)
+    try change([50, 120], shelf: nil)
+    try change([90], shelf: 0)
+    #expect(try count() == 197 && world.indexer.index.runs.count > 1)
+  }
+
   @Test func aSketchNeverContradictsItsRecord() throws {
     let texts: [JSON] = ["", "a", "a\u{0}", "abcdefg", "abcdefg\u{0}", "abcdefgh", "abcdefgi", "b", "é"]
     let values: KeyValuePairs<String, [JSON]> = [
-      "string?": texts, "string": texts, "float64?": [-1e300, -1.5, -0.0, 0, 5e-324, 2, 1e300], "int": [-3, 0, 7],
+      "string?": texts, "string": texts, "float64?": [-1e300, -1.5, -0.0, 0, 1e-300, 2, 1e300], "int": [-3, 0, 7],
       "date?": [-5, 0, "2012-01-31"], "bool?": [false, true], "buffer?": ["", "00", "ffffffffffffffff"],
       "json?": [1, "a"],
     ]

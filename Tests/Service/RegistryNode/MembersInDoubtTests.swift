@@ -42,6 +42,7 @@ import Testing
       ] {
         #expect(keys(try OperationGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
       }
+      #expect(keys(try OperationGate(member.node).doubt(about: .extend(parent: Fixed32(), text: []))) == [silent])
       for operation in [RegistryOperation.addWriter(WriterKey(silent)), .putEntry(Entry.plain)] {
         #expect(try member.driver.membersInDoubt(about: operation) == nil)
       }
@@ -117,7 +118,7 @@ import Testing
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
     #expect(
-      RegistryOperation.ids.max() == DatabaseOperation.Common.edit.rawValue,
+      RegistryOperation.ids.max() == DatabaseOperation.Common.extend.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }

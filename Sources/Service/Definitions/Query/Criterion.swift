@@ -95,8 +95,10 @@ extension RecordCollection {
           "the value \(value.prefix(100)) seems to have another condition: these can only be joined by and, and begin with "
             + "one of \(fields.map(\.path).joined(separator: ", ")); a text with <, > or = needs quotation marks")
       }
-      let json =
+      var json =
         value.isEmpty ? .null : json(String(isQuoted(value) ? value.dropFirst().dropLast() : value), for: field)
+      // Where any value fits, only quotation marks tell a text from a number.
+      if field.takesAnyJSON, let typed = try? JSON(parsingExactly: Array(value.utf8)), !typed.isNull { json = typed }
       found.append(try condition(field, comparison, json))
       guard let more else { return found }
       next = more.next

@@ -48,6 +48,8 @@ extension RecordCollection {
       ["int", "uint", "float", "lexint", "port"].contains(where: type.hasPrefix) && !type.hasSuffix("array")
     }
 
+    var takesAnyJSON: Bool { [.json, .rawJSON, .ndjson, .any].contains(primitive) }
+
     package static func == (a: Field, b: Field) -> Bool { a.path.isExactly(b.path) }
 
     package func value(in record: Value) -> Value { below.reduce(record[first]) { $0[$1] } }

@@ -46,7 +46,7 @@ package enum Sketch {
     }
     if value.isAbsent { return (none, true) }
     // Such a field has numbers beside texts.
-    if [.json, .rawJSON, .ndjson, .any].contains(field.primitive) { return (unknown, false) }
+    if field.takesAnyJSON { return (unknown, false) }
     switch value {
     case .string(let string): return text(string.utf8)
     case .bytes(let bytes): return text(bytes)

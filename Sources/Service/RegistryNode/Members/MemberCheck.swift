@@ -69,7 +69,12 @@ package struct MemberCheck {
   }
 
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
-    try differs(key) ? MemberRefusal(.viewDiffers, key) : nil
+    if try differs(key) { return MemberRefusal(.viewDiffers, key) }
+    // Such a node ignores the extension, and may not have applied anything yet that would show it.
+    guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
+      try node.card(of: key)?.operations.contains(DatabaseOperation.Common.extend.rawValue) == false
+    else { return nil }
+    return MemberRefusal(.tooOld, key)
   }
 
   /// Why a member must not leave yet. A silent one may: nobody can fetch anything from it.

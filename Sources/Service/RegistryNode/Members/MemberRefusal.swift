@@ -5,7 +5,7 @@ import RegistryCalls
 /// Why ``MemberCheck`` refuses a change.
 package struct MemberRefusal: Error {
   package enum Reason: Sendable {
-    case otherKey, notAWriter, alreadyLeaving, votePending, viewDiffers
+    case otherKey, notAWriter, alreadyLeaving, votePending, viewDiffers, tooOld
     case lastIndexer(MemberCheck.Change)
     case tooMany(TooManyIndexers)
     case noMajority(MemberCheck.Change, silent: [Fixed32], needed: Int)
@@ -22,7 +22,7 @@ package struct MemberRefusal: Error {
     switch reason {
     case .otherKey: .notAWriterKey
     case .notAWriter, .alreadyLeaving, .votePending: .notAWriter
-    case .viewDiffers: .viewDiffers
+    case .viewDiffers, .tooOld: .viewDiffers
     case .lastIndexer: .lastIndexer
     case .tooMany: .tooManyIndexers
     case .noMajority: .tooFewLeft
@@ -38,6 +38,7 @@ package struct MemberRefusal: Error {
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
     case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
     case .viewDiffers: "\(name(key)) gets no vote: it computes another view than the majority"
+    case .tooOld: "\(name(key)) gets no vote: its release cannot follow an extended registry"
     case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
     case .tooMany(let excess): "\(excess)"
     case .noMajority(let change, let silent, let needed):
@@ -57,6 +58,7 @@ package struct MemberRefusal: Error {
     case .votePending:
       ["no operation can prevent that: start the node, and run this command again when it is an indexer"]
     case .viewDiffers: ["`registry-admin status` on that node names the operation; give it the same programs first"]
+    case .tooOld: ["upgrade that node first"]
     case .lastIndexer: ["add another one first"]
     case .tooMany(let excess): [excess.remedy]
     case .noMajority(let change, _, _):

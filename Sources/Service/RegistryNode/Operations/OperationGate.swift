@@ -59,7 +59,7 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: isRegistry ? .extend(parent: Fixed32(), text: []) : .edit([]))
+    try doubt(about: .extend(parent: Fixed32(), text: []))
   }
 
   /// Whether deletions can spare later work, and go to the trash.
@@ -91,10 +91,10 @@ package final class OperationGate {
     case .replaceIndexers: return common(.replaceIndexers)
     case .write: return common(.write)
     case .edit: return common(.edit)
-    // The second format came with that operation.
+    // The second format came with `extend`.
     case .setSchema(_, let text):
       return (
-        Definition.isOfFirstFormat(text) ? DatabaseOperation.Common.setSchema.rawValue : common(.edit).0,
+        Definition.isOfFirstFormat(text) ? DatabaseOperation.Common.setSchema.rawValue : common(.extend).0,
         common(.setSchema).1
       )
     case .extend: return common(.extend)

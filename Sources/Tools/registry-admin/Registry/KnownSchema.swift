@@ -13,6 +13,8 @@ struct KnownSchema {
   private(set) var definition: Definition?
   /// The names of the collections whose newest indexes lack records.
   private(set) var incomplete: [String] = []
+  /// Whether `reindex` has more to do, if only for an index that is dropped.
+  private var isUnfinished = false
 
   static let completion = "`registry-admin schema set` with the present description completes it"
 
@@ -21,6 +23,7 @@ struct KnownSchema {
     do {
       definition = try node.records.definition()
       incomplete = try node.records.incompleteCollections().map(\.name)
+      isUnfinished = try node.records.needsReindex()
     } catch  where error is LogError || error is CannotApply {
       // The node's waits say what is missing.
     }
@@ -43,7 +46,10 @@ struct KnownSchema {
   }
 
   /// A line for each collection with an incomplete index.
-  var gaps: [String] { incomplete.map { "a new index of \($0) does not have all records yet" } }
+  var gaps: [String] {
+    incomplete.isEmpty && isUnfinished
+      ? ["a dropped index is not empty yet"] : incomplete.map { "a new index of \($0) does not have all records yet" }
+  }
 }
 
 extension Definition {

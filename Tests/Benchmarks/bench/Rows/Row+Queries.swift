@@ -27,7 +27,9 @@ extension Row {
         guard program.wait() == 0 else { throw BenchError("hdb-view failed") }
         return .quantity(peak)
       }
-      return Pair(ours: { try peak(["scan", "--sort", "wind", "-n", "10"]) }, limit: { try peak(["scan"]) })
+      // Each takes many seconds, and needs the same memory every time.
+      let (sorted, plain) = (try peak(["scan", "--sort", "wind", "-n", "10"]), try peak(["scan"]))
+      return Pair(ours: { sorted }, limit: { plain })
     },
   ]
 
