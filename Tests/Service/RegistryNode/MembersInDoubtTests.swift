@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
+import JSON
 import Registry
 import RegistryNode
 import Testing
@@ -82,6 +83,25 @@ import Testing
     #expect(try founder.membersInDoubt(about: removal) == nil)
     try founder.node.base.append(removal.encoded())
     #expect(try founder.membersInDoubt(about: deletion) == nil)
+  }
+
+  @Test func anExtendedRegistryGivesNoVoteToAnEarlierRelease() throws {
+    let node = try MemoryCluster(seed: 5).add().node
+    var newcomer = LiveStatus.Node(key: Fixed32(), card: nil)
+    func isRefused() throws -> Bool {
+      try MemberCheck(node) { [newcomer] _ in newcomer }.refusalOfVote(for: Fixed32()) != nil
+    }
+    newcomer.operations = RegistryOperation.ids.dropLast()
+    #expect(try !isRefused())
+    let description: JSON = [
+      "namespace": "registry",
+      "indexes": [["name": "both", "collection": "@registry/entry", "key": ["type", "owner"]]],
+    ]
+    let change = try SchemaChange(Description(description, name: ""), after: .registry)
+    try node.base.append(#require(change.operation).encoded())
+    #expect(try isRefused())
+    newcomer.operations = RegistryOperation.ids
+    #expect(try !isRefused())
   }
 
   @Test func serviceRefusesOperationsInDoubt() throws {

@@ -51,7 +51,7 @@ package struct Newcomers {
   private func addition(
     of key: Fixed32, isPlain: Bool, _ card: ((Fixed32) throws -> NodeCard?)?
   ) throws -> [OperationGate.Admitted] {
-    let check = MemberCheck(node) { try card?($0)?.parting != nil }
+    let check = MemberCheck(node) { LiveStatus.Node(key: $0, card: try card?($0)) }
     return try check.operations(isPlain ? .addPlain : .add, key).map(OperationGate(node, card: card).admit)
   }
 

@@ -322,7 +322,9 @@ package struct WriteBatch {
     try requireFresh()
     // The check must see the changes of earlier calls.
     try flush()
-    var check = MemberCheck(node) { [service] in try (service.card?($0) ?? service.node.card(of: $0))?.parting != nil }
+    var check = MemberCheck(node) { [service] in
+      LiveStatus.Node(key: $0, card: try service.card?($0) ?? service.node.card(of: $0))
+    }
     (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
     let operations: [DatabaseOperation]
     do { operations = try check.operations(change, key) } catch

@@ -20,11 +20,11 @@ package struct MemberCheck {
   /// Lets a removal pass when blocks are missing that show who has which files. By default the caller must wait for them.
   package var onUnknownCopies: (() -> Void)?
   private let node: RegistryNode
-  private let differs: (Fixed32) throws -> Bool
+  private let known: (Fixed32) throws -> LiveStatus.Node?
 
-  /// - Parameter differs: whether a node has said that it computes another view.
-  package init(_ node: RegistryNode, differs: @escaping (Fixed32) throws -> Bool) {
-    (self.node, self.differs) = (node, differs)
+  /// - Parameter known: what a node has said of itself. The store has that only of members.
+  package init(_ node: RegistryNode, known: @escaping (Fixed32) throws -> LiveStatus.Node?) {
+    (self.node, self.known) = (node, known)
   }
 
   /// The operations that make the change; none if the writer is as it should be.
@@ -69,10 +69,11 @@ package struct MemberCheck {
   }
 
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
-    if try differs(key) { return MemberRefusal(.viewDiffers, key) }
+    let newcomer = try known(key)
+    if newcomer?.parting != nil { return MemberRefusal(.viewDiffers, key) }
     // Such a node ignores the extension, and may not have applied anything yet that would show it.
     guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
-      try node.card(of: key)?.operations.contains(DatabaseOperation.Common.extend.rawValue) == false
+      newcomer?.operations?.contains(DatabaseOperation.Common.extend.rawValue) == false
     else { return nil }
     return MemberRefusal(.tooOld, key)
   }

@@ -33,7 +33,7 @@ struct KnownNodes {
   func name(_ key: Fixed32) -> String? { nodes[key]?.name }
 
   func check(at node: RegistryNode) -> MemberCheck {
-    var check = MemberCheck(node) { nodes[$0]?.parting != nil }
+    var check = MemberCheck(node) { nodes[$0] }
     check.isSilent = { presence($0) == .silent }
     check.onUnknownCopies = {
       Messages.warning("blocks of the view are missing, so nothing shows whether it has the last copy of a version")
