@@ -7,7 +7,8 @@ extension Hyperbee {
   /// - Throws: `LogError.blockNotAvailable` when a block on the way is not stored,
   ///   ``BeeError/invalidBlock(sequence:reason:)`` when one is malformed.
   public func get(_ key: [UInt8]) throws -> Entry? {
-    try log.reading {
+    try prepare([TreeRead(.exactly(prefix + key), count: 1)])
+    return try log.reading {
       guard let block = try live.block(of: prefix.isEmpty ? key : prefix + key, in: tree) else { return nil }
       return Entry(sequence: block.sequence, key: key, value: block.value)
     }
@@ -30,8 +31,13 @@ extension Hyperbee {
   ///   - reverse: whether to start at the upper end.
   ///   - limit: the maximum number of entries; nil or negative for all.
   public func range(_ range: KeyRange = KeyRange(), reverse: Bool = false, limit: Int? = nil) throws -> RangeIterator {
+    try self.range(range, reverse: reverse, limit: limit, followsValues: false)
+  }
+
+  /// - Parameter followsValues: whether the caller will get the entry whose key each value is.
+  package func range(_ range: KeyRange, reverse: Bool, limit: Int?, followsValues: Bool) throws -> RangeIterator {
     try log.reading {
-      try RangeIterator(tree, range: bounds(range), reverse: reverse, limit: limit, prefixCount: prefix.count)
+      try RangeIterator(self, range: bounds(range), reverse: reverse, limit: limit, followsValues: followsValues)
     }
   }
 

@@ -59,10 +59,14 @@ public final class Hyperbee {
 
   /// Makes a bee in `log`, which may be empty. Reads and writes nothing yet.
   public convenience init(_ log: any ReadableLog, options: Options = Options()) {
-    (log as? Hypercore)?.checkReads()
     self.init(
       log, options: options, prefix: [], fixedVersion: nil, cache: NodeCache(capacity: options.cachedNodes),
       live: LiveTree(capacity: options.cachedByteCount), isMain: true)
+    if let core = log as? Hypercore {
+      core.checkReads()
+    } else {
+      cache.distant = ((log as? NotedLog)?.log ?? log) as? any DistantLog
+    }
   }
 
   init(

@@ -1,3 +1,4 @@
+import ByteCoding
 import Corestore
 import HubProtocol
 import JSON
@@ -15,30 +16,44 @@ package struct Publisher {
   private let start: Publication
   private let access: RegistryAccess
   private let isNewEntry: Bool
+  /// A state that the caller has read to change it, and until when it will do for the first attempt.
+  private let seen: (registry: SignedRegistry, end: UInt64)?
   private var name: String { start.name }
 
   /// Refuses what can be refused before any file is read.
-  package init(_ name: String, _ options: Publication.Options, _ access: RegistryAccess) throws {
+  ///
+  /// - Parameter seen: from ``RegistryAccess/readToChange()``, a moment ago.
+  package init(
+    _ name: String, _ options: Publication.Options, _ access: RegistryAccess, seen: SignedRegistry? = nil
+  ) throws {
     (start, self.access) = (Publication(name, options), access)
+    self.seen = seen.flatMap { $0.isBehind ? nil : ($0, TransportLoop.now + 1_000) }
     if let excess = name.isEmpty ? "name is empty" : RegistryMethod.excess("name", name) {
       throw ModelFailure.badName(flaw: excess)
     }
-    let registry = try access.read()
+    let registry = try seen ?? access.read()
+    // Calls that change nothing show whether the node keeps files, and whether this caller may write.
+    let trial = ModelOperation.moveRefs(name: name, [])
+    let replies = Result { try access.client() }.map {
+      (hold: $0.begin(NodeMethod.holdVersion.rawValue, [0]), write: $0.begin(ModelOperation.method, trial.encoded()))
+    }
     if try registry.split(name).revision != nil || name.hasPrefix("model:") && !registry.has(name) {
       throw ModelFailure.nameOfVersion(name)
     }
     _ = try start.head(in: registry.notes)
     isNewEntry = try registry.entries.get(name) == nil
     if options.upstreamNames != nil, try !registry.mayMirror(name) { throw Publication.Failure.noMirror(name) }
-    // Calls that change nothing show whether the node keeps files, and whether this caller may write.
-    _ = try hold([0])
-    _ = try access.submit(.moveRefs(name: name, []))
+    _ = try holding(replies.get().hold)
+    do { _ = try replies.get().write() } catch let refusal as NodeClient.Refusal where refusal.code == .memberInDoubt {
+      _ = try access.submit(trial)
+    }
   }
 
   /// - Parameter make: gives the new version for its parent. The drive must have its files when it returns.
   package func run(_ make: (Publication.Named?, SignedRegistry) throws -> ModelVersion) throws -> Publication.Outcome {
     var publication = start
-    let outcome: Publication.Outcome = try access.retrying { registry in
+    let first = seen.flatMap { TransportLoop.now < $0.end ? $0.registry : nil }
+    let outcome: Publication.Outcome = try access.retrying(from: first) { registry in
       try publication.read(registry.notes, at: SystemClock.milliseconds(), holders: access.holders) {
         try make($0, registry)
       }
@@ -77,9 +92,9 @@ package struct Publisher {
   }
 
   /// - Returns: nil while the node has not seen the version signed.
-  private func hold(_ request: [UInt8]) throws -> HoldReply? {
+  private func holding(_ reply: () throws -> [UInt8]) throws -> HoldReply? {
     do {
-      return HoldReply(try JSON(parsing: access.client().call(NodeMethod.holdVersion.rawValue, request)))
+      return HoldReply(try JSON(parsing: reply()))
     } catch let refusal as NodeClient.Refusal where refusal.code == .notYet { return nil }
   }
 
@@ -101,7 +116,8 @@ package struct Publisher {
           publication.stored()
           connection = client.connectionCount
           continue
-        case .hold(let id): reply = try hold(HoldReply.request(id, waiting: patience))
+        case .hold(let id):
+          reply = try holding(client.begin(NodeMethod.holdVersion.rawValue, HoldReply.request(id, waiting: patience)))
         }
       } catch let refusal as NodeClient.Refusal where refusal.code == .catchingUp {
       } catch let silence as NodeClient.NoAnswer {

@@ -50,14 +50,16 @@ package struct RegistryAccess {
   /// Every change begins with this: what it does, and whether it is refused or needless, must not follow from a stale state.
   ///
   /// - Parameter onWait: an error ends the wait for a majority.
-  package func catchUp(onWait: () throws -> Void = {}) throws {
+  /// - Returns: the confirmed status, from a node that can give one.
+  @discardableResult
+  package func catchUp(onWait: () throws -> Void = {}) throws -> Status? {
     let client = try client()
     let end = TransportLoop.now + client.timeoutMilliseconds
     while true {
       let start = TransportLoop.now
-      do { return _ = try client.freshStatus() } catch let refusal as NodeClient.Refusal {
+      do { return try client.freshStatus() } catch let refusal as NodeClient.Refusal {
         // Among JavaScript nodes and earlier releases, the node's own state must do.
-        guard refusal.code?.kind == .temporary else { return }
+        guard refusal.code?.kind == .temporary else { return nil }
         guard refusal.code == .noMajority else { throw refusal }
         guard 2 * TransportLoop.now - start < end else { throw ModelFailure.unconfirmed(waits: waits()) }
       } catch let silence as NodeClient.NoAnswer {
@@ -70,8 +72,9 @@ package struct RegistryAccess {
   }
 
   package func readToChange() throws -> SignedRegistry {
-    try catchUp()
-    return try read()
+    let status = try catchUp()
+    guard case .remote(_, _, let proven?) = place else { return try read() }
+    return try SignedRegistry(proven, proven.find(after: status))
   }
 
   package func client() throws -> NodeClient {
@@ -109,10 +112,12 @@ package struct RegistryAccess {
   // MARK: Changes
 
   /// Repeats an attempt as long as other changes come between its reading and its writing.
-  package func retrying<R>(_ attempt: (SignedRegistry) throws -> R?) throws -> R {
-    var stale = 0
+  ///
+  /// - Parameter first: the state for the first attempt, if the caller has just read one.
+  package func retrying<R>(from first: SignedRegistry? = nil, _ attempt: (SignedRegistry) throws -> R?) throws -> R {
+    var (stale, first) = (0, first)
     for _ in 0..<200 {
-      let registry = try read()
+      let registry = try first.take() ?? read()
       if let result = try attempt(registry) { return result }
       stale = registry.isBehind ? stale + 1 : 0
       guard stale < 3 else { throw ModelFailure.earlierChangeUnsigned(waits: waits()) }

@@ -82,11 +82,21 @@ package final class NodeClient: @unchecked Sendable {
   /// Makes a call that may be made twice.
   ///
   /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
-  package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] {
-    var (problems, refusals): ([NoAnswer], [Refusal]) = ([], [])
+  package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] { try begin(method, request)() }
+
+  /// Sends such a call, and returns a function that waits for its reply. Calls in between share its round trip.
+  package func begin(_ method: String, _ request: [UInt8] = []) -> () throws -> [UInt8] {
+    let (asked, first) = (server, send(method, request, within: timeoutMilliseconds))
+    return { [self] in try finish(method, request, asked == server ? first : nil) }
+  }
+
+  private typealias Attempt = (line: NodeLine, result: () -> Result<[UInt8], RPCError>?)
+
+  private func finish(_ method: String, _ request: [UInt8], _ first: Attempt?) throws -> [UInt8] {
+    var (problems, refusals, first): ([NoAnswer], [Refusal], Attempt?) = ([], [], first)
     repeat {
-      let (line, result) = attempt(method, request, within: timeoutMilliseconds)
-      do { return try result.get() } catch {
+      let (line, result) = first.take() ?? send(method, request, within: timeoutMilliseconds)
+      do { return try connections.wait(for: result).get() } catch {
         let named = isOfStore ? nil : server
         guard [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
           let refusal = Refusal(server: named, caller: connections.keyPair, method: method, error: error)
@@ -109,10 +119,8 @@ package final class NodeClient: @unchecked Sendable {
     throw problems.first { !$0.isWrongKey } ?? problems[0]
   }
 
-  private func attempt(
-    _ method: String, _ request: [UInt8], within milliseconds: UInt64
-  ) -> (NodeLine, Result<[UInt8], RPCError>) {
-    let (line, result) = connections.perform { [self] in
+  private func send(_ method: String, _ request: [UInt8], within milliseconds: UInt64) -> Attempt {
+    connections.perform { [self] in
       let line = connections.line(to: server, persists: persists)
       line.whenDialled { [self] in
         guard !line.isOver else { return }
@@ -121,7 +129,6 @@ package final class NodeClient: @unchecked Sendable {
       }
       return (line, line.call(method, request, timeoutMilliseconds: milliseconds))
     }
-    return (line, connections.wait(for: result))
   }
 
   package func status() throws -> Status { try Status(decoding: call(NodeMethod.status.rawValue)) }
@@ -133,7 +140,7 @@ package final class NodeClient: @unchecked Sendable {
 
   /// Returns when the node says that all it has is signed, when it cannot say so, or when the time is over.
   package func awaitSignatures(within milliseconds: UInt64) {
-    _ = attempt(RegistryMethod.waitSigned, [], within: milliseconds)
+    _ = connections.wait(for: send(RegistryMethod.waitSigned, [], within: milliseconds).result)
   }
 
   /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of

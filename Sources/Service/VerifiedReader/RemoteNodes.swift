@@ -5,7 +5,7 @@ package import Transport
 /// # VerifiedReader
 ///
 /// Reads a database from nodes that it does not trust: ``RemoteRegistry`` finds the newest state that they prove,
-/// ``SparseView`` fetches each block with its proof, and ``ProofFile`` keeps an answer with all that proves it. The methods
+/// ``SparseView`` fetches the blocks of each read with their proofs, and ``ProofFile`` keeps an answer with all that proves it. The methods
 /// block, and print nothing.
 ///
 /// This is the way of one reader to the nodes. All its calls, reads of views and downloads share one connection to each.
@@ -49,10 +49,19 @@ package final class RemoteNodes {
   ///   - mayHaveEnded: whether a view will do that its indexers have left.
   /// - Throws: ``ReadFailure``, ``ReplacedView``, or an error of `NodeClient`.
   package func view(_ key: Fixed32, at peers: [PeerAddress], mayHaveEnded: Bool) throws -> SparseView {
-    let connections = try connections(to: peers)
+    let view = try view(key, over: connections(to: peers))
+    try view.open(at: peers, mayHaveEnded: mayHaveEnded) { try announcers(of: $0) }
+    return view
+  }
+
+  /// Asks for the head of a view, and does not wait for it.
+  func beginView(_ key: Fixed32, at peers: [PeerAddress]) throws {
+    try view(key, over: connections(to: peers)).offer(to: peers)
+  }
+
+  private func view(_ key: Fixed32, over connections: NodeConnections) throws -> SparseView {
     let view = try views[key] ?? SparseView(key, over: connections, directory: directory, surroundings)
     views[key] = view
-    try view.open(at: peers, mayHaveEnded: mayHaveEnded) { try announcers(of: $0) }
     return view
   }
 

@@ -3,7 +3,7 @@ import Basics
 package import ByteCoding
 package import Hypercore
 import HypercoreCrypto
-import Registry
+package import Registry
 import RegistryClient
 import RegistryNode
 package import Transport
@@ -54,6 +54,8 @@ package final class RemoteRegistry {
   private var informants: Informants?
   private var viewKey: Fixed32?
   private var seen: SeenState?
+  /// The state that told which nodes to call.
+  private var atStart: Found?
   /// Whether a node has proved or offered a state, so that it may have a better one in a moment.
   private var isAnswered = false
   private var hasWarned = false
@@ -112,6 +114,14 @@ package final class RemoteRegistry {
       // No call waits until a node has caught up.
       NodeClient.pause(since: asked, milliseconds: 20)
     }
+  }
+
+  /// The same, but no node is asked again when the state from ``servers(readsView:)`` is the one that a node has confirmed since.
+  package func find(after status: Status?) throws -> Found {
+    guard let found = atStart.take(), let status, status.viewLength == status.signedLength,
+      found.view == Checkout(key: status.viewKey, length: status.signedLength)
+    else { return try find() }
+    return found
   }
 
   private func connected() throws -> Informants {
@@ -184,9 +194,13 @@ package final class RemoteRegistry {
   }
 
   /// The nodes to call. Their replies come without proofs, so one that the user has not named by its key must be an indexer.
-  package func servers() throws -> [PeerAddress] {
+  ///
+  /// - Parameter readsView: whether to open the view meanwhile.
+  package func servers(readsView: Bool = false) throws -> [PeerAddress] {
     let found = try find()
     remember(found)
+    atStart = found
+    if readsView, found.view.length > 0 { try options.nodes.beginView(found.view.key, at: found.servers) }
     let trusted = found.indexers + found.servers.filter { options.servers.contains($0) && !found.indexers.contains($0) }
     if !trusted.isEmpty { return trusted }
     guard let first = found.unproven.first else { throw ReadFailure.noIndexer(found.servers) }

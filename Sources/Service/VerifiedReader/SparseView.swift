@@ -1,6 +1,7 @@
 import Autobase
 package import CompactEncoding
 import Corestore
+package import Hyperbee
 package import Hypercore
 import ProtomuxRPC
 import Registry
@@ -9,7 +10,8 @@ import RegistryNode
 import Replication
 import Transport
 
-/// A view that is read from other nodes. Its head is fetched when it is opened, and each block when it is first read.
+/// A view that is read from other nodes. Its head is fetched when it is opened, and the blocks of a read together, when
+/// the read begins. Each block is checked against that head.
 ///
 /// The store and the connections belong to the event loop. Readers on other threads block until the loop has fetched
 /// the data.
@@ -19,6 +21,7 @@ package final class SparseView: @unchecked Sendable {
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
   private let connections: NodeConnections
   private let surroundings: any Surroundings
+  private let provers: Provers
   private var hasHead = false
 
   // The following properties belong to the event loop.
@@ -26,10 +29,15 @@ package final class SparseView: @unchecked Sendable {
   private let core: CoreReplicator
   /// The last one that had the view.
   private var line: NodeLine?
+  /// Reads what is stored, to find out what is not.
+  private lazy var stored = Hyperbee(core.log)
+  /// What came in excerpts, and so is not in the traffic of ``core``.
+  private var excerpted = (blockCount: UInt64(0), byteCount: UInt64(0))
 
   /// - Parameter directory: the store that keeps the fetched blocks; nil to keep them only in memory.
   init(_ key: Fixed32, over connections: NodeConnections, directory: String?, _ surroundings: any Surroundings) throws {
     (self.key, self.connections, self.surroundings) = (key, connections, surroundings)
+    provers = Provers(connections)
     (store, core) = try connections.perform {
       var settings = StoreReplicationSettings()
       settings.opensStoredLogs = false
@@ -116,6 +124,10 @@ package final class SparseView: @unchecked Sendable {
     throw ReadFailure.noPeerAnswers(milliseconds: connections.timeoutMilliseconds)
   }
 
+  func offer(to peers: [PeerAddress]) {
+    connections.perform { [self] in for peer in peers { _ = offer(on: connections.line(to: peer, persists: true)) } }
+  }
+
   /// Opens the view on a line, and returns a function that says what the peer does with it once that is known.
   private func offer(on line: NodeLine) -> () -> Result<PeerAnswer.Holding, TransportError>? {
     var stream: ReplicationStream?
@@ -132,6 +144,7 @@ package final class SparseView: @unchecked Sendable {
       self.line = line
       // Other programs than our nodes may wait for blocks of a view long after it has ended.
       let isNode = line.offeredProtocols.contains(CardExchange.protocolName)
+      if isNode, peer.isDownloading != nil { provers.add(line) }
       return peer.isDownloading.map { .success(isNode && $0 ? .follows : .keeps) }
     }
   }
@@ -179,20 +192,60 @@ package final class SparseView: @unchecked Sendable {
 
   /// The block at `index`. Fetches it if it is not stored.
   func block(at index: UInt64) throws -> [UInt8] {
-    var block: Result<[UInt8], any Error> = .success([])
-    try fetch(index) { [self] done in
-      if let stored = try? core.log.get(index) {
-        block = .success(stored)
-        return done()
-      }
-      core.get(index) { [self] result in
-        block = result.mapError { ReadFailure.notFetched(block: index, $0) }
-          .flatMap { _ in Result { try core.log.block(at: index) } }
-        if let count = try? block.get().count { surroundings.report(.fetched(block: index, byteCount: count)) }
-        done()
+    if let block = connections.perform({ [core] in try? core.log.get(index) }) { return block }
+    try fetch([index])
+    return try connections.perform { [core] in try core.log.block(at: index) }
+  }
+
+  /// Fetches blocks that are not stored, all at once.
+  private func fetch(_ indexes: [UInt64]) throws {
+    var (open, failure) = (Set(indexes), ReadFailure?.none)
+    // Some progress is enough for the time limit, as it is for one block after the other.
+    var onArrival: () -> Void = {}
+    connections.perform { [self] in
+      for index in indexes {
+        core.get(index) { [self] result in
+          if case .failure(let error) = result { failure = .notFetched(block: index, error) } else { report(index) }
+          open.remove(index)
+          onArrival()
+        }
       }
     }
-    return try block.get()
+    while let first = connections.perform({ failure == nil ? open.min() : nil }) {
+      try fetch(first) { done in if open.contains(first) { onArrival = done } else { done() } }
+    }
+    if let failure = connections.perform({ failure }) { throw failure }
+  }
+
+  @discardableResult
+  private func report(_ index: UInt64) -> Int {
+    let count = (try? core.log.block(at: index).count) ?? 0
+    surroundings.report(.fetched(block: index, byteCount: count))
+    return count
+  }
+
+  /// Lets a node run the reads, and send the blocks. What that leaves is fetched level by level of the tree.
+  func prepare(_ reads: [TreeRead], version: UInt64) throws {
+    func unanswered() -> [TreeRead] { reads.filter { (try? $0.run(in: stored.at(version))) == nil } }
+    let open = connections.perform(unanswered)
+    guard !open.isEmpty else { return }
+    nonisolated(unsafe) let excerpt = provers.ask(ViewQuestion(open, of: key, at: version))
+    connections.perform { [self] in
+      for index in (try? excerpt?.store(in: core.log)) ?? [] {
+        excerpted = (excerpted.blockCount + 1, excerpted.byteCount + UInt64(report(index)))
+      }
+      core.logChanged()
+    }
+    while true {
+      let missing = connections.perform { [self] in
+        // Not all of them are needed, so it is no use to wait for one that no peer has.
+        let end = min(version, core.status.peers.map(\.contiguousLength).max() ?? 0)
+        return Set(unanswered().flatMap { $0.frontier(in: stored.at(version)) })
+          .filter { $0 < end && (try? core.log.has($0)) == false }.sorted()
+      }
+      if missing.isEmpty { return }
+      try fetch(missing)
+    }
   }
 
   package func treeHash(at length: UInt64) throws -> Fixed32 {
@@ -214,14 +267,17 @@ package final class SparseView: @unchecked Sendable {
   }
 
   package func tell() {
-    let (length, traffic) = connections.perform { [core] in (core.log.length, core.traffic) }
-    surroundings.report(
-      .finished(length: length, blockCount: traffic.blocksDownloaded, byteCount: traffic.bytesDownloaded))
+    connections.perform { [self] in
+      surroundings.report(
+        .finished(
+          length: core.log.length, blockCount: core.traffic.blocksDownloaded + excerpted.blockCount,
+          byteCount: core.traffic.bytesDownloaded + excerpted.byteCount))
+    }
   }
 }
 
 /// One state of a view, whose blocks are fetched when they are read.
-package final class SparseLog: ReadableLog {
+package final class SparseLog: DistantLog {
   package let length: UInt64
   package let fork: UInt64 = 0
   private let view: SparseView
@@ -234,6 +290,10 @@ package final class SparseLog: ReadableLog {
   package func block(at index: UInt64) throws -> [UInt8] {
     guard index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
     return try view.block(at: index)
+  }
+
+  package func prepare(_ reads: [TreeRead], version: UInt64) throws {
+    if version <= length { try view.prepare(reads, version: version) }
   }
 
   package func snapshot() -> any ReadableLog { self }

@@ -2,8 +2,10 @@ import Autobase
 import ByteCoding
 import Corestore
 import DatabaseNode
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
+import IndexEncoder
 import Models
 import Registry
 import RegistryClient
@@ -64,6 +66,37 @@ import VerifiedReader
     #expect(memory.seen[base]?.length == signed.length)
     #expect(try "\(signed.noVersions("m7")) \(signed.noVersions("x"))" == #"noVersions("m7") noModel("x")"#)
     await node.stop()
+  }
+
+  @Test func aNodeSendsAllBlocksOfAQuestion() async throws {
+    let client = try RemoteNodes(memory, timeoutMilliseconds: 120_000).client(node.addresses)
+    let status = try client.status()
+    func ask(_ view: Fixed32, at length: UInt64) throws -> [UInt8] {
+      try client.call("prove-state", ViewQuestion([TreeRead(KeyRange(), count: 20)], of: view, at: length).encoded())
+    }
+    let excerpt = try Excerpt(decoding: ask(status.viewKey, at: status.signedLength))
+    #expect(try Hyperbee(excerpt).range(limit: 20).collect().count == 20)
+    #expect(throws: LogError.self) { try Hyperbee(excerpt).range().collect() }
+    #expect(try ask(status.viewKey, at: status.signedLength + 1).isEmpty && ask(base, at: 2).isEmpty)
+    // Earlier releases ignore the request.
+    #expect(try StateReply(decoding: client.call("prove-state", Array("{}".utf8))).viewLength == status.viewLength)
+    await node.stop()
+  }
+
+  @Test func anExcerptCountsOnlyUnderTheHeadOfTheCopy() async throws {
+    await node.stop()
+    let keyPair = KeyPair.random()
+    func log(_ blocks: [[UInt8]]) throws -> Hypercore {
+      let log = try Corestore.inMemory().get(keyPair: keyPair)
+      try log.append(blocks)
+      return log
+    }
+    let blocks = (0..<20).map { [UInt8($0)] }
+    let (first, copy) = (try log(Array(blocks[..<13])), try Corestore.inMemory().get(key: log([]).key))
+    try copy.apply(first.proof(for: ProofRequest(upgrade: .init(start: 0, length: 13), manifest: true)))
+    #expect(try Excerpt(of: log(blocks), blocks: [2, 3, 12, 17]).store(in: copy) == [2, 3, 12])
+    #expect(throws: MerkleError.self) { try Excerpt(of: log(blocks.reversed()), blocks: [9]).store(in: copy) }
+    #expect(try copy.get(3) == [3] && !copy.has(9))
   }
 
   @Test func eachFailureHasItsCase() async throws {

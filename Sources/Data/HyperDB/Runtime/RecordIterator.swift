@@ -24,7 +24,7 @@ public struct RecordIterator {
     self.index = index
     self.reverse = reverse
     remaining = limit.flatMap { $0 < 0 ? nil : $0 } ?? Int.max
-    stored = try view.range(range, reverse: reverse)
+    stored = try view.range(range, reverse: reverse, limit: updates.isEmpty ? limit : nil, followsValues: index != nil)
     overlays = []
     if !updates.isEmpty {
       let found = updates.overlays(ofRecords: index == nil) { range.contains($0) }

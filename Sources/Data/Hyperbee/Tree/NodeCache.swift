@@ -3,6 +3,8 @@
 /// It holds nodes of one epoch of the log; readers at another epoch do not use it. There are two generations. When the
 /// young one is full, it replaces the old one. A hit in the old one copies the node to the young one.
 final class NodeCache {
+  /// The bee's log, if it is of that kind.
+  var distant: (any DistantLog)?
   private(set) var epoch: UInt64 = 0
   private let generationCapacity: Int
   private var young: [NodeAddress: BTreeNode] = [:]

@@ -10,11 +10,15 @@ public struct RangeIterator {
   private var cursor: TreeCursor
   private let prefixCount: Int
   private var remaining: Int
+  private var lookahead: Lookahead?
 
-  init(_ tree: Tree, range: KeyRange, reverse: Bool, limit: Int?, prefixCount: Int) throws {
-    cursor = try TreeCursor(tree, range: range, reverse: reverse)
-    self.prefixCount = prefixCount
+  init(_ bee: Hyperbee, range: KeyRange, reverse: Bool, limit: Int?, followsValues: Bool) throws {
+    prefixCount = bee.prefix.count
     remaining = limit.flatMap { $0 < 0 ? nil : $0 } ?? Int.max
+    var read = TreeRead(range, count: 0)
+    (read.reverse, read.followsValues) = (reverse, followsValues)
+    lookahead = try Lookahead(bee, read, limit: remaining)
+    cursor = try TreeCursor(bee.tree, range: range, reverse: reverse)
   }
 
   /// Returns the next entry; nil at the end.
@@ -25,9 +29,12 @@ public struct RangeIterator {
 
   @inline(__always)
   private mutating func step() throws -> Hyperbee.Entry? {
-    guard remaining > 0, let sequence = try cursor.next() else { return nil }
+    guard remaining > 0 else { return nil }
+    try lookahead?.prepareNext(limit: remaining)
+    guard let sequence = try cursor.next() else { return nil }
     remaining -= 1
     var entry = try cursor.tree.entry(at: sequence)
+    lookahead?.passed(entry.key)
     if prefixCount > 0 { entry.key.removeFirst(min(prefixCount, entry.key.count)) }
     return entry
   }
@@ -40,8 +47,13 @@ public struct RangeIterator {
   /// - Returns: their number, which is less than `limit` at the end.
   public mutating func skip(_ limit: Int) throws -> Int {
     try cursor.tree.log.reading {
-      var count = 0
-      while count < min(limit, remaining), try cursor.next() != nil { count += 1 }
+      var (count, end, last) = (0, 0, UInt64?.none)
+      while count == end, count < min(limit, remaining) {
+        let rest = min(limit, remaining) - count
+        end += try lookahead?.prepareSkip(limit: rest) ?? rest
+        while count < end, let sequence = try cursor.next() { (count, last) = (count + 1, sequence) }
+        if lookahead != nil, count == end, let last { lookahead?.passed(try cursor.tree.entry(at: last).key) }
+      }
       remaining = count < limit ? 0 : remaining - count
       return count
     }

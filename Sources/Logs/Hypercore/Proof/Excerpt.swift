@@ -29,7 +29,10 @@ package final class Excerpt: ReadableLog {
         }
         blocks[index] = block
         var position = 2 * index
-        while !main.tree.roots.contains(where: { $0.index == position }) {
+        // From a sibling that is known, another block has gone the rest of the way.
+        while !main.tree.roots.contains(where: { $0.index == position }),
+          nodes.node(at: FlatTree.sibling(position)) == nil
+        {
           nodes.insert([try main.requiredNode(at: FlatTree.sibling(position))])
           position = FlatTree.parent(position)
         }
@@ -74,6 +77,24 @@ package final class Excerpt: ReadableLog {
   }
 
   package func snapshot() -> any ReadableLog { self }
+
+  /// Stores the blocks that a copy of the log lacks. Each must lead to the head of that copy, whatever the excerpt's is.
+  ///
+  /// - Returns: their indexes.
+  package func store(in log: Hypercore) throws -> [UInt64] {
+    try log.context.write(durability: .relaxed) {
+      try blocks.keys.sorted().filter { index in
+        guard index < log.length, try !log.has(index), let value = blocks[index] else { return false }
+        var (siblings, position) = ([TreeNode](), 2 * index)
+        for _ in 0..<(try log.missingNodes(block: index)) {
+          guard let sibling = nodes[FlatTree.sibling(position)] else { return false }
+          siblings.append(sibling)
+          position = FlatTree.parent(position)
+        }
+        return try log.apply(Proof(fork: fork, block: .init(index: index, value: value, nodes: siblings)))
+      }
+    }
+  }
 }
 
 extension Excerpt: CompactCodable {
@@ -98,7 +119,7 @@ package final class NotedLog: ReadableLog {
   package private(set) var indexes: Set<UInt64> = []
   /// Makes the error for a missing block.
   package var onLack: (() -> any Error)?
-  private let log: any ReadableLog
+  package let log: any ReadableLog
 
   package init(_ log: any ReadableLog, length: UInt64) { (self.log, self.length) = (log, length) }
 

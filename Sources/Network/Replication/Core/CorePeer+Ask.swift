@@ -15,6 +15,7 @@ extension CorePeer {
   func ask(_ request: ProofRequest, _ entry: RequestTable.Entry, priority: UInt64 = 0) {
     var entry = entry
     entry.time = replicator.now
+    entry.load = pace.load(ofSize: blockByteCount, beside: requests.blockCount)
     entry.start = request.upgrade?.start ?? 0
     if entry.fork == 0 { entry.fork = replicator.state.fork }
     let id = requests.insert(entry)
@@ -47,12 +48,31 @@ extension CorePeer {
 
   // MARK: Blocks
 
+  /// The likely size of the next block. One log can have runs of small blocks and of large ones.
+  private var blockByteCount: Int {
+    let average = replicator.state.tree.byteLength / max(1, replicator.state.length)
+    return max(1, recentByteCount, Int(min(average, 1 << 24)))
+  }
+
+  var isSpacing: Bool { requests.blockCount > 0 && replicator.now < nextAsk }
+
   /// Maximum number of block requests in flight.
   private var blockLimit: Int {
-    let (state, settings) = (replicator.state, replicator.settings)
-    let size = max(1, state.length == 0 ? 1 : state.tree.byteLength / state.length)
-    let byBytes = max(4, settings.maximumBytesInFlight / Int(min(size, UInt64(settings.maximumBytesInFlight))))
-    return min(window, byBytes, settings.maximumRequestsInFlight)
+    let (settings, size) = (replicator.settings, blockByteCount)
+    let paced = min(pace.count(ofSize: size), pace.spacing(ofSize: size) > 0 ? requests.blockCount + 1 : .max)
+    return isSpacing
+      ? 0 : min(window, paced, max(4, settings.maximumBytesInFlight / size), settings.maximumRequestsInFlight)
+  }
+
+  /// Notes the answer to a request for a block.
+  func delivered(_ byteCount: Int, for entry: RequestTable.Entry) {
+    (lastDelivery, recentByteCount) = (replicator.now, max(byteCount, recentByteCount / 8 * 7))
+    pace.answered(after: lastDelivery - entry.time, load: entry.load, size: blockByteCount, at: lastDelivery)
+  }
+
+  /// When a request counts as late. One that waits behind others which are answered is not.
+  func lateTime(of entry: RequestTable.Entry) -> UInt64 {
+    max(entry.time, lastDelivery) + replicator.settings.hotswapMilliseconds
   }
 
   /// Requests blocks that the download policy wants, up to the limit.
@@ -112,6 +132,7 @@ extension CorePeer {
   func ask(for index: UInt64, priority: UInt64 = 0) throws -> Bool {
     guard !isUnproving, let levels = try levels(to: index) else { return false }
     replicator.markInFlight(index)
+    nextAsk = replicator.now + pace.spacing(ofSize: blockByteCount)
     ask(
       ProofRequest(block: .init(index: index, nodes: levels), manifest: tellsManifest),
       .init(kind: .block, target: index), priority: priority)

@@ -182,6 +182,7 @@ extension CorePeer {
     }
     guard entry.target == index, entry.fork == fork else { return receiveMismatch(id, entry) }
     requests.remove(id)
+    delivered(value.count, for: entry)
     try replicator.gather(value, at: index, nodeCount: nodeCount, from: &rest, peer: self, entry: entry)
   }
 

@@ -67,6 +67,13 @@ public final class CorePeer {
   var wasAskedForManifest = false
   /// Maximum number of block requests in flight. It grows with each useful answer.
   var window = 64
+  var pace = Pace()
+  /// When a requested block last arrived.
+  var lastDelivery: UInt64 = 0
+  /// About the size of the largest of the last blocks.
+  var recentByteCount = 0
+  /// Until when the download policy leaves the peer alone, unless it owes no block.
+  var nextAsk: UInt64 = 0
   /// The download policy has nothing to request below this index.
   var cursor: UInt64 = 0
   /// The next block of the current run, and the end of the subtree whose root was known: see ``levels(to:)``.
@@ -151,9 +158,10 @@ public final class CorePeer {
   public var nextDeadline: UInt64? {
     // Waiting requests are answered in portions, so that the carrier can write in between.
     if hasRequests && replicator.storeFailure == nil && takesOutput { return replicator.now }
-    let penalty = penalties.isEmpty ? nil : penalties.lazy.map(\.time).min()
-    guard let lateNews, isActive else { return penalty }
-    return min(lateNews, penalty ?? lateNews)
+    var earliest = isSpacing ? nextAsk : .max
+    for penalty in penalties { earliest = min(earliest, penalty.time) }
+    if let lateNews, isActive { earliest = min(earliest, lateNews) }
+    return earliest == .max ? nil : earliest
   }
 
   /// Sends the delayed refusals of invalid requests that are due at `now`.

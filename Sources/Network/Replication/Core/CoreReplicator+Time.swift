@@ -1,20 +1,23 @@
 extension CoreReplicator {
   // MARK: Slow peers
 
-  /// Requests blocks that a peer has not sent for a while from another peer that is idle.
+  /// Requests the blocks of a peer that has sent none for a while from another peer that is idle.
   func hotswap() throws {
     guard peers.count > 1 else { return }
-    func isLate(_ entry: RequestTable.Entry) -> Bool { entry.time + settings.hotswapMilliseconds <= now }
     for slow in peers where slow.requests.blockCount > 0 {
       takeSections(from: slow)
       // One that was asked for together with a head counts, too, once another peer has sent the head.
       let late = slow.requests.entries.filter {
-        $0.kind == .block && isLate($0) && !$0.isEarlier && $0.target < state.length && inFlight.contains($0.target)
+        $0.kind == .block && slow.lateTime(of: $0) <= now && !$0.isEarlier && $0.target < state.length
+          && inFlight.contains($0.target)
       }
       guard !late.isEmpty else { continue }
       for fast in peers where fast !== slow && fast.canBeAsked && fast.requests.count == 0 {
         // The second peer may be silent as well.
-        let awaited = Set(peers.flatMap(\.requests.entries).filter { $0.kind == .block && !isLate($0) }.map(\.target))
+        let awaited = Set(
+          peers.flatMap { peer in
+            peer.requests.entries.filter { $0.kind == .block && peer.lateTime(of: $0) > now }.map(\.target)
+          })
         for entry in late.filter({ fast.have.contains($0.target) && !awaited.contains($0.target) }).prefix(16) {
           _ = try fast.ask(for: entry.target, priority: 1)
         }
@@ -25,9 +28,7 @@ extension CoreReplicator {
   /// Leaves the late sections of a peer to one that is idle.
   private func takeSections(from slow: CorePeer) {
     let idle = peers.filter { $0.canBeAsked && $0.requests.count == 0 }.map(\.have.contiguous).max() ?? 0
-    let late = slow.requests.cancel {
-      $0.kind == .section && $0.end <= idle && $0.time + settings.hotswapMilliseconds <= now
-    }
+    let late = slow.requests.cancel { $0.kind == .section && $0.end <= idle && slow.lateTime(of: $0) <= now }
     for (_, entry) in late { released(entry, by: slow, isRefusal: true) }
     if !late.isEmpty { runSoon() }
   }
@@ -39,8 +40,8 @@ extension CoreReplicator {
     let (wait, now) = (settings.hotswapMilliseconds, now)
     var earliest = UInt64.max
     for peer in peers where peer.requests.blockCount > 0 {
-      for entry in peer.requests.entries where entry.hasBlock && entry.time + wait > now {
-        earliest = min(earliest, entry.time + wait)
+      for entry in peer.requests.entries where entry.hasBlock && peer.lateTime(of: entry) > now {
+        earliest = min(earliest, peer.lateTime(of: entry))
       }
     }
     if let upgrade, upgrade.time + wait > now { earliest = min(earliest, upgrade.time + wait) }

@@ -2,7 +2,8 @@
 public struct ReplicationSettings: Sendable {
   /// Maximum number of unanswered requests to one peer.
   public var maximumRequestsInFlight = 1_024
-  /// Maximum number of bytes requested from one peer at once, estimated from the average block size.
+  /// Maximum number of bytes requested from one peer at once, estimated from the average block size. Fewer are requested
+  /// when they would only wait in a queue.
   public var maximumBytesInFlight = 8 << 20
   /// Maximum number of bytes in answers that wait to be checked and stored.
   public var maximumGatheredByteCount = 64 << 20
@@ -14,7 +15,7 @@ public struct ReplicationSettings: Sendable {
   public var maximumRefusals = 32
   /// Number of invalid requests of one peer that ends the connection.
   public var maximumInvalidRequests = 64
-  /// Time without an answer after which a block is requested from another peer as well, in milliseconds.
+  /// Time without any block from a peer after which its blocks are requested from another one as well, in milliseconds.
   public var hotswapMilliseconds: UInt64 = 1_000
   /// Time that a peer has to answer a request about a higher fork, in milliseconds. After that, the fork is ignored.
   public var forkTimeoutMilliseconds: UInt64 = 30_000

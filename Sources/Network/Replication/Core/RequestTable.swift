@@ -21,6 +21,8 @@ struct RequestTable: Sendable {
     /// Length after the upgrade, or of the tree that proves a section.
     var length: UInt64 = 0
     var time: UInt64 = 0
+    /// See ``Pace/load(ofSize:beside:)``.
+    var load = 0
     /// Number of the request, which shows its age.
     var sequence: UInt64 = 0
     var generation: UInt64 = 0

@@ -70,6 +70,7 @@ struct Sections {
         return peer.receiveMismatch(id, entry)
       }
       peer.requests.remove(id)
+      peer.lastDelivery = peer.replicator.now
       peer.replicator.gather(Section(first: entry.target, blocks: blocks, proof: proof), entry, from: peer)
     case nil: break
     }

@@ -39,6 +39,7 @@ public final class ReplicationStream {
   private var reopenings: [PairKey: Int] = [:]
   private static let maximumReopenings = 16
   private var rejections = Rejections()
+  private let pace = Pace()
 
   init(
     _ store: StoreReplicator, carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8],
@@ -80,6 +81,7 @@ public final class ReplicationStream {
     // The muxer fails only if it has no ids left. Then no more logs can be offered on this connection.
     guard let peer = try? core.replicator.open(on: carrier, role: role, handshakeHash: handshakeHash) else { return }
     channels[key] = peer.channel
+    peer.pace = pace
     cores[peer.channel] = Core(peer: peer, core: core)
     core.idleCheckCount = 0
     store.touch(core)

@@ -53,6 +53,11 @@ package struct ModelNotes {
   static func key(ofStandIn drive: Fixed32) -> [UInt8] { DatabaseView.key("stand-in/") + drive.bytes }
   static func key(ofMoved name: String) -> [UInt8] { DatabaseView.key("moved/") + name.utf8 }
 
+  private static func range(_ name: String, _ kind: String) -> KeyRange {
+    let start = prefix(name)
+    return KeyRange(gt: start + kind.utf8, lt: start + kind.utf8.dropLast() + [kind.utf8.last.map { $0 + 1 } ?? 0xff])
+  }
+
   /// Reads a key of ``range``.
   package static func subject(of key: [UInt8]) -> (name: String, subject: Subject)? {
     let rest = Array(key.dropFirst(prefix.count))
@@ -70,11 +75,7 @@ package struct ModelNotes {
 
   /// The notes of a model, or those whose key goes on with some letters.
   func notes(of name: String, _ kind: String = "", limit: Int? = nil) throws -> [(subject: Subject, value: [UInt8])] {
-    let start = Self.prefix(name)
-    let end = start + kind.utf8.dropLast() + [kind.utf8.last.map { $0 + 1 } ?? 0xff]
-    var (entries, notes) = (
-      try bee.range(KeyRange(gt: start + kind.utf8, lt: end), limit: limit), [(Subject, [UInt8])]()
-    )
+    var (entries, notes) = (try bee.range(Self.range(name, kind), limit: limit), [(Subject, [UInt8])]())
     while let entry = try entries.next() {
       if let found = Self.subject(of: entry.key) { notes.append((found.subject, entry.value ?? [])) }
     }
@@ -86,7 +87,12 @@ package struct ModelNotes {
   // MARK: Reading
 
   package func isEmpty() throws -> Bool { try bee.peek(Self.range) == nil }
-  package func has(_ name: String) throws -> Bool { try !notes(of: name, limit: 1).isEmpty }
+
+  package func has(_ name: String) throws -> Bool {
+    // Whoever asks this goes on to the branches and the copies.
+    try bee.prepare([("", 1), ("r", 32), ("s", 32)].map { TreeRead(Self.range(name, $0), count: $1) })
+    return try !notes(of: name, limit: 1).isEmpty
+  }
 
   /// Whether the nodes have made a drive to show the files of a version.
   package func isStandIn(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofStandIn: drive)) != nil }

@@ -23,7 +23,9 @@ enum MethodHandler: Sendable {
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
-    NodeMethod.proveState.rawValue: .read { service, _ in try StateReply(service.node).encoded() },
+    NodeMethod.proveState.rawValue: .read { service, call in
+      try (try? ViewQuestion(decoding: call.value))?.answer(at: service.node) ?? StateReply(service.node).encoded()
+    },
     "node-status": .read { service, _ in try service.describe?() ?? [] },
     NodeMethod.useInvitation.rawValue: .write({ batch, bytes in try batch.useInvitation(bytes) }, looksAtRecords: true),
     "add-writer": changingMembers(.add),

@@ -20,10 +20,13 @@ struct Catalogue {
     let version: ModelVersion
     /// The beginning of each file's hash, and its size. Only a node with a limit needs them.
     let sizes: [(hash: Int, byteCount: UInt64)]
+    let byteCount: UInt64
     fileprivate(set) var standing: ModelNotes.Standing
 
     init(_ key: Key, _ version: ModelVersion, sizes: [(hash: Int, byteCount: UInt64)], standing: ModelNotes.Standing) {
-      (self.key, self.version, self.sizes, self.standing) = (key, version, sizes, standing)
+      var bare = version
+      (bare.files, bare.message) = ([], "")
+      (self.key, self.version, self.sizes, byteCount, self.standing) = (key, bare, sizes, version.byteCount, standing)
     }
   }
 
@@ -74,11 +77,10 @@ struct Catalogue {
   private mutating func set(_ key: Key, _ bytes: [UInt8]?) {
     let old = items.removeValue(forKey: key)
     if let old { index(old, by: -1) }
-    guard var version = bytes.flatMap({ try? ModelVersion(decoding: $0) }) else { return }
+    guard let version = bytes.flatMap({ try? ModelVersion(decoding: $0) }) else { return }
     let sizes = version.files.prefix(keepsSizes ? .max : 0).map { file in
       (file.hash.bytes.prefix(8).reduce(0) { $0 &<< 8 | Int($1) }, file.byteCount)
     }
-    (version.files, version.message) = ([], "")
     let item = Item(key, version, sizes: sizes, standing: old?.standing ?? ModelNotes.Standing())
     items[key] = item
     index(item, by: 1)

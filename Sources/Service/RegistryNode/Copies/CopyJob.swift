@@ -44,6 +44,8 @@ final class CopyJob {
   private var (fileCount, position) = (0, 0)
   private var open: [ContentCopy] = []
   private var lock: LogLock?
+  /// The log of contents as the version names it, while the store has no list to do so.
+  private var namedContents: Hypercore?
   private var missingByteCount: UInt64 = 0
   /// Of an earlier version of the drive that the store has: the length of its list, and its small files.
   private var earlier = (length: UInt64(0), files: Set<ModelVersion.File>())
@@ -61,6 +63,8 @@ final class CopyJob {
   init(_ key: Fixed32, _ version: ModelVersion?, _ means: Means, admits: @escaping (UInt64) -> Bool) throws {
     (self.version, self.means, self.admits) = (version, means, admits)
     drive = try Drive(key: key, in: means.store)
+    // Nothing has checked that name, so it must not lead to a log that the store has for another purpose.
+    if let key = version?.contents.key, try !means.store.has(key: key) { namedContents = try means.store.get(key: key) }
   }
 
   /// Spares it the small files that have not changed since a version that the store has. Large ones can get lost outside the database.
@@ -93,16 +97,24 @@ final class CopyJob {
     if version == nil, length > 0, drive.log.fork != fork { throw Obstacle("its owner has truncated it meanwhile") }
     if drive.log.isFrozen { throw Obstacle("its owner has signed two histories of the drive") }
     do {
-      if case .head = phase { guard try begin() else { return wait(for: drive.log, DriveLogs.everything) } }
+      if case .head = phase { guard try begin() else { return try waitForList() } }
       if case .listing = phase {
         guard try list(&work) else { return .working }
         guard admits(byteCount) else { return .excluded }
         try checkRoom()
       }
     } catch LogError.blockNotAvailable {
-      return wait(for: drive.log, DriveLogs.everything)
+      return try waitForList()
     }
     return try fetch(&work)
+  }
+
+  /// The head of the contents comes meanwhile, which saves two round trips.
+  private func waitForList() throws -> Step {
+    if version != nil, let log = try drive.log.has(0) ? try? drive.contents() : namedContents {
+      means.logs.want(log, of: drive.key, blocks: [])
+    }
+    return wait(for: drive.log, DriveLogs.everything)
   }
 
   private func wait(for log: Hypercore, _ blocks: [Range<UInt64>]) -> Step {

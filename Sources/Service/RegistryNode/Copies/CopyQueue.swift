@@ -7,8 +7,8 @@ import Replication
 
 /// What a node has of each state of a drive that it wants, and the jobs that bring the rest.
 ///
-/// A few jobs run at a time, one for a drive. One that gets nothing makes way for others, and is tried again ever more
-/// rarely, or when there is news.
+/// A few large jobs run at a time, and many small ones, which mostly wait for round trips; one for a drive. One that gets
+/// nothing makes way for others, and is tried again ever more rarely, or when there is news.
 final class CopyQueue {
   enum Goal: Hashable {
     case version(VersionID)
@@ -21,6 +21,8 @@ final class CopyQueue {
     let drive: Fixed32
     /// For messages.
     let text: String
+    /// Of its files, if that is known.
+    var byteCount: UInt64?
     /// Whether a publisher waits for it.
     var isUrgent = false
     /// Reads a version of the same model.
@@ -48,11 +50,15 @@ final class CopyQueue {
   private struct Running {
     let task: Task
     let job: CopyJob
+    /// Its size, if it counts among the small ones.
+    let smallByteCount: UInt64?
     /// When it last got on, and how many bytes had arrived by then.
     var progress: (time: UInt64, byteCount: UInt64)
   }
 
-  private static let jobCount = 2
+  private static let largeCount = 2
+  /// All their bytes may be on the way at once, in front of votes.
+  private static let small = (count: 64, byteCount: UInt64(2 << 20))
   /// After this time without an answer, and after the longer one with requests still open, a job is stuck.
   private static let patience: (idle: UInt64, asking: UInt64) = (2_000, 60_000)
 
@@ -126,8 +132,12 @@ final class CopyQueue {
   private func isDue(_ task: Task, _ now: UInt64) -> Bool { self[task.goal].retry.time <= now }
 
   private func start(at now: UInt64) -> Running? {
+    let (sizes, drives) = (running.compactMap(\.smallByteCount), Set(running.map(\.task.drive)))
+    let (largeCount, room) = (running.count - sizes.count, Self.small.byteCount - sizes.reduce(0, +))
+    func isSmall(_ task: Task) -> Bool { sizes.count < Self.small.count && task.byteCount ?? .max <= room }
     while let index = waiting.firstIndex(where: { task in
-      running.count < Self.jobCount * (task.isUrgent ? 2 : 1) && isDue(task, now) && !isWorking(on: task.drive)
+      (isSmall(task) || largeCount < Self.largeCount * (task.isUrgent ? 2 : 1)) && isDue(task, now)
+        && !drives.contains(task.drive)
     }) {
       let task = waiting.remove(at: index)
       let means = CopyJob.Means(store: store, kept: kept, logs: logs) { [unowned self] in
@@ -145,7 +155,7 @@ final class CopyQueue {
         {
           job.takeForGranted(old)
         }
-        return Running(task: task, job: job, progress: (now, 0))
+        return Running(task: task, job: job, smallByteCount: isSmall(task) ? task.byteCount : nil, progress: (now, 0))
       } catch {
         postpone(task, nil, .failed("\(error)"), at: now)
       }

@@ -29,7 +29,8 @@ package struct KeptDrives {
     // The contents of a ``FixedList`` belong to another drive.
     guard try !isKept(drive.key), drive.log.manifest?.signers.isEmpty != true else { return }
     let isOurs =
-      try drive.isOwn || store.cores().contains { $0.key == drive.key && $0.publicKey != nil }
+      try drive.isOwn
+      || store.context.read { try store.context.storage.core(discoveryKey: drive.log.discoveryKey) }?.publicKey != nil
       ? Self.isDedicated(drive.log)
       : isPinned || drive.contents().storedBlockIndexes(in: 0..<drive.contents().length, limit: 1).isEmpty
     if isOurs { try set(Self.keptPrefix + drive.key.bytes, []) }

@@ -159,8 +159,9 @@ package struct Publication {
   }
 
   /// Deletions of what this drive's earlier attempts have left, and of what other publishers have given up.
-  package func leftovers(in notes: ModelNotes, at time: UInt64) throws -> [ModelOperation] {
-    try (isAlone ? [] : notes.standings(of: name)).filter { !$0.standing.isFinished }.compactMap { id, _ in
+  package func leftovers(in notes: @autoclosure () throws -> ModelNotes, at time: UInt64) throws -> [ModelOperation] {
+    guard !isAlone, case let notes = try notes() else { return [] }
+    return try notes.standings(of: name).filter { !$0.standing.isFinished }.compactMap { id, _ in
       let version = try notes.requireVersion(name, id)
       let isOwn = version.drive == drive && version.source == ModelVersion.published
       return isOwn || version.time + Self.abandonedMilliseconds < time ? .deleteVersion(name: name, id) : nil

@@ -93,12 +93,11 @@ final class Stock {
     }
     let held = items(catalogue).map(\.key).filter { guests.holds[$0.id] != nil }.sorted()
     var tasks = (held + plan.order.map(\.key)).compactMap { key -> CopyQueue.Task? in
-      guard queue[.version(key.id)].state != .complete, let drive = catalogue.items[key]?.version.drive else {
-        return nil
-      }
-      return CopyQueue.Task(goal: .version(key.id), drive: drive, text: key.text, isUrgent: guests.holds[key.id] != nil)
-      {
-        [notes = models.notes] id in
+      guard queue[.version(key.id)].state != .complete, let item = catalogue.items[key] else { return nil }
+      return CopyQueue.Task(
+        goal: .version(key.id), drive: item.version.drive, text: key.text, byteCount: item.byteCount,
+        isUrgent: guests.holds[key.id] != nil
+      ) { [notes = models.notes] id in
         guard let version = try notes?.version(key.name.text, id) else {
           throw CopyJob.Obstacle("the view lacks it")
         }

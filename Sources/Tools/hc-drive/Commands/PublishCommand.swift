@@ -36,11 +36,11 @@ struct PublishCommand: ParsableCommand {
     try FolderSource.check(folder, hint: "the folder comes first, then the name of the model")
     let access = try registry.open()
     let before = try access.readToChange()
+    let publisher = try version.publisher(of: name, access, seen: before)
     let former = try formerDrive(before)
     if try !before.has(name), let twin = try before.notes.name(like: name) {
       Messages.warning("this makes a second model beside \(twin), whose name differs only in its case")
     }
-    let publisher = try version.publisher(of: name, access)
     let exclusions = Exclusions(choice, in: folder)
     let draft = try FolderDraft(
       folder, exclusions, followsLinks: followsLinks, of: name, branch: version.branch, registry.location, access

@@ -34,11 +34,11 @@ struct PublicationOptions: ParsableArguments {
     }
   }
 
-  func publisher(of name: String, _ access: RegistryAccess) throws -> Publisher {
+  func publisher(of name: String, _ access: RegistryAccess, seen: SignedRegistry? = nil) throws -> Publisher {
     var options = Publication.Options()
     (options.message, options.tags, options.branch) = (message, tags, branch)
     options.author = author ?? Publisher.user
-    return try Publisher(reporting: name, options, access)
+    return try Publisher(reporting: name, options, access, seen: seen)
   }
 
   func report(_ result: Publication.Outcome, of name: String, _ output: OutputOptions) throws {
@@ -64,8 +64,10 @@ extension Publisher {
   static var user: String { getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) } ?? "\(getuid())" }
 
   /// One that shows its progress.
-  init(reporting name: String, _ options: Publication.Options, _ access: RegistryAccess) throws {
-    try self.init(name, options, access)
+  init(
+    reporting name: String, _ options: Publication.Options, _ access: RegistryAccess, seen: SignedRegistry? = nil
+  ) throws {
+    try self.init(name, options, access, seen: seen)
     onRefusal = { Messages.warning("\($0) cannot keep it: \($1)") }
     var progress: Progress?
     onWait = { count in

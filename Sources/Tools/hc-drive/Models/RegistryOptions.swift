@@ -17,7 +17,7 @@ struct RegistryOptions: ParsableArguments {
   func open(peersAreNodes: Bool = true, over nodes: RemoteNodes? = nil) throws -> RegistryAccess {
     let (member, nodes) = (try StoreMember(location), try nodes ?? peers.remoteNodes())
     if let remote = try peers.remote(member, over: nodes) {
-      return RegistryAccess(.remote(try nodes.client(remote.servers()), nodes, proven: remote))
+      return RegistryAccess(.remote(try nodes.client(remote.servers(readsView: true)), nodes, proven: remote))
     }
     var servers = peers.servers + (peersAreNodes || member == nil && peers.servers.isEmpty ? peers.peers : [])
     if servers.isEmpty, member?.isRunning != true { servers = try ServerArgument.list(in: Settings()) }
