@@ -236,6 +236,9 @@ public final class Connection: MuxCarrier, @unchecked Sendable {
     }
   }
 
+  /// How much has arrived of a message that is not complete yet.
+  package var arrivingByteCount: Int { countedInput }
+
   var silenceMilliseconds: UInt64 { milliseconds() - lastRead }
 
   /// Sends an empty message, so that a connection that the peer has forgotten ends soon.

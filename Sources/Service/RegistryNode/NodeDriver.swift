@@ -139,6 +139,8 @@ public final class NodeDriver {
   public static var replicationSettings: StoreReplicationSettings {
     var settings = StoreReplicationSettings()
     (settings.core.pushesNewBlocks, settings.core.asksForSections) = (true, true)
+    // Votes wait in the same queue.
+    settings.core.queueMilliseconds = 25
     return settings
   }
 

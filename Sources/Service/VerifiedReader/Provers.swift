@@ -9,7 +9,7 @@ import Transport
 
 /// The nodes that can answer a question about a view with all blocks that it needs. The lines belong to the event loop.
 final class Provers {
-  /// After this time, asking all peers for single blocks is the better way.
+  /// After this time without any of the answer, asking all peers for single blocks is the better way.
   private static let patienceMilliseconds: UInt64 = 3_000
 
   private let connections: NodeConnections
@@ -23,14 +23,24 @@ final class Provers {
 
   /// Asks one after the other. One without an answer is not asked again: it is of an earlier release, behind, or gone.
   func ask(_ question: ViewQuestion) -> Excerpt? {
-    let (request, patience) = (question.encoded(), min(Self.patienceMilliseconds, connections.timeoutMilliseconds))
     while let line = connections.perform({ [self] in lines.first }) {
-      let reply = connections.perform {
-        line.call(NodeMethod.proveState.rawValue, request, timeoutMilliseconds: patience)
+      if let excerpt = reply(to: question.encoded(), on: line).flatMap({ try? Excerpt(decoding: $0) }) {
+        return excerpt
       }
-      if let excerpt = try? Excerpt(decoding: connections.wait(for: reply).get()) { return excerpt }
       connections.perform { [self] in lines.removeAll { $0 === line } }
     }
     return nil
+  }
+
+  /// Waits as long as it is arriving: on a slow link, single blocks would only come after it.
+  private func reply(to request: [UInt8], on line: NodeLine) -> [UInt8]? {
+    let reply = connections.perform { line.call(NodeMethod.proveState.rawValue, request, timeoutMilliseconds: 600_000) }
+    var arrived = 0
+    while true {
+      let patience = min(Self.patienceMilliseconds, connections.timeoutMilliseconds)
+      if let result = connections.wait(within: patience, for: reply) { return try? result.get() }
+      let count = connections.perform { if case .open(let link, _) = line.state { link.arrivingByteCount } else { 0 } }
+      guard count > exchange(&arrived, with: count) else { return try? connections.perform(reply)?.get() }
+    }
   }
 }

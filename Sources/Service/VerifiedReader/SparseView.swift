@@ -224,6 +224,10 @@ package final class SparseView: @unchecked Sendable {
     return count
   }
 
+  var blockByteCount: Int {
+    connections.perform { [core] in Int(clamping: core.log.byteLength / max(1, core.log.length)) }
+  }
+
   /// Lets a node run the reads, and send the blocks. What that leaves is fetched level by level of the tree.
   func prepare(_ reads: [TreeRead], version: UInt64) throws {
     func unanswered() -> [TreeRead] { reads.filter { (try? $0.run(in: stored.at(version))) == nil } }
@@ -236,12 +240,12 @@ package final class SparseView: @unchecked Sendable {
       }
       core.logChanged()
     }
-    while true {
+    // Not all blocks of a level are needed. Large ones would cost more than the round trips, and some may be at no peer.
+    while blockByteCount < 16 << 10 {
       let missing = connections.perform { [self] in
-        // Not all of them are needed, so it is no use to wait for one that no peer has.
-        let end = min(version, core.status.peers.map(\.contiguousLength).max() ?? 0)
-        return Set(unanswered().flatMap { $0.frontier(in: stored.at(version)) })
-          .filter { $0 < end && (try? core.log.has($0)) == false }.sorted()
+        Set(unanswered().flatMap { $0.frontier(in: stored.at(version)) }).filter { index in
+          index < version && core.peers.contains { $0.has(index) } && (try? core.log.has(index)) == false
+        }.sorted()
       }
       if missing.isEmpty { return }
       try fetch(missing)
@@ -291,6 +295,8 @@ package final class SparseLog: DistantLog {
     guard index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
     return try view.block(at: index)
   }
+
+  package var blockByteCount: Int { view.blockByteCount }
 
   package func prepare(_ reads: [TreeRead], version: UInt64) throws {
     if version <= length { try view.prepare(reads, version: version) }

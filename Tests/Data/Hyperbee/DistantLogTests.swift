@@ -23,6 +23,7 @@ import Testing
 
   private final class Far: DistantLog {
     let copy: Copy
+    var blockByteCount = 100
     let fork: UInt64 = 0
     private(set) var (tripCount, unpreparedCount) = (0, 0)
     private let origin: MemoryLog
@@ -95,6 +96,14 @@ import Testing
       #expect(try page.compactMap { try bee.get($0.value ?? []) }.count == 100)
       #expect(trips ~= far.tripCount && far.unpreparedCount == 0, "\(far.tripCount)")
     }
+  }
+
+  @Test func largeEntriesAreNotFetchedFarAhead() throws {
+    let far = Far(log, runsReads: true)
+    far.blockByteCount = 64 << 10
+    var entries = try Hyperbee(far).range()
+    _ = try entries.next()
+    #expect(far.copy.blocks.count < 10 && far.unpreparedCount == 0)
   }
 
   @Test func aCountFetchesTreeNodesInFewTrips() throws {

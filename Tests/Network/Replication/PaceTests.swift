@@ -39,7 +39,9 @@ import Testing
   ) throws -> Outcome {
     let network = TestNetwork(seed: 1)
     let writers = try megabits.map { _ in try TestNode(testKeyPair(1)) }
-    let reader = try TestNode(nil, key: writers[0].log.key)
+    var settings = ReplicationSettings()
+    settings.queueMilliseconds = 25
+    let reader = try TestNode(nil, key: writers[0].log.key, settings: settings)
     reader.replicator.downloadPolicy = .everything
     var ways: [Way] = []
     for (writer, rate) in zip(writers, megabits) {
@@ -80,7 +82,7 @@ import Testing
     #expect(try download(1_024, ofSize: 64 << 10, megabits: [50]) { $0 < 500 ? 2 : 200 }.use > 0.75)
   }
 
-  @Test func aSlowPeerThatDeliversIsNotLate() throws {
-    #expect(try download(200, ofSize: 64 << 10, megabits: [1, 50]) { _ in 50 }.sentCount == 200)
+  @Test func noBlockComesFromTwoPeers() throws {
+    #expect(try download(300, ofSize: 64 << 10, megabits: [4, 10, 50]) { _ in 50 }.sentCount == 300)
   }
 }

@@ -3,6 +3,8 @@ import IndexEncoder
 
 /// A log that waits for a peer whenever a block is read that it lacks. A bee tells it of each read beforehand.
 package protocol DistantLog: ReadableLog {
+  /// The average size of a block.
+  var blockByteCount: Int { get }
   /// Fetches the blocks of some reads together. It may leave any of them to ``ReadableLog/block(at:)``.
   func prepare(_ reads: [TreeRead], version: UInt64) throws
 }
@@ -21,19 +23,22 @@ struct Lookahead {
   private var read: TreeRead
   /// How many more entries are prepared.
   private var preparedCount = 0
+  /// So many entries are likely to fit into one answer.
+  private let portionCount: Int
 
   /// Nil for other logs.
   init?(_ bee: Hyperbee, _ read: TreeRead, limit: Int) throws {
-    guard bee.cache.distant != nil else { return nil }
+    guard let log = bee.cache.distant else { return nil }
     (self.bee, self.read) = (bee, read)
+    portionCount = max(1, min(TreeRead.maximumCount, (128 << 10) / max(1, log.blockByteCount)))
     // Without a limit, the reader may stop at any entry, so the portions begin small.
-    self.read.count = limit == .max ? 8 : TreeRead.maximumCount
+    self.read.count = limit == .max ? max(1, portionCount / 32) : portionCount
     try prepareNext(limit: max(1, limit))
   }
 
   mutating func prepareNext(limit: Int) throws {
     guard preparedCount == 0 else { return }
-    read.count = min(4 * read.count, TreeRead.maximumCount, limit)
+    read.count = min(4 * read.count, portionCount, limit)
     try bee.prepare([read])
     preparedCount = read.count
   }

@@ -2,7 +2,7 @@ package import ByteCoding
 package import IndexEncoder
 
 /// One read of a range, as a value, so that whoever has the log can say which blocks it needs (docs/formats/chain.md §7).
-package struct TreeRead {
+package struct TreeRead: Equatable {
   /// The most entries that one read takes, and skips before them.
   static let (maximumCount, maximumSkippedCount) = (256, 4_096)
 

@@ -67,7 +67,7 @@ public final class CorePeer {
   var wasAskedForManifest = false
   /// Maximum number of block requests in flight. It grows with each useful answer.
   var window = 64
-  var pace = Pace()
+  var pace: Pace
   /// When a requested block last arrived.
   var lastDelivery: UInt64 = 0
   /// About the size of the largest of the last blocks.
@@ -110,6 +110,7 @@ public final class CorePeer {
     self.carrier = carrier
     self.channel = channel
     self.expectedCapability = expectedCapability
+    pace = Pace(replicator.settings)
   }
 
   /// Whether the channel is open on both sides.
@@ -117,6 +118,9 @@ public final class CorePeer {
 
   /// Whether the other side says that it waits for new blocks; nil until it has sent its state.
   package var isDownloading: Bool? { hasSynced ? remote.downloading : nil }
+
+  /// Whether the other side has announced a block.
+  package func has(_ index: UInt64) -> Bool { have.contains(index) }
 
   var hasRequests: Bool { !queue.isEmpty || sections.hasRequests }
 

@@ -29,6 +29,8 @@ public struct ReplicationSettings: Sendable {
   package var gatheringMilliseconds: UInt64 = 0
   /// How long the download policy waits for the next block that a reader asks for; see ``RightOfWay``.
   package var yieldMilliseconds: UInt64 = 0
+  /// How long blocks may wait in a queue on their way. A longer time is faster where delays vary; see ``Pace``.
+  package var queueMilliseconds: UInt64 = 250
   /// Whether to fetch long runs of small blocks in ``Sections`` from peers that know them.
   package var asksForSections = false
   /// Whether to follow a fork that is higher than ours.

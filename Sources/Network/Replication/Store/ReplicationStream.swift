@@ -39,7 +39,7 @@ public final class ReplicationStream {
   private var reopenings: [PairKey: Int] = [:]
   private static let maximumReopenings = 16
   private var rejections = Rejections()
-  private let pace = Pace()
+  private let pace: Pace
 
   init(
     _ store: StoreReplicator, carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8],
@@ -50,6 +50,7 @@ public final class ReplicationStream {
     self.role = role
     self.handshakeHash = handshakeHash
     self.remotePublicKey = remotePublicKey
+    pace = Pace(store.settings.core)
   }
 
   /// Number of logs whose channel is open on this side, whether the other side has answered or not.

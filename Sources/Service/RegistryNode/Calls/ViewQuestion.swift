@@ -7,7 +7,7 @@ import Registry
 
 /// Reads of a signed view, which a node answers with all blocks that they touch: the request of `prove-state` that asks
 /// for more than the state (docs/formats/chain.md §7).
-package struct ViewQuestion {
+package struct ViewQuestion: Equatable {
   package static let maximumReadCount = 8
 
   private let view: Fixed32
