@@ -231,8 +231,8 @@ package final class SparseView: @unchecked Sendable {
   /// Lets a node run the reads, and send the blocks. What that leaves is fetched level by level of the tree.
   func prepare(_ reads: [TreeRead], version: UInt64) throws {
     func unanswered() -> [TreeRead] { reads.filter { (try? $0.run(in: stored.at(version))) == nil } }
-    let open = connections.perform(unanswered)
-    guard !open.isEmpty else { return }
+    // Both ways bring some blocks that are stored or not needed. Large ones would cost more than the round trips.
+    guard blockByteCount < 16 << 10, case let open = connections.perform(unanswered), !open.isEmpty else { return }
     nonisolated(unsafe) let excerpt = provers.ask(ViewQuestion(open, of: key, at: version))
     connections.perform { [self] in
       for index in (try? excerpt?.store(in: core.log)) ?? [] {
@@ -240,9 +240,9 @@ package final class SparseView: @unchecked Sendable {
       }
       core.logChanged()
     }
-    // Not all blocks of a level are needed. Large ones would cost more than the round trips, and some may be at no peer.
-    while blockByteCount < 16 << 10 {
+    while true {
       let missing = connections.perform { [self] in
+        // It is no use to wait for a block that no peer has: the read may not need it.
         Set(unanswered().flatMap { $0.frontier(in: stored.at(version)) }).filter { index in
           index < version && core.peers.contains { $0.has(index) } && (try? core.log.has(index)) == false
         }.sorted()
