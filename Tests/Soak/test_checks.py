@@ -245,5 +245,7 @@ class Others(Case):
 
         level, growing = [30] * 300, list(range(300))
         self.passes(*samples([30 + time * (time % 2) for time in growing], [min(time, 100) for time in growing]))
+        # A start, and one step, as when a member joins.
+        self.passes(*samples([6] + [40] * 149 + [52] * 150, level))
         self.fails("levels-off", *samples(growing, level))
         self.fails("levels-off", *samples(level, growing))

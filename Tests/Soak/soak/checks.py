@@ -13,6 +13,8 @@ Entries = list[Entry]
 ALLOWED_RISE = {"descriptors": 8, "megabytes": 24}
 # A younger process still fills its caches.
 LEAST_LIFE = 180
+# Seconds in which a process opens its files and connections. Its use in that time does not count.
+WARM_UP = 20
 
 
 def of(entries: Entries, *kinds: str) -> Entries:
@@ -181,9 +183,10 @@ def nothing_broken(entries: Entries) -> Iterator[str]:
 
 def levels_off(entries: Entries) -> Iterator[str]:
     """Memory and descriptors do not keep growing. Load makes peaks, so the least use counts."""
-    for samples in by_key(of(entries, "sample")).values():
+    for life in by_key(of(entries, "sample")).values():
+        samples = [sample for sample in life if sample.start - life[0].start >= WARM_UP]
         third = len(samples) // 3
-        if third and samples[-1].start - samples[0].start >= LEAST_LIFE:
+        if third and life[-1].start - life[0].start >= LEAST_LIFE:
             for what, rise in ALLOWED_RISE.items():
                 least = [min(sample.data[what] for sample in samples[n * third:(n + 1) * third]) for n in range(3)]
                 if least[1] - least[0] > rise and least[2] - least[1] > rise:
