@@ -115,12 +115,12 @@ package struct SchemaTypes: Sendable {
     if isStrict, let name = object.keys.first(where: { name in !structure.fields.contains { $0.name.isExactly(name) } })
     {
       let known = structure.fields.map(\.name).joined(separator: ", ")
-      throw FormError("there is no member \(name); there are: \(known)")
+      throw FormError("there is no field \(name); there are: \(known)")
     }
     var members: [(String, Value)] = []
     for field in structure.fields {
       guard let member = object[field.name], !member.isNull else {
-        if field.required == true { throw FormError("the member \(field.name) is missing") }
+        if field.required == true { throw FormError("the field \(field.name) is missing") }
         continue
       }
       // Like the reference implementation, leave out values that count as false in JavaScript.

@@ -100,7 +100,7 @@ extension Definition {
     let collection = try collection(named: json[kind.rawValue])
     guard
       var change = try json.read(member, { (item) throws(FormError) in try Change(kind, item, in: collection, stamp) })
-    else { throw FormError("the member \(member) is missing") }
+    else { throw FormError("the field \(member) is missing") }
     if try json.flag("ifAbsent") { change.condition = .absent }
     guard let read = try json.read("ifUnchanged", collection.record) else { return change }
     guard change.condition == nil else { throw FormError("only one of ifAbsent and ifUnchanged can be given") }

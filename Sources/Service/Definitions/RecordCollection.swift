@@ -163,7 +163,7 @@ extension JSON {
   package func members(_ known: [String]) throws(FormError) -> JSONObject {
     guard let object else { throw FormError("expected an object with \(known.joined(separator: ", "))") }
     guard let unknown = object.keys.first(where: { !known.containsExactly($0) }) else { return object }
-    throw FormError("there is no member \(unknown); there are: \(known.joined(separator: ", "))")
+    throw FormError("there is no field \(unknown); there are: \(known.joined(separator: ", "))")
   }
 
   /// Reads a member, and names it in errors; nil when it is missing or null.

@@ -91,7 +91,7 @@ package struct Commit {
     hasHeader = true
     for (name, value) in header.object ?? JSONObject()
     where !["summary", "description", "parentCommit"].contains(name) && ![.null, false, ""].contains(value) {
-      throw .unsupported("the member \(name.prefix(40)) of a commit's header")
+      throw .unsupported("the field \(name.prefix(40)) of a commit's header")
     }
     message = ["summary", "description"].compactMap { header[$0]?.string }.filter { !$0.isEmpty }.joined(
       separator: "\n\n")

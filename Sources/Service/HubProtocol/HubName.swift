@@ -60,7 +60,7 @@ package enum HubName {
   /// - Parameter type: that of a request's body.
   package static func name(of id: String, type: String?) throws(HubError) -> String {
     guard [nil, "model", "dataset"].contains(type) else { throw .bad("this server has models and data sets alone") }
-    guard !isDataSet(id) else { throw .bad("\(id) is no id: name the data set \(self.id(of: id)), with its type") }
+    guard !isDataSet(id) else { throw .bad("\(id) is not an id: name the data set \(self.id(of: id)), with its type") }
     return name(of: id, isDataSet: type == "dataset")
   }
 }

@@ -44,7 +44,7 @@ package struct Shard {
     func hash(_ record: [UInt8]) -> Fixed32 { Fixed32((0..<32).map { record[$0 ^ 7] }) ?? Fixed32() }
     let first = try record()
     guard first.starts(with: "HFRepoMetaData".utf8), number(first, 32) == 2 else {
-      throw .bad("this is no shard of version 2")
+      throw .bad("this is not a shard of version 2")
     }
     while case let head = try record(), head[..<32].contains(where: { $0 != 0xff }) {
       let (flags, count) = (number(head, 32), number(head, 36))

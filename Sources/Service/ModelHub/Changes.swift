@@ -201,7 +201,7 @@ struct Changes {
     try Publication.check(name, isMirror: false, in: registry.notes)
     let id = try registry.resolve(name, branch)
     guard try registry.notes.ref(name, branch)?.isTag == false else {
-      throw HubError.bad("\(branch) is no branch, and only branches take commits")
+      throw HubError.bad("\(branch) is not a branch, and only branches take commits")
     }
     return id
   }

@@ -57,7 +57,7 @@ struct Facts {
   func paths(_ name: String, _ revision: String) throws {
     let body = try request.body()
     let (json, form) = (try? JSON(parsing: body), try? RequestTarget("?" + String(decoding: body, as: UTF8.self)))
-    guard json != nil || body.first != UInt8(ascii: "{") else { throw HubError.bad("the body is no JSON") }
+    guard json != nil || body.first != UInt8(ascii: "{") else { throw HubError.bad("the body is not JSON") }
     let named =
       json?["paths"].map { $0.array ?? [$0] }?.compactMap(\.string)
       ?? form?.parameters.filter { $0.name == "paths" }.map(\.value)

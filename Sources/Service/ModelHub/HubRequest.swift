@@ -62,10 +62,10 @@ struct HubRequest {
     let body = try body()
     let json: JSON
     do { json = body.isEmpty ? [:] : try JSON(parsing: body) } catch {
-      throw HubError.bad("the body is no JSON: \(error)")
+      throw HubError.bad("the body is not JSON: \(error)")
     }
     guard let known else { return json }
-    guard let object = json.object else { throw HubError.bad("the body is no JSON object") }
+    guard let object = json.object else { throw HubError.bad("the body is not a JSON object") }
     for (name, value) in object where ![.null, false, ""].contains(value) {
       guard known.contains(name) else { throw HubError.unsupported("the parameter \(name)") }
       // A value of another kind would count as none.

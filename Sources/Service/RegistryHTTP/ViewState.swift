@@ -54,7 +54,7 @@ struct ViewState: Equatable, CustomStringConvertible {
         .gone, "STATE_GONE", "the order of the newest entries has changed since state \(self); start again without at")
     }
     guard let database = try node.records.at(length) else {
-      throw Refusal.badRequest("length \(length) lies inside a transaction")
+      throw Refusal.badRequest("length \(length) is inside a transaction")
     }
     return (database, ViewState(length: length, hash: found))
   }

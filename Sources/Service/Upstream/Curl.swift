@@ -54,7 +54,7 @@ package struct Curl: Sendable {
   func follow(_ reference: String, from address: WebAddress) throws -> WebAddress {
     guard !reference.isEmpty, let next = address.following(reference) else {
       throw UpstreamFailure.wrong(
-        "leads to something that is no address for HTTP: \(reference.prefix(60).prefix { $0 != "?" })")
+        "leads to something that is not an HTTP address: \(reference.prefix(60).prefix { $0 != "?" })")
     }
     guard next.isSecure || !address.isSecure else { throw UpstreamFailure.wrong("leads from HTTPS to \(next.origin)") }
     return next

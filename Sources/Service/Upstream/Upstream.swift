@@ -139,7 +139,7 @@ package struct Upstream: Sendable {
     }
     room -= body.count
     guard let last, let json = try? JSON(parsing: body) else {
-      throw UpstreamFailure.wrong("does not answer as a hub does: that is no JSON")
+      throw UpstreamFailure.wrong("does not answer as a hub does: that is not JSON")
     }
     return (json, last)
   }

@@ -12,7 +12,8 @@ struct AddWriterCommand: AuditedCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("no-vote"), help: "Make it a plain writer, which is no indexer; an indexer loses its vote.")
+  @Flag(
+    name: .customLong("no-vote"), help: "Make it a plain writer, which is not an indexer; an indexer loses its vote.")
   var isPlain = false
 
   @Flag(

@@ -19,7 +19,7 @@ struct InviteCommand: AuditedCommand {
   @Option(name: .customLong("expires"), help: ArgumentHelp("How long it works (default: 1d).", valueName: "time"))
   var lifetime: DurationArgument?
 
-  @Flag(name: .customLong("no-vote"), help: "The new node becomes a plain writer, which is no indexer.")
+  @Flag(name: .customLong("no-vote"), help: "The new node becomes a plain writer, which is not an indexer.")
   var isPlain = false
 
   @Flag(name: .customLong("list"), help: "Only show the invitations of this node.")

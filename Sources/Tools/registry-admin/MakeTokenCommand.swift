@@ -50,7 +50,7 @@ struct MakeTokenCommand: ParsableCommand {
   private func contents(_ input: FileDescriptor) throws -> [UInt8] {
     var status = stat()
     guard fstat(input.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size < 16 << 20 else {
-      throw ToolError(.usage, "\(file) is no file of tokens")
+      throw ToolError(.usage, "\(file) is not a file of tokens")
     }
     guard status.st_mode & 0o077 == 0 else {
       throw ToolError(

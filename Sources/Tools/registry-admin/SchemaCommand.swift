@@ -54,7 +54,7 @@ extension SchemaCommand {
     @Flag(name: .customLong("force"), help: "Go on although members lack a program that the description names.")
     var isForced = false
 
-    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is no terminal.")
+    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
     var showsProgress = false
 
     @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))

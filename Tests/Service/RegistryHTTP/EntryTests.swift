@@ -60,7 +60,7 @@ import Testing
     ("", "the request has no body"), ("[]", "an entry is a JSON object"), ("{", "invalid JSON at byte 1"),
     ("{\"type\":\"text\"}", "the member driveKey is missing"),
     ("{\"driveKey\":\"x\",\"type\":\"text\"}", "driveKey: expected a key"),
-    ("{\"driveKey\":\"\(Site.drive)\",\"typ\":\"text\"}", "there is no member typ"),
+    ("{\"driveKey\":\"\(Site.drive)\",\"typ\":\"text\"}", "there is no field typ"),
     ("{\"name\":\"b\",\"driveKey\":\"\(Site.drive)\",\"type\":\"text\"}", "the body has the name"),
   ])
   func badBodiesAreExplained(body: String, reason: String) throws {

@@ -110,7 +110,12 @@ extension SQLiteStorage {
 
   private static func prepare(_ database: Database, _ options: StoreOptions) throws(StoreError) {
     if options.isReadOnly {
-      try checkVersion(database, database.integer("PRAGMA user_version") ?? 0)
+      let version = try database.integer("PRAGMA user_version") ?? 0
+      // Whoever began to create the store has not finished, or was killed.
+      if version == 0, try database.integer("SELECT count(*) FROM sqlite_schema") == 0 {
+        throw .missing(path: database.path)
+      }
+      try checkVersion(database, version)
       try database.execute("PRAGMA query_only = 1; PRAGMA cache_size = -12288")
       return
     }

@@ -14,7 +14,7 @@ extension Hypercore {
   /// The same for blocks that the caller has hashed.
   @discardableResult
   package func append(leaves: ArraySlice<Leaf>, lyingIn file: BlockFile, at offset: UInt64) throws -> UInt64 {
-    guard encryption == nil else { throw SessionError.storageConflict("Encrypted blocks cannot lie in a file") }
+    guard encryption == nil else { throw SessionError.storageConflict("Encrypted blocks cannot be stored in a file") }
     try checkAppend(nil, nil)
     return try write("append") {
       if let large = leaves.first(where: { $0.size > Self.maximumBlockSize }) {
@@ -32,7 +32,7 @@ extension Hypercore {
 
   /// Leaves the bytes of existing blocks to a file, and deletes them from the storage. The caller has compared them.
   public func leave(_ blocks: FiledBlocks) throws {
-    guard encryption == nil else { throw SessionError.storageConflict("Encrypted blocks cannot lie in a file") }
+    guard encryption == nil else { throw SessionError.storageConflict("Encrypted blocks cannot be stored in a file") }
     try write("write") {
       guard blocks.blocks.upperBound <= state.length else { throw SessionError.invalidBlockIndex }
       try state.leave(blocks)

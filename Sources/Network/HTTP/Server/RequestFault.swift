@@ -18,7 +18,7 @@ struct RequestFault: Error {
       case .invalidVersion:
         Self(
           .versionNotSupported, "BAD_REQUEST", "this server speaks HTTP/1.1 and HTTP/1.0, whose lines end with CR LF")
-      default: .malformed("this is no HTTP/1.1 request: \(error)")
+      default: .malformed("this is not an HTTP/1.1 request: \(error)")
       }
   }
 

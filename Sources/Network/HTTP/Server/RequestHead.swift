@@ -20,7 +20,7 @@ struct RequestHead {
     if let authority = RequestTarget.authority(of: head.uri) { fields["Host"] = String(authority) }
     // Clients of Unix sockets send paths and worse, so the form is not checked further.
     if let host = fields["Host"], host.contains(where: { $0.isWhitespace || $0 == "@" }) {
-      throw .malformed("\(host) is no host")
+      throw .malformed("\(host) is not a host")
     }
     func items(_ name: String) -> [String] { fields[name].map { HTTPFields.items($0.lowercased()) } ?? [] }
     let codings = items("Transfer-Encoding")

@@ -105,7 +105,7 @@ struct DefinitionBuilder {
       }
     }
     if let item = listed.first(where: { !$0.has("program") }) {
-      throw description.wrong("it is no put or delete of a collection, so it needs a program", item)
+      throw description.wrong("it is not a put or delete of a collection, so it needs a program", item)
     }
     return derived + listed
   }

@@ -82,7 +82,7 @@ package struct Description {
     (self.json, self.name, self.lines) = (json, name, lines)
     guard let object = json.object else { throw wrong("a description must be a JSON object", at: []) }
     if let (member, line) = lines.repetition {
-      throw DescriptionError(.invalid, "\(name):\(line): an object has the member \(member) twice")
+      throw DescriptionError(.invalid, "\(name):\(line): an object has the key \(member) twice")
     }
     let lists = Set(List.allCases.map(\.rawValue))
     try check(object, Self.members.union(lists), "", at: [])
@@ -159,7 +159,7 @@ package struct Description {
   ) throws(DescriptionError) {
     guard let unknown = object.keys.first(where: { !known.contains($0) }) else { return }
     throw wrong(
-      "\(prefix)no member is called \(unknown)", at: place + [unknown],
+      "\(prefix)no key is called \(unknown)", at: place + [unknown],
       hint: "there are: \(known.sorted().joined(separator: ", "))")
   }
 

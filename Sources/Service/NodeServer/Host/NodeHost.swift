@@ -236,7 +236,7 @@ package final class NodeHost: @unchecked Sendable {
     let watch = PassHolder(pass)
     guard pass.isAdmitted else {
       reporter.refused(
-        "\(KeyIdentifier.encode(peer.publicKey)) at \(peer.address) is no member, and no right names it")
+        "\(KeyIdentifier.encode(peer.publicKey)) at \(peer.address) is not a member, and has no permissions")
       let doorman = Doorman(on: connection, cardKey: driver.cards.channelKey) { [unowned self, unowned connection] in
         hasPeers ? cards(with: peer, on: connection, isStranger: true) : nil
       }

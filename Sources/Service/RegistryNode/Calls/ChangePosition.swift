@@ -37,7 +37,7 @@ package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
   package init(_ text: String) throws(FormError) {
     let parts = text.split(separator: "-", omittingEmptySubsequences: false).map(String.init)
     guard [1, 2, 4].contains(parts.count), let length = UInt64(parts[0]), length <= UInt64(Int64.max) else {
-      throw FormError("this is no length of the view and no id of an event: \(text)")
+      throw FormError("this is neither a length of the view nor the id of an event: \(text)")
     }
     self.length = length
     registry = parts.count > 1 ? parts[1] : nil

@@ -16,7 +16,7 @@ package struct TooManyIndexers: Sendable, CustomStringConvertible {
 
   package var remedy: String {
     "remove one first, or replace it with `registry-admin rotate`; `registry-admin add-writer --no-vote KEY` adds a "
-      + "writer that is no indexer, and a node that only reads need not be added"
+      + "writer that is not an indexer, and a node that only reads need not be added"
   }
 
   /// Nil unless the operations, in this order, raise the number of indexers above the limit.

@@ -100,7 +100,7 @@ extension StreamError: CustomStringConvertible {
     switch self {
     case .notJSON(let reason): "not JSON: \(reason)"
     case .notAnObject: "not a JSON object"
-    case .member(let name, let expected): "the member \(name) should be \(expected)"
+    case .member(let name, let expected): "the field \(name) should be \(expected)"
     case .frame(let reason): "not a frame: \(reason.prefix(1).lowercased() + reason.dropFirst())"
     case .unknownFrame(let kind): "a frame of the unknown kind \(kind)"
     }

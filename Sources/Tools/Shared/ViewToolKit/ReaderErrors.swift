@@ -68,12 +68,12 @@ extension ProofFile.Failure: ToolErrorConvertible {
       ToolError(
         .temporary, "the node has no chain of proofs from the registry's key to its state",
         hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
-    case .noProof(let path): ToolError(.usage, "\(path) is no proof", hint: copying)
+    case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path): ToolError(.incompatible, "\(path) is a proof of a later version", hint: copying)
     case .damaged(let path): ToolError(.integrity, "\(path) is damaged, or was changed")
     case .foreign(let path, let base):
       ToolError(
-        .integrity, "\(path) is no proof for the registry \(KeyIdentifier.encode(base))",
+        .integrity, "\(path) is not a proof for the registry \(KeyIdentifier.encode(base))",
         hint: "it may be one for another registry, be damaged, or need the --system with which it was made")
     case .otherQuestion(let path):
       ToolError(.integrity, "\(path) does not answer this question", hint: "a proof holds what one answer needs")

@@ -14,6 +14,8 @@ final class MemberBase {
   let base: Autobase
   private let storage = MemoryBaseStorage(local: KeyPair(seed: Fixed32()))
   private let rule = Rule()
+  /// A block that is missing although its log's newest one is stored. Nothing after it can be ordered.
+  private(set) var hole: (key: Fixed32, index: UInt64)?
 
   init(bootstrap: Fixed32) throws {
     base = try Autobase(storage, rule, key: bootstrap, isReadOnly: true, options: .init(fastForwards: false))
@@ -26,6 +28,7 @@ final class MemberBase {
 
   /// Orders the blocks that the logs have gained, up to the first one of each that is not stored.
   func advance(_ logs: OpenLogs) throws {
+    hole = nil
     for log in logs.inputs {
       let copy = storage.writerLog(log.key)
       guard copy.length < log.length else { continue }
@@ -37,7 +40,9 @@ final class MemberBase {
           }
           copy.append(replicated: [block])
         }
-      } catch LogError.blockNotAvailable {}
+      } catch LogError.blockNotAvailable {
+        if (try? log.block(at: log.length - 1)) != nil { hole = (log.key, copy.length) }
+      }
       // Nothing is signed here, so any manifest will do.
       copy.manifest = Manifest(publicKey: log.key)
       try base.hintWriter(log.key)

@@ -138,6 +138,10 @@ extension LiveOrder {
     if members == nil, !logs.inputs.isEmpty {
       return "exactly one log must begin a base, with a log entry that refers to no other"
     }
+    if let hole = members?.hole {
+      return "block \(hole.index) of \(logs.text(hole.key)) is not stored here, and --live needs the logs from their "
+        + "beginning; this node may have compacted, or joined later"
+    }
     return gaps.first.map { LeftOver.text($0) }
   }
 }

@@ -160,7 +160,7 @@ struct ModelLookup {
 
   private func noRegistry(_ finding: String) -> ToolError {
     ToolError(
-      .negative, "\(finding), which is no registry, so it has no entry \(text)",
+      .negative, "\(finding), which is not a registry, so it has no entry \(text)",
       hint: "name the drive by its key, or a node of a registry with --peer KEY@ADDRESS")
   }
 

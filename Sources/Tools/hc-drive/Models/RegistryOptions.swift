@@ -33,6 +33,6 @@ struct RegistryOptions: ParsableArguments {
       let client = StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: member)
       return RegistryAccess(.store(member, client: client), view: peers.view?.key)
     }
-    throw ToolError(.negative, "the store holds the database \(definition.name), which is no registry")
+    throw ToolError(.negative, "the store holds the database \(definition.name), which is not a registry")
   }
 }

@@ -64,8 +64,11 @@ struct DriveReference: ExpressibleByArgument, Hashable {
     switch target {
     case .key(let key): return key
     case .name(let name):
-      let folder = Self.folder(name, in: try location.openDrives())
+      let store = try location.openDrives()
+      let folder = Self.folder(name, in: store)
       guard try folder.has(name: "db") else {
+        // A namespace with a slash in it, as `publish` makes one, is not found by the parts of the name.
+        if let listed = try store.drives().first(where: { $0.name?.isExactly(name) == true }) { return listed.log.key }
         throw ToolError(
           .negative, "no drive is called \(name)",
           hints: ["`hc-drive create \(SafeText.word(name))` makes one", "`hc-drive ls` lists the drives of the store"])

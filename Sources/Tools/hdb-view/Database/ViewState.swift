@@ -97,7 +97,7 @@ struct ViewState {
       if cut.lacks(stateAt: number) { throw givenUp(number) }
       guard let specification, try !isBoundary(number, specification) else { return number }
       throw ToolError(
-        .usage, "length \(number) lies inside a transaction", hint: try boundaryHint(number, specification))
+        .usage, "length \(number) is inside a transaction", hint: try boundaryHint(number, specification))
     }
   }
 

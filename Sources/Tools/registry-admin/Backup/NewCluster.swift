@@ -64,7 +64,7 @@ struct NewCluster {
           + "saved proofs hold only for the old key")
     Messages.hint(
       keepsKey
-        ? "an old node that turns up is no member, and what it wrote after the backup does not count: empty its store"
+        ? "an old node that returns is not a member, and what it wrote after the backup does not count: empty its store"
         : "an old node that turns up has the old registry, and never mixes with this one: empty its store")
     guard keepsKey else { return }
     Messages.warning(

@@ -58,6 +58,12 @@ struct Setup {
       try keys.write(to: output, options)
     }
     try output.flush()
+    if let file = founding.schema, let own = schema.own, own.name == Definition.registry.name, !own.isRegistry {
+      Messages.warning("\(file) has the namespace \(own.name), but this database is not a registry: it has no models")
+      Messages.hint(
+        "to extend a registry, create one in another store without --schema, and run "
+          + "`registry-admin schema set \(SafeText.word(file))`")
+    }
     schema.own?.warnOfMissingPrograms(in: path)
     if node.doubtsPrivacy {
       Messages.warning(
@@ -73,7 +79,7 @@ struct Setup {
     guard !options.json else { return }
     if node.base.isRecovering {
       Messages.hint("start the node, and let its peers connect; `registry-admin status` shows what it waits for")
-      Messages.hint(NodeWait.recoveryAdvice)
+      return Messages.hint(NodeWait.recoveryAdvice)
     }
     // The founder of the registry is a writer already.
     if !node.base.isIndexer, !isPlain, !isInvited, keys.local != keys.base,

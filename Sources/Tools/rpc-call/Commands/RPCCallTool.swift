@@ -89,7 +89,7 @@ struct RPCCallTool: ToolCommand {
   @Option(name: .customLong("response"), help: ArgumentHelp("The type of replies.", valueName: "type"))
   var replyType: String?
 
-  @Flag(name: .customLong("progress"), help: "Show progress even if standard error is no terminal.")
+  @Flag(name: .customLong("progress"), help: "Show progress even if standard error is not a terminal.")
   var progress = false
 
   @OptionGroup var output: OutputOptions

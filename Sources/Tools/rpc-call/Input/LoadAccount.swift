@@ -34,7 +34,7 @@ struct LoadAccount {
   func warnings(_ fields: [RequestField]) -> [String] {
     var found = emptyCounts.sorted { $0.key < $1.key }.map { place, count in
       "\(fields[place].name) is empty in \(counted(count, "row")), and reads as \(fields[place].standIn ?? "") there; "
-        + "a type with ? keeps none apart"
+        + "a type with ? keeps it empty"
     }
     if let (count, line) = repeats {
       found.append(

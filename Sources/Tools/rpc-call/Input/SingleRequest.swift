@@ -72,7 +72,7 @@ struct SingleRequest {
       var near = name.field?.name
       if case .unknown(let other) = name.meaning { near = other }
       throw refusal(
-        "there is no member \(name.text); there are: \(fields.map(\.name).joined(separator: ", "))",
+        "there is no field \(name.text); there are: \(fields.map(\.name).joined(separator: ", "))",
         hints: near.flatMap { fields.count > 1 ? ["did you mean \($0)?"] : nil } ?? [])
     }
     do { return try coding.request(members?.json, isStrict: true) } catch { throw refusal("\(error)") }
