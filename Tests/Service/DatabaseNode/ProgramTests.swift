@@ -57,7 +57,7 @@ import Transport
     try await models.once("a").put(model, wait: .signed)
     #expect(try await models.list().reduce(into: []) { $0.append($1.type) } == ["onnx"])
     #expect(try await database.call("status", json: [:])["writable"] == true)
-    #expect(await failure { _ = try await models.get(["nam": name]) }?.description.contains("no member nam") == true)
+    #expect(await failure { _ = try await models.get(["nam": name]) }?.description.contains("no field nam") == true)
     try await models.delete(["name": name], wait: .signed)
     #expect(try await models.get(["name": name]) == nil)
     await node.stop()

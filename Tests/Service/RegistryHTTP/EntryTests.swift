@@ -58,7 +58,7 @@ import Testing
 
   @Test(arguments: [
     ("", "the request has no body"), ("[]", "an entry is a JSON object"), ("{", "invalid JSON at byte 1"),
-    ("{\"type\":\"text\"}", "the member driveKey is missing"),
+    ("{\"type\":\"text\"}", "the field driveKey is missing"),
     ("{\"driveKey\":\"x\",\"type\":\"text\"}", "driveKey: expected a key"),
     ("{\"driveKey\":\"\(Site.drive)\",\"typ\":\"text\"}", "there is no field typ"),
     ("{\"name\":\"b\",\"driveKey\":\"\(Site.drive)\",\"type\":\"text\"}", "the body has the name"),

@@ -28,7 +28,7 @@ package struct MemberName {
 
   /// What to tell the user; nil when the name is right.
   ///
-  /// - Parameter kind: "column" or "member".
+  /// - Parameter kind: "column" or "field".
   package func remark(_ kind: String) -> String? {
     let subject = "the \(kind) \"\(text.prefix(100))\""
     return switch meaning {

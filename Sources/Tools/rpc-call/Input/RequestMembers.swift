@@ -26,7 +26,7 @@ struct RequestMembers {
       // A list of owners is not the owner.
       if case .slip(let field) = name.meaning, value.string == nil { name.meaning = .unknown(near: field.name) }
       if let field = name.field { renamed[field.name] = value }
-      guard let remark = name.remark("member") else { continue }
+      guard let remark = name.remark("field") else { continue }
       doubtful.append(name)
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }
