@@ -63,7 +63,9 @@ import Testing
     let released = try Release.all.map { Self.modules(try $0.lines("names.txt")) }
     let imports = try Self.imports(of: released.flatMap(\.keys))
     let needed = Set(imports.values.joined().map { String($0.prefix { $0 != "." }) })
-    let today = Self.modules(try Self.list(["names", checkout] + needed.sorted()))
+    // The modules are beside the test programs, while the tools may be the optimized ones.
+    let build = String(try Command.tool("run-script").dropLast("/run-script".count))
+    let today = Self.modules(try Self.list(["names", checkout, build] + needed.sorted()))
     let paths = Set(today.values.joined().map(Self.path))
 
     for (release, modules) in zip(Release.all, released) {
