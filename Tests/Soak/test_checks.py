@@ -1,11 +1,23 @@
-"""Each check on small histories: one that keeps its promise, and those that break it."""
+"""Each check on small histories: one that keeps its promise, and those that break it. And what a run expects of an old node."""
 
+import os
+import shlex
+import shutil
 import unittest
+from pathlib import Path
 from random import Random
+from tempfile import mkdtemp
 from typing import Any
+from unittest.mock import patch
 
 from soak.checks import failures
-from soak.history import Entry, Outcome
+from soak.cluster import Cluster
+from soak.history import Entry, History, Outcome
+from soak.processes import TOOLS, Tools
+from soak.run import Run
+from soak.scenario import Scenario
+
+RELEASED = Path(__file__).absolute().parent.parent / "Released"
 
 
 def entry(kind: str, id: int, start: float, end: float, outcome: Outcome = "done", node: str = "", **data: Any) -> Entry:
@@ -249,3 +261,48 @@ class Others(Case):
         self.passes(*samples([6] + [40] * 149 + [52] * 150, level))
         self.fails("levels-off", *samples(growing, level))
         self.fails("levels-off", *samples(level, growing))
+
+
+class Upgrades(unittest.TestCase):
+    """Scripts stand in for the tools. They give only their version, and the options that 6f2da5c6 has recorded."""
+
+    def setUp(self) -> None:
+        self.folder = Path(mkdtemp(prefix="hypertools-soak-upgrades.")).absolute()
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.folder)
+        scenario = Scenario(seed=1, nodes=3, staged=0, database="registry", private=False, old=True, delay=0, rest=1000)
+        self.cluster = Cluster(scenario, self.tools("99.0.0"), History(Path("history.jsonl")), 1)
+        self.addCleanup(self.cluster.close)
+        versions = [self.tools("0.2.0"), self.cluster.tools, self.cluster.tools]
+        self.cluster.nodes = [self.cluster.make(tools, staged=False) for tools in versions]
+        self.play = Run(self.cluster, None)
+
+    def tools(self, version: str) -> Tools:
+        source, options = Path(mkdtemp(dir=".")), shlex.quote(str(RELEASED / "6f2da5c6/options.txt"))
+        for name in TOOLS:
+            (source / name).write_text(
+                f'#!/bin/sh\nif [ "$1" = --version ]; then echo {version}; else grep "^{name} " {options}; fi\n')
+            (source / name).chmod(0o700)
+        return Tools(source, source / "tools")
+
+    def awaited(self) -> set[str]:
+        with patch.object(self.cluster, "wait") as wait:
+            self.play._try_each_operation()
+        return {call.args[2].split()[0] for call in wait.call_args_list}
+
+    def test_new_operations_wait_for_the_upgrade(self) -> None:
+        # These work beside the release, or look for themselves. Any further one must say what it `needs`.
+        self.assertEqual(self.awaited(), set("""
+            write signed-write condition signed-condition ticket http-write once idempotency-key patch patch-once http-patch
+            batch local-read signed-read fresh-read proven-read publish commit xet tag branch read-branch rename get download
+            fetch erase stranger-call stranger-view stranger-drive stranger-http""".split()))
+        self.cluster.nodes[0].tools = self.cluster.tools
+        self.assertLessEqual({"prune", "undelete"}, self.awaited())
+        self.assertFalse(self.cluster.all_knew("0.3.0"))
+
+    def test_no_run_ends_before_the_upgrade(self) -> None:
+        episodes = self.play._choose_episodes(end=0)
+        self.assertEqual(next(episodes), ["upgrade"])
+        self.cluster.nodes[0].tools = self.cluster.tools
+        self.assertEqual(list(episodes), [])

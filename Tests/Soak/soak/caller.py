@@ -42,8 +42,8 @@ class Caller:
         return self.cluster.scenario.collection
 
     def record(self, kind: str, key: str, **data: Any) -> AbstractContextManager[Entry]:
-        # A node of the last release may say no from an old state.
-        sure = self.node.tools.knows("--consistency")
+        # An earlier node may say no from an old state.
+        sure = self.node.tools.knows("0.3.0")
         return self.cluster.history.record(kind, self.node.name, key, **{"sure": sure, **data})
 
     def run(self, entry: Entry, outcomes: dict[int, Outcome], tool: str, *arguments: str,
@@ -82,4 +82,4 @@ class Operation:
     weight: float
     run: Callable[[Caller], Entry | None]  # None if there was nothing to do
     database: str = ""  # the only one that has it
-    needs: str = ""  # the option of rpc-call that came with it
+    needs: str = ""  # the release or the option that came with it; it may fail until all members have that

@@ -27,6 +27,7 @@ class Cluster:
     def __init__(self, scenario: Scenario, tools: Tools, history: History, patience: float) -> None:
         self.scenario = scenario
         self.tools = tools
+        self._versions = {tools}  # that any node has had
         self.history = history
         self.patience = patience
         self.processes = Processes()
@@ -50,7 +51,7 @@ class Cluster:
         self.token = self.must(self.tools, "registry-admin", "make-token", "rights", "soak").output.strip()
         places = random.sample(range(self.scenario.nodes), self.scenario.nodes)
         for place in range(self.scenario.nodes):
-            # The last release has no `stage-options`.
+            # The first release of 0.2.0 has no `stage-options`.
             if old and self.scenario.old and place == places[-1]:
                 node = self.make(old, staged=False)
             else:
@@ -95,12 +96,20 @@ class Cluster:
         node.options += ["--drives"] * (self.scenario.database == "registry")
         self.name_upstream(node)
         self.disks.add(node)
+        self._versions = self._versions | {tools}
         self.made = [*self.made, node]
         return node
 
     def name_upstream(self, node: Node) -> None:
-        if self.scenario.database == "registry" and node.tools.knows("--upstream"):
+        if self.scenario.database == "registry" and node.tools.knows("--upstream") and "--upstream" not in node.options:
             node.options += ["--upstream", self.upstream.address, "--upstream-allow", "far/*"]
+
+    def all_know(self, feature: str) -> bool:
+        return all(node.tools.knows(feature) for node in self.nodes)
+
+    def all_knew(self, feature: str) -> bool:
+        """For what is judged over the whole run, so that an upgrade comes too late."""
+        return all(tools.knows(feature) for tools in self._versions)
 
     def install_program(self, node: Node) -> None:
         # A backup brings its programs, unless an old node has made it.

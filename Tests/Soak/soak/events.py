@@ -121,9 +121,14 @@ def partition(episode: Episode) -> Iterator[None]:
 
 
 def fall_behind(episode: Episode) -> Iterator[None]:
-    episode.cluster.links.behind.add(episode.harm("behind").name)
+    episode.cluster.links.behind.add(episode.harm("behind", episode.random.choice(may_fall_behind(episode))).name)
     yield
     episode.cluster.links.behind.clear()
+
+
+def may_fall_behind(episode: Episode) -> list[Node]:
+    """An earlier node would answer from its old state."""
+    return [node for node in episode.victims() if node.tools.knows("0.3.0")]
 
 
 def full_disk(episode: Episode) -> Iterator[None]:
@@ -299,7 +304,7 @@ EVENTS = [
     Event("late-deletion", 2, delete_late, lambda episode: all_are_new(episode) and not episode.cluster.links.cut
           and not episode.harmed and episode.cluster.scenario.database == "registry"),
     Event("partition", 6, partition, lambda episode: not episode.cluster.links.cut),
-    Event("behind", 4, fall_behind),
+    Event("behind", 4, fall_behind, may_fall_behind),
     Event("kill-all", 1, kill_all),
     Event("upgrade", 2, upgrade, old_nodes),
     Event("kill", 4, kill),

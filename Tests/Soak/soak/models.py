@@ -130,8 +130,8 @@ def tag(caller: Caller) -> Entry | None:
 
 def move_branch(caller: Caller) -> Entry | None:
     versions = [revision for revision in living(caller) if revision.model in MODELS]
-    # With a member of an old release, a node may judge by a stale state.
-    if not versions or caller.cluster.scenario.old:
+    # An earlier node may judge by a stale state.
+    if not versions or not caller.cluster.all_knew("0.3.0"):
         return None
     revision = caller.random.choice(versions)
     with caller.record("branch", revision.model, version=revision.version) as entry, TemporaryDirectory(dir=".") as store:
@@ -146,7 +146,7 @@ def move_branch(caller: Caller) -> Entry | None:
 
 def read_branch(caller: Caller, model: str = "") -> Entry | None:
     """The hub reads the signed view. After a fresh read, that has every move that was answered before."""
-    if caller.cluster.scenario.old:
+    if not caller.cluster.all_knew("0.3.0"):
         return None
     with caller.record("read-branch", model or caller.random.choice(MODELS)) as entry:
         if caller.http(entry, {}, "GET", f"/entries/{entry.key}?consistency=fresh").status == 200:
@@ -158,7 +158,7 @@ def read_branch(caller: Caller, model: str = "") -> Entry | None:
 
 def rename(caller: Caller) -> Entry | None:
     """Two nodes in turn are asked to give a new model another name. At the end of the run, it is sought under all three."""
-    if caller.cluster.scenario.old:
+    if not caller.cluster.all_knew("0.3.0"):
         return None
     published = publish(caller, f"soak/draft-{caller.random.getrandbits(48):x}")
     if published.outcome != "done":
@@ -226,9 +226,9 @@ def undelete(caller: Caller) -> Entry:
         caller.http(deletion, {204: "done"}, "DELETE", f"/entries/{published.key}?wait=signed")
     if deletion.outcome != "done":
         return deletion
-    # A node without a majority may not have heard of the deletion, and a member of the last release has no trash.
+    # A node without a majority may not have heard of the deletion, and beside an earlier member there is no trash.
     access = caller.access(caller.random.choice(caller.cluster.nodes))
-    sure = not caller.cluster.scenario.old and access == caller.access()
+    sure = caller.cluster.all_knew("0.3.0") and access == caller.access()
     with caller.record("undelete", published.key, version=published.data["version"], sure=sure) as entry:
         with TemporaryDirectory(dir=".") as store:
             caller.run(entry, {0: "done", 1: "missing"}, "hc-drive", "undelete", published.key, "--store", store, *access)
@@ -272,8 +272,8 @@ def download(caller: Caller, revision: Revision | None = None, settled: bool = F
 
 def fetch(caller: Caller) -> Entry | None:
     """The real client asks for a file in two requests, and a commit can come between them."""
-    # The last release let it mix two versions.
-    if not (revision := recent(caller)) or not caller.node.tools.knows("--consistency"):
+    # An earlier node lets it mix two versions.
+    if not (revision := recent(caller)) or not caller.node.tools.knows("0.3.0"):
         return None
     with caller.record("fetch", revision.model) as entry:
         entry.data["cached"] = run_client(caller, entry, "fetch", "0.5", *FILES)
@@ -292,6 +292,6 @@ OPERATIONS = [
     Operation("download", 8, download, "registry"),
     Operation("fetch", 0.5, fetch, "registry"),
     Operation("erase", 3, erase, "registry"),
-    Operation("prune", 0.5, prune, "registry"),
-    Operation("undelete", 1, undelete, "registry"),
+    Operation("prune", 0.5, prune, "registry", needs="0.3.0"),
+    Operation("undelete", 1, undelete, "registry", needs="0.3.0"),
 ]

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import subprocess
 from dataclasses import dataclass
@@ -10,6 +11,7 @@ from threading import Lock
 from typing import Any
 
 Process = subprocess.Popen[str]
+TOOLS = "ab-linearize hc-drive hc-log hdb-view registry-admin rpc-call rpc-serve".split()
 
 
 class Ended(Exception):
@@ -26,23 +28,33 @@ class Result:
         return [json.loads(line) for line in self.output.splitlines()]
 
 
+def numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", version)]
+
+
 class Tools:
     """The tools of one version. They are linked or copied into the run, so that a new build does not change it."""
 
     def __init__(self, source: Path, folder: Path) -> None:
         self.folder = folder.absolute()
         folder.mkdir()
-        for name in "ab-linearize hc-drive hc-log hdb-view registry-admin rpc-call rpc-serve".split():
+        for name in TOOLS:
             try:
                 os.link((source / name).resolve(), folder / name)
             except OSError:
                 shutil.copy(source / name, folder / name)
-        self._help = "".join(subprocess.run([self.folder / name, "--help"], capture_output=True, text=True).stdout
-                             for name in ("rpc-call", "rpc-serve"))
+        self._version = numbers(self._ask("rpc-serve", "--version"))
+        self._help = self._ask("rpc-call", "--help") + self._ask("rpc-serve", "--help")
 
-    def knows(self, option: str) -> bool:
-        """Whether the version has what came with this option of rpc-call or rpc-serve."""
-        return option in self._help
+    def _ask(self, tool: str, option: str) -> str:
+        return subprocess.run([self.folder / tool, option], capture_output=True, text=True).stdout
+
+    def knows(self, feature: str) -> bool:
+        """Whether the tools have what came with a release, as 0.3.0, or with an option of rpc-call or rpc-serve.
+
+        Only an option tells the two releases of 0.2.0 apart.
+        """
+        return feature in self._help if feature.startswith("-") else self._version >= numbers(feature)
 
 
 class Processes:

@@ -94,7 +94,7 @@ def write_once(caller: Caller) -> Entry:
     nodes = caller.cluster.nodes
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
         entry.node = ""
-        entry.data["sure"] = all(node.tools.knows("--consistency") for node in nodes)
+        entry.data["sure"] = caller.cluster.all_know("0.3.0")
         call(caller, entry, *caller.access(*nodes), "--once", "--wait-signed")
     return entry
 
@@ -125,7 +125,7 @@ def write_by_http(caller: Caller) -> Entry:
 
 def write_twice(caller: Caller) -> Entry:
     """Repeats a request under its key, as a caller does that has lost the answer."""
-    # The last release ignores the header.
+    # An earlier node ignores the header.
     able = [node for node in caller.cluster.nodes if node.tools.knows("--once")]
     with change(caller, conditional=caller.random.random() < 0.3) as entry:
         entry.node, key, outcomes = "", str(uuid4()), []
@@ -143,8 +143,7 @@ def write_twice(caller: Caller) -> Entry:
 def patch(caller: Caller, ways: list[Callable[[Caller], Entry]]) -> Entry | None:
     """Sets the value and one more field of a record that surely exists, and may add to its `count`."""
     key = caller.random.choice(PATCHED)
-    # The last release has no patches, which came with this option.
-    if all(node.tools.knows("--explain") for node in caller.cluster.nodes) and (key in caller.known.values or probe(caller, key)):
+    if caller.cluster.all_know("0.3.0") and (key in caller.known.values or probe(caller, key)):
         return caller.random.choice(ways)(replace(caller, patched=key))
     return None
 

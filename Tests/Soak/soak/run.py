@@ -16,7 +16,7 @@ from . import models, records, strangers
 from .caller import Caller, Knowledge
 from .changes import Changes
 from .cluster import Cluster, Stuck
-from .events import EVENTS, Episode, end_gently
+from .events import EVENTS, Episode, end_gently, old_nodes
 from .history import Entry
 from .node import Node
 from .processes import Tools
@@ -105,16 +105,24 @@ class Run:
                               lambda: self.cluster.http(node, "POST", "/api/repos/create", 60, body).status in (200, 409))
 
     def _try_each_operation(self) -> None:
-        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster."""
+        """Under load any failure passes as unknown, so each operation must show that it works in a sound cluster.
+
+        A member that may not know an operation makes the others refuse it (ADR 22). So that one is tried after the upgrade.
+        """
         for operation, node in zip(self.operations, cycle(self.cluster.nodes)):
-            if all(other.tools.knows(operation.needs) for other in self.cluster.nodes):
+            if self.cluster.all_know(operation.needs):
                 self.cluster.wait("recovery", node, f"{operation.name} is answered",
                                   lambda: is_answered(operation.run(self._caller(node))))
 
     def _choose_episodes(self, end: float) -> Iterator[list[str]]:
         # Each seed leaves some events out. So the others come more often, and some processes live long enough to show a leak.
         liked = [event for event in EVENTS if self.random.random() < 0.7 or event.name in ("partition", "behind", "upgrade")]
-        while self.history.now() < end:
+        middle = (self.history.now() + end) / 2
+        while self.history.now() < end or old_nodes(self._new_episode()):
+            # Chance alone would leave many short runs without their upgrade.
+            if self.history.now() >= middle and old_nodes(self._new_episode()):
+                yield ["upgrade"]
+                continue
             events = [event for event in liked if event.possible(self._new_episode())]
             chosen = self.random.choices(events, [event.weight for event in events], k=self.random.choice([1, 1, 2, 2, 3]))
             yield [event.name for event in chosen]
