@@ -229,7 +229,7 @@ public final class NodeDriver {
   }
 
   /// Whether the last attempt to write failed. Only a new attempt shows whether the problem is over.
-  private var hasStoreFailed: Bool { if case .storeFailed = node.base.obstacle { true } else { problem != nil } }
+  private var hasStoreFailed: Bool { node.base.hasStoreFailed || problem != nil }
 
   /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
   public var nextDeadline: UInt64? {
@@ -250,6 +250,8 @@ public final class NodeDriver {
       if notes != nil { tell(at: now) }
     }
     if copies?.expire(at: now) == true { committed(at: now) }
+    // The store may have failed those above. In an idle cluster, no other step would follow.
+    if node.base.hasStoreFailed { retryTime = retryTime ?? now + settings.turnMilliseconds }
     if relapses.expire(at: now) || retryTime ?? .max <= now { return advance(at: now) }
     guard retryTime == nil, let order else { return }
     if order.advanceTime ?? .max <= now { advance(at: now) }

@@ -35,14 +35,39 @@ final class MemoryCluster {
   }
 
   final class Member {
-    let driver: NodeDriver
+    /// That of the whole node, or of its stage for peers.
+    var driver: NodeDriver { drivers[0] }
+    let drivers: [NodeDriver]
+    /// For a node in stages.
+    var watcher: StoreWatcher?
+    /// When the stages look at the store although nothing has woken them.
+    var pollTime: UInt64?
     /// Whether the node sends cards; nodes of other programs do not.
     var hasCards = true
     var hasNews = false
     var events: [NodeEvent] = []
     var node: RegistryNode { driver.node }
 
-    init(_ driver: NodeDriver) { self.driver = driver }
+    var nextDeadline: UInt64? { (drivers.map(\.nextDeadline) + [pollTime]).compactMap(\.self).min() }
+
+    init(_ drivers: [NodeDriver], now: UInt64) {
+      self.drivers = drivers
+      for driver in drivers {
+        driver.onStored = { [unowned self] in hasNews = true }
+        driver.onEvent = { [unowned self] in events.append($0) }
+        driver.start(at: now)
+      }
+    }
+
+    func expire(at now: UInt64) {
+      for driver in drivers where driver.nextDeadline ?? .max <= now { driver.expire(at: now) }
+      if pollTime ?? .max <= now { follow(at: now) }
+    }
+
+    func follow(at now: UInt64) {
+      pollTime = now + UInt64(StoreWatcher.pollMilliseconds)
+      for driver in drivers { driver.follow(at: now) }
+    }
 
     func put(_ name: String) throws {
       let entry = Entry(name: name, driveKey: Blake2b.hash(Array(name.utf8)), type: "text")
@@ -97,6 +122,22 @@ final class MemoryCluster {
     return member
   }
 
+  /// Adds a node in stages, whose store has its registry already.
+  ///
+  /// - Parameter open: makes a new connection to the store.
+  func addStages(in directory: String, open: () throws -> Corestore) throws -> Member {
+    let drivers = try [NodeStage.peers, .order, .calls].map { stage in
+      let applier: Applier = stage == .order ? .rule : .stage
+      let node = try RegistryNode(open(), bootstrap: nil, founding: nil, programs: programs, applier: applier)
+      return driver(of: node, name: "staged", notes: try StageNotes(stage, directory: directory))
+    }
+    let watcher = StoreWatcher(directory: directory)
+    let member = Member(drivers, now: now)
+    (member.watcher, member.pollTime) = (watcher, now)
+    members.append(member)
+    return member
+  }
+
   /// Removes a node from the cluster and closes its connections.
   func stop(_ number: Int) throws {
     try isolate(number)
@@ -111,17 +152,16 @@ final class MemoryCluster {
 
   private func start(_ store: Corestore, bootstrap: Fixed32?, name: String = "node") throws -> Member {
     let node = try RegistryNode(store, bootstrap: bootstrap, founding: definition, programs: programs)
+    return Member([driver(of: node, name: name, notes: nil)], now: now)
+  }
+
+  private func driver(of node: RegistryNode, name: String, notes: StageNotes?) -> NodeDriver {
     var settings = NodeDriver.Settings()
     settings.acknowledging.intervalMilliseconds = 10
     settings.name = NodeName(nearest: name)
-    let driver = NodeDriver(
+    return NodeDriver(
       node, replicator: StoreReplicator(store: node.store, settings: NodeDriver.replicationSettings),
-      settings: settings, generator: SeededGenerator(seed: generator.next()))
-    let member = Member(driver)
-    driver.onStored = { [unowned member] in member.hasNews = true }
-    driver.onEvent = { [unowned member] in member.events.append($0) }
-    driver.start(at: now)
-    return member
+      settings: settings, generator: SeededGenerator(seed: generator.next()), notes: notes)
   }
 
   func connect(_ first: Int, _ second: Int) {
@@ -161,11 +201,9 @@ final class MemoryCluster {
     while true {
       if try exchange() { continue }
       let arrivals = wires.flatMap { $0.travelling.map(\.time) }
-      guard let next = (members.compactMap(\.driver.nextDeadline) + arrivals).min(), next <= end else { break }
+      guard let next = (members.compactMap(\.nextDeadline) + arrivals).min(), next <= end else { break }
       now = max(now, next)
-      for member in members {
-        if let deadline = member.driver.nextDeadline, deadline <= now { member.driver.expire(at: now) }
-      }
+      for member in members { member.expire(at: now) }
     }
     now = end
   }
@@ -197,6 +235,10 @@ final class MemoryCluster {
     }
     for member in members {
       member.driver.replicator.readCompleted()
+      if member.watcher?.wait(timeoutMilliseconds: 0) == true {
+        isBusy = true
+        member.follow(at: now)
+      }
       guard member.hasNews else { continue }
       member.hasNews = false
       isBusy = true

@@ -114,6 +114,7 @@ enum DiskHandle {
       guard let file else { return SQLITE_MISUSE }
       let disk = DiskHandle.target(file).disk
       disk.willCall()
+      if offset == 0, flags & SQLITE_SHM_LOCK != 0, disk.isLocked() { return SQLITE_BUSY }
       let code = DiskHandle.system(file).xShmLock(DiskHandle.real(file), offset, count, flags)
       if code == SQLITE_OK { disk.didLock(offset, flags) }
       return code

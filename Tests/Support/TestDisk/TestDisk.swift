@@ -34,6 +34,8 @@ public final class TestDisk {
   private var failure = (successes: 0, count: 0)
   /// Counts all calls of SQLite that matter to others: for files, locks and shared memory.
   public private(set) var calls = 0
+  /// Decides at each attempt to take the lock for writing whether another process has it.
+  public var isLocked: () -> Bool = { false }
   private var interruption: (call: Int, body: () -> Void)?
   /// How many locks are held that keep others from beginning to read. That is for a moment only, and they wait.
   private var briefLocks = 0

@@ -32,7 +32,13 @@ extension Autobase {
   }
 
   /// Whether ``advance()`` may have something to do. It costs one read of the store, and does not block writers.
-  public func isBehind() throws -> Bool { try storage.read { hasNews && !allViews.contains { $0.isWaiting } } }
+  public func isBehind() throws -> Bool {
+    try hasStoreFailed || storage.read { hasNews && !allViews.contains { $0.isWaiting } }
+  }
+
+  /// Whether the store has failed the last change. Only another change ends that, so ``advance()`` makes one even if nobody
+  /// repeats the first.
+  package var hasStoreFailed: Bool { if case .storeFailed = failure { true } else { false } }
 
   /// Most calls to ``advance()`` come because something might have changed. This check keeps them from blocking
   /// writers.
@@ -69,7 +75,8 @@ extension Autobase {
       for view in allViews { view.clearNeeded() }
       return result
     } catch {
-      if error is StoreError || error is StoreUnavailable { failure = .storeFailed("\(error)") }
+      // A passive base makes no change by itself, so it would keep the failure. Its caller has the error.
+      failure = !isPassive && (error is StoreError || error is StoreUnavailable) ? .storeFailed("\(error)") : nil
       // If the transaction never began, memory has not changed either.
       if hasBegun { lifeCycle = .stale }
       if !waits { for view in allViews { view.clearNeeded() } }

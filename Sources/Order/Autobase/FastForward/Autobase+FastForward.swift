@@ -1,4 +1,5 @@
 public import ByteCoding
+import Corestore
 import Hypercore
 import HypercoreCrypto
 
@@ -130,6 +131,10 @@ extension Autobase {
       // The tip is applied again after the move, and readers must not miss it meanwhile.
       if fastForwardState.checkpoint == nil { try delegate(nodeCount: linearizer.tipCount, LongWork(move: running)) }
       try move(to: running)
+    } catch let error as StoreError where error.category == .temporary {
+      // A busy store says nothing against the state.
+      fastForwardState.running = running
+      throw error
     } catch  where !(error is LongWork) {
       drop(running, now)
       throw error

@@ -66,8 +66,9 @@ final class ViewWatch {
     let start = departure == nil ? max(sample, old.length) : old.key == base.systemKey ? old.length : sample
     guard start < end, departure != nil || base.awaitsViews || mayDiffer() else { return }
     record.state = .unchecked(start..<end)
-    try node.save(record)
+    // In this order, the next attempt does both if the store fails one.
     if !base.isIndexer { try base.setAbstains(true) }
+    try node.save(record)
   }
 
   /// Nodes of this program compute the same, unless the database leaves operations to others.
