@@ -1,21 +1,17 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-let isStrict = Context.environment["HYPERTOOLS_STRICT"] == "1"
-
 /// Language features on for every target: explicit `any`, imports internal unless said otherwise, members visible
 /// only through the module that is imported, and lifetime annotations for readers that borrow their bytes.
-/// `scripts/test` sets `HYPERTOOLS_STRICT`; for users, a new warning of a newer compiler must not stop the build. It leaves
-/// the flags of optimized builds alone, so that users, tests and benchmarks share one.
-let settings: [SwiftSetting] =
-  [
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-    .enableUpcomingFeature("InferIsolatedConformances"),
-    .enableExperimentalFeature("Lifetimes"),
-  ] + (isStrict ? [.treatAllWarnings(as: .error, .when(configuration: .debug))] : [])
+/// A warning stops no build, so that users and tests share their builds. `scripts/test` fails for it afterwards.
+let settings: [SwiftSetting] = [
+  .enableUpcomingFeature("ExistentialAny"),
+  .enableUpcomingFeature("InternalImportsByDefault"),
+  .enableUpcomingFeature("MemberImportVisibility"),
+  .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
+  .enableUpcomingFeature("InferIsolatedConformances"),
+  .enableExperimentalFeature("Lifetimes"),
+]
 
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
@@ -487,7 +483,7 @@ let package = Package(
         "Pipelines", "Protomux", "ProtomuxRPC", "Registry", "RegistryClient", "RegistryNode", "Replication",
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
       ], path: "Tests/Released",
-      exclude: ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "README.md", "functions", "list", "record"],
+      exclude: ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "README.md", "functions", "list", "record"],
       packageAccess: false, swiftSettings: settings),
   ],
   swiftLanguageModes: [.v6]

@@ -5,7 +5,7 @@ import Testing
 import Glibc
 #endif
 
-/// Runs simulated clusters with all faults, each from a seed. To repeat a failure, use `scripts/simulate`.
+/// Runs one world of each kind with assertions on, which the optimized `scripts/simulate` of `worlds.txt` leaves out.
 @Suite struct SimulationTests {
   /// Runs a world to its end. After a violation, the message says how to repeat the run.
   private func run(_ settings: WorldSettings) {
@@ -22,47 +22,16 @@ import Glibc
     }
   }
 
-  @Test(arguments: 1...5 as ClosedRange<UInt64>)
-  func clustersSurviveAllFaults(seed: UInt64) { run(WorldSettings(seed: seed, minutes: 1)) }
+  @Test func clustersSurviveAllFaults() { run(WorldSettings(seed: 1, minutes: 1)) }
 
-  @Test(arguments: [401, 402] as [UInt64]) func abandonedCallsUndoNothing(seed: UInt64) {
-    run(WorldSettings(seed: seed, minutes: 0.6, faults: .pause))
+  @Test func clustersAssembleThemselvesOverFaultyDatagrams() {
+    run(WorldSettings(seed: 310, minutes: 1, dhtNodeCount: 10))
   }
 
-  @Test(arguments: [1, 2, 5])
-  func clustersOfAnySizeAgree(nodeCount: Int) {
-    run(WorldSettings(seed: 100 + UInt64(nodeCount), nodeCount: nodeCount, minutes: 0.3))
-  }
-
-  @Test(arguments: [1, 10, 100])
-  func clustersAssembleThemselvesOverFaultyDatagrams(dhtNodeCount: Int) {
-    run(WorldSettings(seed: 300 + UInt64(dhtNodeCount), minutes: 1, dhtNodeCount: dhtNodeCount))
-  }
-
-  /// One world for each kind of trouble. In the last, the programs are mended before a node has seen that they differ.
-  @Test(arguments: [16, 17, 18, 451_003] as [UInt64]) func signingAdvancesDuringTheLoad(seed: UInt64) {
-    #expect(throws: Never.self, "scripts/simulate --steady --seed \(seed) --minutes 0.08") {
-      try SteadyWorld(seed: seed, minutes: 0.08).run()
+  @Test func signingAdvancesDuringTheLoad() {
+    #expect(throws: Never.self, "scripts/simulate --steady --seed 17 --minutes 0.08") {
+      try SteadyWorld(seed: 17, minutes: 0.08).run()
     }
-  }
-
-  @Test(arguments: [63, 72] as [UInt64]) func twoSignBesideOneThatTakesNoTurns(seed: UInt64) {
-    #expect(throws: Never.self, "scripts/simulate --steady --seed \(seed) --minutes 0.08") {
-      try SteadyWorld(seed: seed, minutes: 0.08).run()
-    }
-  }
-
-  /// An indexer that moves to the majority's state again and again must keep its turns, or the others wait for it.
-  @Test func anOddIndexerKeepsItsTurns() {
-    #expect(throws: Never.self, "scripts/simulate --steady --seed 461050 --minutes 0.1") {
-      try SteadyWorld(seed: 461_050, minutes: 0.1).run()
-    }
-  }
-
-  /// Equal settings give the same events.
-  @Test(arguments: [0, 10]) func runsAreReproducible(dhtNodeCount: Int) throws {
-    let settings = WorldSettings(seed: 7, minutes: 0.3, dhtNodeCount: dhtNodeCount)
-    #expect(try World(settings).run() == World(settings).run())
   }
 
   // MARK: With HYPERTOOLS_LONG

@@ -4,7 +4,7 @@ import Testing
 /// Runs the scripts under a plain `swift test`. `scripts/test` gives each of them to `run-script` instead.
 @Suite struct ScriptTests {
   static func paths() throws -> [String] {
-    try Command("/bin/sh", ["-c", "ls Tests/Tools/*/*.txt Tests/Released/*/scripts/*.txt"], folder: checkout).run()
+    try Command("/bin/bash", ["-c", "ls Tests/{Tools/*,Simulation,Released/*/scripts}/*.txt"], folder: checkout).run()
       .lines
   }
 
