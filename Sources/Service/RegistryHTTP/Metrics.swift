@@ -66,7 +66,7 @@ enum Metrics {
       "versions_short_of_copies", "Versions that fewer members have than a majority.", copies?.shortCount ?? 0)
     if let scrub = status.live?.scrub {
       metrics.add("scrub_time_seconds", "When all logs and views were last read for damage.", (scrub.time ?? 0) / 1_000)
-      metrics.add("scrub_damaged_total", "Damaged blocks and hashes that were found in them.", scrub.damageCount)
+      metrics.add("scrub_damaged_total", "Damaged blocks and hashes in them, or in files of models.", scrub.damageCount)
       metrics.add("scrub_lost_blocks", "Those that no peer has sent again yet.", scrub.lostCount)
     }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)

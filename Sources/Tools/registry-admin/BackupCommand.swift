@@ -18,6 +18,9 @@ struct BackupCommand: ParsableCommand {
     help: "Save what can be read of a damaged store, and report the damage.")
   var allowsDamage = false
 
+  @Flag(name: .customLong("force"), help: "Replace a backup that has records, models or programs which this one lacks.")
+  var isForced = false
+
   @Argument(help: "The file; - is standard output.")
   var file: String
 }

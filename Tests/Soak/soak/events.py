@@ -156,6 +156,7 @@ def replace(episode: Episode, from_backup: bool) -> Iterator[None]:
     cluster = episode.cluster
     lost = episode.harm("lost", away=True)
     if from_backup:
+        Path("node.backup").unlink(missing_ok=True)
         cluster.admin(lost, "backup", "node.backup")
     lost.stop()
     cluster.history.note("loss", lost.name)

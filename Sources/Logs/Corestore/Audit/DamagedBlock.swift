@@ -1,5 +1,6 @@
 package import ByteCoding
 import Glibc
+import Hypercore
 import Synchronization
 
 /// A block that a reader has found changed. Readers may not write to the database, so each leaves an empty file for the
@@ -22,6 +23,10 @@ package struct DamagedBlock: Hashable, Sendable {
 
   package func note(in directory: String) {
     Self.latest.withLock { $0 = self }
+    mark(in: directory)
+  }
+
+  fileprivate func mark(in directory: String) {
     let path = directory + "/" + name
     guard access(path, F_OK) != 0, Self.noted(in: directory).count < Self.maximumCount,
       case let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600), file >= 0
@@ -40,4 +45,22 @@ package struct DamagedBlock: Hashable, Sendable {
   }
 
   package func forget(in directory: String) { unlink(directory + "/" + name) }
+}
+
+extension SQLiteStorage {
+  /// Leaves a ``DamagedBlock`` if a node has ever run on the store. Nobody else would take it away.
+  func requestRepair(of index: UInt64, in log: Fixed32) {
+    if access(directory + "/node.lock", F_OK) == 0 { DamagedBlock(log: log, index: index).mark(in: directory) }
+  }
+}
+
+extension Corestore {
+  /// Tells the store's node what audits have found.
+  package func requestRepair(of audits: [LogAudit]) {
+    for audit in audits {
+      for case let index? in [audit.firstBadBlock] + audit.damage.map(\.blocks?.lowerBound) {
+        (context.storage as? SQLiteStorage)?.requestRepair(of: index, in: audit.key)
+      }
+    }
+  }
 }

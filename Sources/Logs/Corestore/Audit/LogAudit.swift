@@ -53,6 +53,7 @@ extension Corestore {
       for draft in drafts {
         audits.append(try AreaAuditor(record, context.storage, isQuiet: isQuiet).audit(draft, onBlocks))
       }
+      requestRepair(of: audits)
       return audits
     }
   }

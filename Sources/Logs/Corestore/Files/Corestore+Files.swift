@@ -58,6 +58,9 @@ extension Corestore {
         if position == files.count {
           positions[place.file] = position
           let condition = table.damaged.contains(place.file.path) ? .damaged : place.file.condition
+          if place.file.isOwned, condition == .missing || condition == .changed {
+            storage.requestRepair(of: place.blocks.lowerBound, in: key)
+          }
           files.append(OutsideFile(path: place.file.path, blocks: [], byteCount: 0, condition: condition))
         }
         let end = place.offset(of: place.blocks.upperBound)

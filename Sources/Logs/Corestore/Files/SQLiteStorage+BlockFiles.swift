@@ -69,7 +69,10 @@ extension SQLiteStorage {
     case .damaged:
       // Bytes of a file that still arrives may be on their way to the disk.
       guard place.file.stamp != nil else { return nil }
-      if table.damaged.insert(place.file.path).inserted, place.file.isOwned { FileFolder.noteDamage(place.file.path) }
+      if table.damaged.insert(place.file.path).inserted, place.file.isOwned {
+        FileFolder.noteDamage(place.file.path)
+        if let key = try self.area(area).flatMap({ try core($0.core) })?.key { requestRepair(of: index, in: key) }
+      }
       return nil
     }
   }

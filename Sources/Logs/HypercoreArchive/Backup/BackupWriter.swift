@@ -17,6 +17,8 @@ public struct BackupWriter {
     }
   }
 
+  static let snapshotPrefix = ".hypertools-snapshot-"
+
   private let store: Corestore
   private let directory: String
   private let temporaryFolder: String
@@ -54,7 +56,7 @@ public struct BackupWriter {
     created: UInt64, software: String, labels: (Corestore) throws -> Labels, checksFirst: Bool = true,
     verdict: StoreInspection.Verdict = StoreInspection.strict, to sink: @escaping ([UInt8]) throws -> Void
   ) throws -> BackupManifest {
-    let folder = try TemporaryFolder(in: temporaryFolder, name: ".hypertools-snapshot-")
+    let folder = try TemporaryFolder(in: temporaryFolder, name: Self.snapshotPrefix)
     defer { folder.remove() }
     let database = folder.path + "/" + BackupManifest.storeName
     let snapshot = try takeSnapshot(in: folder.path)

@@ -12,7 +12,7 @@ import Synchronization
 import SystemPackage
 
 /// Reads the logs and views of a node again and again, and so finds damage while peers still have the blocks. It mends at once
-/// what readers have met (``DamagedBlock``).
+/// what readers have met (``DamagedBlock``), and passes on the blocks of other logs, which may be copies of models.
 ///
 /// It has a thread and a connection to the store of its own, so the node takes its repairs like those of `hc-log clear`. It reads
 /// about 10,000 blocks a second, and rests ten times as long as a round took. The file `scrub` keeps its report over restarts.
@@ -26,6 +26,8 @@ final class LogScrubber: @unchecked Sendable {
   private let registry: Fixed32
   private let reporter: Reporter
   private let onReport: @Sendable (ScrubReport) -> Void
+  private let onOtherBlock: @Sendable (DamagedBlock) -> Void
+  private let uncounted = Atomic<UInt64>(0)
   /// Held during each step, so that none outlasts ``stop()``.
   private let isRunning = Mutex(true)
   // These belong to whoever holds that.
@@ -37,8 +39,11 @@ final class LogScrubber: @unchecked Sendable {
 
   private var path: String { directory + "/scrub" }
 
-  init(directory: String, registry: Fixed32, _ reporter: Reporter, onReport: @escaping @Sendable (ScrubReport) -> Void)
-  {
+  init(
+    directory: String, registry: Fixed32, _ reporter: Reporter, onReport: @escaping @Sendable (ScrubReport) -> Void,
+    onOtherBlock: @escaping @Sendable (DamagedBlock) -> Void
+  ) {
+    self.onOtherBlock = onOtherBlock
     (self.directory, self.registry, self.reporter, self.onReport) = (directory, registry, reporter, onReport)
   }
 
@@ -47,6 +52,9 @@ final class LogScrubber: @unchecked Sendable {
   }
 
   func stop() { isRunning.withLock { ($0, store) = (false, nil) } }
+
+  /// Adds a damaged block of a copy to the report. From any thread.
+  func countDamage() { uncounted.add(1, ordering: .relaxed) }
 
   private func run() {
     let file = try? FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
@@ -57,6 +65,10 @@ final class LogScrubber: @unchecked Sendable {
 
   /// - Returns: the pause after it.
   private func step() -> UInt32 {
+    if case let count = uncounted.exchange(0, ordering: .relaxed), count > 0 {
+      report.damageCount += count
+      save(report)
+    }
     let (noted, now) = (DamagedBlock.noted(in: directory), SystemClock.milliseconds())
     guard round != nil || now >= roundTime || !noted.isEmpty || !report.losses.isEmpty else {
       store = nil
@@ -68,6 +80,8 @@ final class LogScrubber: @unchecked Sendable {
       for block in noted {
         if let record = try logs(store).first(where: { $0.key == block.log }) {
           try mend(record, block.index..<block.index + 1, in: store)
+        } else {
+          onOtherBlock(block)
         }
         block.forget(in: directory)
       }

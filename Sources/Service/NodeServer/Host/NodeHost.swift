@@ -165,7 +165,10 @@ package final class NodeHost: @unchecked Sendable {
     guard hasPeers else { return }
     scrubber = LogScrubber(directory: directory, registry: registryKey, reporter) { [weak self] report in
       loop.execute { [self] in if self?.scrubber != nil { self?.turn { self?.driver.hear(report, at: loop.now) } } }
+    } onOtherBlock: { [weak self] block in
+      loop.execute { [self] in if self?.scrubber != nil { self?.driver.copies?.suspect(block) } }
     }
+    driver.copies?.onDamage = { [unowned self] in scrubber?.countDamage() }
     scrubber?.start()
   }
 

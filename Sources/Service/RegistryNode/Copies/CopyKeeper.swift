@@ -1,6 +1,6 @@
 import Autobase
 package import ByteCoding
-import Corestore
+package import Corestore
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
@@ -29,6 +29,8 @@ package final class CopyKeeper {
   package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
   /// Called when ``nextDeadline`` has come nearer.
   package var onWake: () -> Void = {}
+  /// Called for each block of a copy that has turned out damaged or missing.
+  package var onDamage: () -> Void = {}
 
   /// After any commit, the keeper looks at the view at most this often, unless a caller waits.
   private static let lookMilliseconds: UInt64 = 20
@@ -51,6 +53,9 @@ package final class CopyKeeper {
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
   /// What a plan depends on, beside the view.
   private var membership = (isWritable: false, indexers: [Fixed32]())
+  private var suspects: Set<DamagedBlock> = []
+  /// The logs of which a reader has missed blocks.
+  private var doubted: Set<Fixed32> = []
   private var failure: String?
   private var (now, lastTurn): (UInt64, UInt64) = (0, 0)
 
@@ -120,8 +125,17 @@ package final class CopyKeeper {
 
   /// Looks again at all that the node has of a log's drive.
   package func damaged(_ log: Fixed32) {
-    stock?.doubt(log)
-    replan()
+    // What the reader has found must be counted before it is repaired.
+    if let folder = try? node.store.fileFolder() { DamagedBlock.noted(in: folder.store).forEach(suspect) }
+    doubted.insert(log)
+    wake(at: 0)
+  }
+
+  /// Checks a block in the next turn, if it belongs to a copy.
+  package func suspect(_ block: DamagedBlock) {
+    guard keepsFiles else { return }
+    suspects.insert(block)
+    wake(at: 0)
   }
 
   /// The drives of which the node has a whole version.
@@ -162,6 +176,7 @@ package final class CopyKeeper {
     let isCurrent = try readView(&work)
     guard let stock = try openStock() else { return false }
     defer { logs.commit() }
+    if isCurrent { try examineSuspects(stock) }
     let ended = guests.expire(at: now) { [catalogue] in catalogue.isOnlyInTrash(discoveryKey: discoveryKey(of: $0)) }
     stock.changedDrives.formUnion(ended)
     let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
@@ -190,10 +205,7 @@ package final class CopyKeeper {
     if keepsFiles, isCurrent, planning.time == nil, models.plain.isSurveyed {
       wake(at: try stock.sweep(models, guests).map { now + $0 })
     }
-    if let drive = try stock.scrub(at: now) {
-      onNotice("My copy of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
-      damaged(drive)
-    }
+    if let drive = try stock.scrub(at: now) { repair(drive) }
     if stock.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [
       stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
@@ -209,6 +221,24 @@ package final class CopyKeeper {
       try node.append(known.map { try gate.admit(.model($0)) })
     }
     return true
+  }
+
+  private func examineSuspects(_ stock: Stock) throws {
+    for block in suspects {
+      if let drive = try stock.examine(block, catalogue) { repair(drive) }
+      suspects.remove(block)
+    }
+    for log in exchange(&doubted, with: []) {
+      stock.doubt(log)
+      replan()
+    }
+  }
+
+  private func repair(_ drive: Fixed32) {
+    onNotice("My copy of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
+    onDamage()
+    stock?.doubt(drive)
+    replan()
   }
 
   /// With the cards that the node has heard, as for calls: it stores none of a member whose log it lacks.

@@ -269,6 +269,26 @@ final class Stock {
 
   // MARK: Checking
 
+  /// Reads a block that a reader has reported, and forgets it if it is damaged.
+  ///
+  /// - Returns: its drive, unless the block is sound, of no copy, or known to be missing.
+  func examine(_ block: DamagedBlock, _ catalogue: Catalogue) throws -> Fixed32? {
+    let complete = all.first { goal, drive in
+      guard case let holding = queue[goal], holding.state == .complete else { return false }
+      return drive == block.log
+        || holding.contents == block.log && holding.blocks?.contains { $0.contains(block.index) } == true
+    }
+    let version = catalogue.items.values.lazy.map(\.version).first { [$0.drive, $0.contents.key].contains(block.log) }
+    guard let drive = complete?.drive ?? version?.drive, try node.store.has(key: block.log) else { return nil }
+    let log = try node.store.get(key: block.log)
+    defer { log.close() }
+    guard block.index < log.length, try log.soundBlock(block.index) == nil else { return nil }
+    hasDeleted = ()
+    guard try log.has(block.index) else { return complete?.drive }
+    try node.store.write(durability: .relaxed) { try log.clear(block.index..<block.index + 1) }
+    return drive
+  }
+
   /// - Returns: a drive of which a block has turned out missing or damaged.
   func scrub(at now: UInt64) throws -> Fixed32? {
     guard scrubber.time ?? .max <= now else { return nil }

@@ -43,7 +43,12 @@ extension BackupCommand {
             // A damaged store may not tell, and its backup is needed all the more.
             completeness = try? Completeness(copy)
             return try Self.labels(copy, server: server)
-          }, checksFirst: isStandardOutput, verdict: inspector.judge
+          }, checksFirst: isStandardOutput,
+          verdict: { inspection in
+            // The audit was of the copy.
+            store.requestRepair(of: inspection.damage)
+            try inspector.judge(inspection)
+          }
         ) { bytes in
           try output.write(bytes)
           size += UInt64(bytes.count)
@@ -53,6 +58,7 @@ extension BackupCommand {
         throw try inspector.unreadable(store, directory + "/store.db", detail)
       }
     }
+    let programs = (try? store.read { try KnownSchema(RegistryNode(store)) })?.own?.programFiles ?? []
     let manifest: BackupManifest
     if isStandardOutput {
       let output = Output.standard()
@@ -64,9 +70,12 @@ extension BackupCommand {
       try target.output.flush()
       // Check what is on disk before the file appears under its name.
       if let path = target.temporaryPath { try Self.verify(path, manifest) }
+      if target.temporaryPath != nil, !isForced {
+        try Predecessor(path: file, temporaryFolder: temporaryFolder(directory))
+          .requireNoLoss(by: manifest, completeness, programs: programs)
+      }
       try target.commit()
     }
-    let programs = (try? store.read { try KnownSchema(RegistryNode(store)) })?.own?.programFiles ?? []
     try report(manifest, size, inspector.damage, programs, completeness)
     completeness?.warnOfBackup()
     if case let missing = programs.filter({ !manifest.programs.contains($0) }), !missing.isEmpty {

@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Corestore
 import Hypercore
 import Registry
@@ -11,8 +12,9 @@ struct Completeness {
   private(set) var hasRecords = true
   /// Whether the node is a member, whose secrets can keep the key of the registry.
   private(set) var isMember = false
+  private(set) var viewKey: Fixed32?
   /// The versions of which files are missing.
-  private(set) var lacking: [String] = []
+  private var gaps: [(name: String, version: ModelVersion?)] = []
   private var versionCount = 0
 
   /// Nil without a registry.
@@ -21,6 +23,7 @@ struct Completeness {
     do {
       let node = try RegistryNode(store)
       let view = try node.base.view(RegistryView.name)
+      viewKey = view.key
       hasRecords =
         try node.base.info.members > 0 && !node.isMistakenForFounder
         && (view.signedLength == 0 || store.get(key: view.key).wholeLength >= view.signedLength)
@@ -31,21 +34,31 @@ struct Completeness {
         last = name
         for (id, standing) in try notes.standings(of: name) where standing.isFinished && !TrashItem.isPlace(name) {
           versionCount += 1
-          if try (try? notes.version(name, id))?.isStored(in: store) != true { lacking.append("\(name)@\(id)") }
+          let version = try? notes.version(name, id)
+          if try version?.isStored(in: store) != true { gaps.append(("\(name)@\(id)", version)) }
         }
       }
     } catch  where error is LogError || error is RegistryNodeError { hasRecords = false }
   }
 
-  var isComplete: Bool { hasRecords && lacking.isEmpty }
+  var isComplete: Bool { hasRecords && gaps.isEmpty }
+  var lacking: [String] { gaps.map(\.name) }
+
+  /// Those of the lacking versions that another store has.
+  func lacking(storedIn other: Corestore) throws -> [String] {
+    try gaps.filter { try $0.version?.isStored(in: other) == true }.map(\.name)
+  }
+
+  static func examples(_ versions: [String]) -> String {
+    versions.prefix(3).map { $0.dropLast(28) }.joined(separator: ", ") + (versions.count > 3 ? " and others" : "")
+  }
 
   /// What `restore --new-cluster` makes of a backup, in a word for programs; nil for nothing.
   func newCluster(hasSecrets: Bool) -> String? { hasRecords ? hasSecrets && isMember ? "same-key" : "new-key" : nil }
 
   func warnOfFiles(in subject: String) {
     guard !lacking.isEmpty else { return }
-    let examples =
-      lacking.prefix(3).map { $0.dropLast(28) }.joined(separator: ", ") + (lacking.count > 3 ? " and others" : "")
+    let examples = Self.examples(lacking)
     Messages.warning("\(subject) lacks files of \(lacking.count) of \(counted(versionCount, "version")): \(examples)")
   }
 

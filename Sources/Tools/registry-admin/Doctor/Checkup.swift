@@ -121,10 +121,6 @@ struct Checkup {
           let check = try LogCheck(record, in: store) { progress.advance(by: $0) }
           blocks += check.blocks
           problem = check.problems.first?.text
-          // A running node then mends them at once.
-          for index in check.problems.compactMap(\.block) where NodeLock.holder(directory: directory) != nil {
-            DamagedBlock(log: record.key, index: index).note(in: directory)
-          }
         } else if try !store.read({ try store.get(key: record.key, isReadOnly: true).isHeadSound() }) {
           problem = "the signature does not match the head"
         }
