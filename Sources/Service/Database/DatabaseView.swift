@@ -155,7 +155,18 @@ package final class DatabaseView {
     guard let index = query.index else { return false }
     // Queries are made by the signed definition, and this one may be newer.
     let dropped = try definition().collection(query.collection.fullName)?.droppedIndexes ?? []
-    return try dropped.contains { $0.id == index.id } || index.isNewest && reindexed(query.collection.id) != nil
+    if dropped.contains(where: { $0.id == index.id }) { return true }
+    guard !index.isOriginal, try reindexed(query.collection.id) != nil else { return false }
+    return try index.isNewest || !wasFilledBeforeLastChange(query.collection)
+  }
+
+  /// A change of the definition can come while earlier indexes are being filled, and the note does not say which these are.
+  private func wasFilledBeforeLastChange(_ collection: RecordCollection) throws -> Bool {
+    guard let change = try bee.get(Self.definitionKey)?.sequence else { return false }
+    do { return try bee.at(change).get(Self.key("reindex/\(collection.id)")) == nil } catch LogError.blockNotAvailable {
+      // A compaction may have given up that state.
+      return false
+    }
   }
 
   /// For a collection, the key up to which its records are in all indexes: empty for none, nil for all.

@@ -16,6 +16,8 @@ package final class RecordCollection: Sendable {
     package let isUnique: Bool
     /// Whether it is among the newest indexes of the collection, which older records enter only by `reindex`.
     package let isNewest: Bool
+    /// Whether it is known to be as old as the collection, so that it has never lacked records.
+    package let isOriginal: Bool
   }
 
   package let name: String
@@ -65,7 +67,8 @@ package final class RecordCollection: Sendable {
       Index(
         name: index.name, fullName: index.fullName, id: index.id, key: key(index),
         isUnique: index.index?.unique == true,
-        isNewest: isEntries ? index.id > 3 : index.index?.version == entry.collection?.version)
+        isNewest: isEntries ? index.id > 3 : index.index?.version == entry.collection?.version,
+        isOriginal: isEntries ? index.id <= 3 : index.index?.unique == true || index.index?.version ?? 0 <= 1)
     }
     // Other programs leave the entries of a deprecated index where they are, to be searched.
     let isDropped = { (index: DatabaseEntry) in operations != nil && index.index?.deprecated == true }
