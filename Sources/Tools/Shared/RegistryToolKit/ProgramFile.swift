@@ -29,6 +29,9 @@ final class ProgramFile {
   /// Whether the thread waits for the whole time limit, or leaves a slow line to a ``Probe``.
   var blocks = true
   private var probe: Probe?
+  /// The last failure to start the program. It is repeated without a try for as long as it took, and for good once this process
+  /// is to end. Otherwise the next try would be due at once, and the node's thread would do nothing else.
+  private var outage: (error: CannotApply, end: ContinuousClock.Instant)?
   /// The hashes of the lines that probes have got answers to. They get the whole time limit, so that each try comes further.
   private var slowLines: Set<Fixed32> = []
   /// How long the last probe took, and when the program was last slow. The step that is tried again waits as long for other lines,
@@ -62,6 +65,7 @@ final class ProgramFile {
     /// Whether the program runs, so that the request is the cause.
     let isOfRequest: Bool
     var isTimeout = false
+    var isInterrupted = false
     /// Whether only the ``patience`` has run out.
     var isSlow = false
   }
@@ -93,6 +97,16 @@ final class ProgramFile {
 
   /// - Throws: as `OperationPrograms.answer`.
   func exchange(_ line: JSON) throws -> JSON {
+    let start = ContinuousClock.now
+    if let outage, start < outage.end || Signals.termination != nil { throw outage.error }
+    outage = nil
+    do { return try attempt(line) } catch let error as CannotApply {
+      outage = (error, .now + (.now - start))
+      throw error
+    }
+  }
+
+  private func attempt(_ line: JSON) throws -> JSON {
     try endProbe()
     if .now > slowness.seen + Self.memory {
       for hash in hangsOfCalls { hangs[hash] = nil }
@@ -106,7 +120,7 @@ final class ProgramFile {
     }
     do throws(Failure) {
       do { return try ask(lines.count - 1) } catch {
-        guard !error.isSlow else { throw error }
+        guard !error.isSlow, !error.isInterrupted else { throw error }
         // The process may have been killed, or have ended since its last answer. Only a second failure is the program's.
         return try replay()
       }
@@ -176,7 +190,8 @@ final class ProgramFile {
       let hasRead = process.take()?.hasRead == true
       switch error.cause {
       // With these two statuses, a shell says that this machine lacks a command.
-      case .start, .interrupted, .ended(126, _), .ended(127, _): throw Failure(text: text, isOfRequest: false)
+      case .start, .ended(126, _), .ended(127, _): throw Failure(text: text, isOfRequest: false)
+      case .interrupted: throw Failure(text: text, isOfRequest: false, isInterrupted: true)
       case .timeout: throw Failure(text: text, isOfRequest: hasRead, isTimeout: true)
       case .ended, .nonsense, .notDeterministic: throw Failure(text: text, isOfRequest: hasRead)
       }
