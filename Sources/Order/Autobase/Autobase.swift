@@ -167,6 +167,8 @@ public final class Autobase {
   var readers = ReaderSet()
   /// Writers that `apply` added and that are not open yet.
   var wantedWriters: [Fixed32] = []
+  /// Whether ``openMembers()`` must be repeated when the system view has arrived.
+  var awaitsMembers = false
   /// Cores whose missing manifest made a call fail: they are fetched even if their writers are not followed.
   var neededManifests: Set<Fixed32> = []
   /// The writers with new nodes, as stored.
@@ -197,6 +199,8 @@ public final class Autobase {
   var valueSearch: (core: Fixed32, range: Range<UInt64>, isFound: Bool)?
   /// Makes each change of the indexers a ``Handover``. It says whether an indexer is known never to confirm one.
   package var isExcusedFromHandovers: ((Fixed32) -> Bool)?
+  /// Whether the application has all that it needs for any value. Until then, a new indexer does not take its vote.
+  package var canApplyAll: () -> Bool = { true }
   /// See ``setAbstains(_:)``.
   package internal(set) var abstains = false
   /// Number of changes to views or signatures.

@@ -17,6 +17,10 @@ package struct ProgramList: Hashable, Sendable {
     for (name, hash) in programs { marks[Self.mark(name)] = hash.map(Self.mark) ?? 0 }
   }
 
+  package func missing(of programs: [Definition.Program]) -> [String] {
+    Set(programs.filter { !has($0) }.map(\.fileName)).sorted()
+  }
+
   package func has(_ program: Definition.Program) -> Bool {
     guard let found = marks[Self.mark(program.fileName)] else { return false }
     return found == 0 || program.pin.map(Self.mark) ?? found == found
@@ -40,5 +44,14 @@ extension ProgramList: CompactCodable {
       let name = try reader.uint64()
       marks[name] = try reader.uint64()
     }
+  }
+}
+
+extension DatabaseView {
+  /// The `NAME@VERSION` of each program of the newest definition that a node lacks, or has with another hash than the pinned
+  /// one. Empty while the definition or the list is unknown.
+  package func programs(missingIn list: @autoclosure () -> ProgramList?) -> [String] {
+    guard let needed = try? definition().programs, !needed.isEmpty else { return [] }
+    return list()?.missing(of: needed) ?? []
   }
 }

@@ -101,6 +101,9 @@ public final class RegistryNode {
     let base = try store.isReadOnly ? open() : store.write(open)
     let view = try application.database(base)
     view.records.onProgramFailure = FailureLog(log: base.local).add
+    base.canApplyAll = { [weak records = view.records, programs = application.programs] in
+      records?.programs(missingIn: programs?.list).isEmpty != false
+    }
     if case .stage = applier { base.isPassive = true }
     if !store.isReadOnly, case .rule = applier {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply,

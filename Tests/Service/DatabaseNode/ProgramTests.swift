@@ -30,6 +30,7 @@ import Transport
     var configuration = DatabaseNode.Configuration(directory: folder.path + "/" + name, schema: schema, join: join)
     (configuration.listen, configuration.writers) = ([.tcp(host: "127.0.0.1", port: 0)], [writer.publicKey])
     (configuration.name, configuration.migrates) = (name, migrates)
+    configuration.operations["move@1"] = OperationHandler { (_: Label, _) in [] }
     return try await DatabaseNode.start(configuration)
   }
 

@@ -101,7 +101,8 @@ extension Autobase {
   package var withholdsFirstNode: Bool {
     // From the store, since another process may do the ordering.
     isPendingIndexer
-      && (awaitsViews || (try? local?.userData(UserDataKey.abstains)) != nil || (try? dissent())?.isOutnumbered == true)
+      && (awaitsViews || (try? local?.userData(UserDataKey.abstains)) != nil || (try? dissent())?.isOutnumbered == true
+        || !canApplyAll())
   }
 
   /// Whether blocks of the views are still coming. A majority of indexers must be a majority of copies.

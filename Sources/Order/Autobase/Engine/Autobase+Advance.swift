@@ -44,6 +44,7 @@ extension Autobase {
   /// writers.
   private var hasNews: Bool {
     lifeCycle != .current || !queue.isEmpty || !wantedWriters.isEmpty || signatures.hasNews || isStale
+      || haveMembersArrived
       || readers.all.contains { !$0.isIdle && !$0.isFrozen && $0.isWanted(followed) || $0.hasMissingBlock }
   }
 
@@ -128,6 +129,7 @@ extension Autobase {
   func advanceUntilIdle() throws {
     if lifeCycle == .loaded { try catchUp() }
     lifeCycle = .current
+    if haveMembersArrived { try openMembers() }
     while true {
       let taken = try takeRemote()
       try noticeLostTail()

@@ -126,6 +126,7 @@ extension Autobase {
 
   /// Opens the members that have nodes which are not indexed, or all members while there are few.
   func openMembers() throws {
+    awaitsMembers = false
     for writer in info.indexers.map({ $0.key }) + info.pendingIndexers + info.heads.map({ $0.key }) {
       try openReaderIfPossible(writer)
     }
@@ -136,10 +137,13 @@ extension Autobase {
         if members.count <= options.activeWriters || isBehind { try openReader(writer) }
       }
     } catch LogError.blockNotAvailable {
-      // After a fast-forward, part of the list is missing. Peers announce the writers with new nodes.
+      // After a fast-forward, part of the list is missing. Meanwhile, peers announce the writers with new nodes.
       system.view.clearNeeded()
+      awaitsMembers = system.view.storage.missingRange != nil
     }
   }
+
+  var haveMembersArrived: Bool { awaitsMembers && system.view.storage.missingRange == nil }
 
   /// Does the same without writing. A tip that does not fit stays stored but does not enter the graph; the next
   /// call that writes starts over and repairs it.

@@ -98,7 +98,10 @@ final class ViewWatch {
     let count = node.application.programs?.replacementCount ?? 0
     if exchange(&replacementCount, with: count) != count { record.fingerprint = Fixed32() }
     let isChanged = fingerprint != record.fingerprint
+    // Nothing tells the node that a file has arrived, so it keeps looking.
+    let awaitsPrograms = base.isPendingIndexer && !base.canApplyAll()
     switch record.state {
+    case .unchecked where awaitsPrograms: break
     case .unchecked(let range): record.state = try check(range, at: now)
     case .differs where isChanged: record.state = .sound
     case .differs, .sound: break
@@ -125,7 +128,7 @@ final class ViewWatch {
       onNotice("I compute another view than the majority, first at \(node.text(of: entry))", "diverged")
     }
     try base.setAbstains(abstains(record, isOutnumbered: isOutnumbered))
-    if !isOutnumbered, record.state == .sound { nextDeadline = nil }
+    if !isOutnumbered, record.state == .sound, !awaitsPrograms { nextDeadline = nil }
   }
 
   /// JavaScript indexers choose a quorum before they check its signatures, so a wrong one stops them. Ours need to see it.

@@ -71,6 +71,11 @@ package struct MemberCheck {
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
     let newcomer = try known(key)
     if newcomer?.parting != nil { return MemberRefusal(.viewDiffers, key) }
+    // A new node waits for its programs by itself. The vote of one that has written counts at once.
+    if let file = node.records.programs(missingIn: newcomer?.programs).first, try node.base.member(key)?.length ?? 0 > 0
+    {
+      return MemberRefusal(.missingProgram(file), key)
+    }
     // Such a node ignores the extension, and may not have applied anything yet that would show it.
     guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
       newcomer?.operations?.contains(DatabaseOperation.Common.extend.rawValue) == false

@@ -7,6 +7,7 @@ package struct MemberRefusal: Error {
   package enum Reason: Sendable {
     case otherKey, notAWriter, alreadyLeaving, votePending, viewDiffers, tooOld
     case lastIndexer(MemberCheck.Change)
+    case missingProgram(String)
     case tooMany(TooManyIndexers)
     case noMajority(MemberCheck.Change, silent: [Fixed32], needed: Int)
     case lastCopy(of: String, more: Int)
@@ -22,7 +23,7 @@ package struct MemberRefusal: Error {
     switch reason {
     case .otherKey: .notAWriterKey
     case .notAWriter, .alreadyLeaving, .votePending: .notAWriter
-    case .viewDiffers, .tooOld: .viewDiffers
+    case .viewDiffers, .tooOld, .missingProgram: .viewDiffers
     case .lastIndexer: .lastIndexer
     case .tooMany: .tooManyIndexers
     case .noMajority: .tooFewLeft
@@ -39,6 +40,7 @@ package struct MemberRefusal: Error {
     case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
     case .viewDiffers: "\(name(key)) gets no vote: it computes another view than the majority"
     case .tooOld: "\(name(key)) gets no vote: its release cannot follow an extended registry"
+    case .missingProgram(let file): "\(name(key)) gets no vote: it lacks programs/\(file)"
     case .lastIndexer(let change): "the last indexer cannot \(change == .remove ? "be removed" : "lose its vote")"
     case .tooMany(let excess): "\(excess)"
     case .noMajority(let change, let silent, let needed):
@@ -59,6 +61,7 @@ package struct MemberRefusal: Error {
       ["no operation can prevent that: start the node, and run this command again when it is an indexer"]
     case .viewDiffers: ["`registry-admin status` on that node names the operation; give it the same programs first"]
     case .tooOld: ["upgrade that node first"]
+    case .missingProgram: ["copy the executable from another member into its store; the node reports it within seconds"]
     case .lastIndexer: ["add another one first"]
     case .tooMany(let excess): [excess.remedy]
     case .noMajority(let change, _, _):

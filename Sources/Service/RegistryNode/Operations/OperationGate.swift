@@ -144,6 +144,9 @@ extension RegistryNode {
   func requireFitForVote() throws {
     guard base.withholdsFirstNode else { return }
     if try Disagreement(self).isOwnViewOdd { throw AutobaseError.notWritable }
+    if let name = records.programs(missingIn: application.programs?.list).first {
+      throw CannotApply.program("the node gets its vote, and writes, only once it has programs/\(name)")
+    }
     throw RegistryFailure.missingBlock(
       "The node is still fetching or checking the view, and gets its vote only after that")
   }

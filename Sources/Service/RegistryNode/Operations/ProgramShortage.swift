@@ -28,7 +28,7 @@ package struct ProgramShortage: Sendable {
         untold.append(key)
         continue
       }
-      let names = Set(new.filter { !list.has($0) }.map(\.fileName)).sorted()
+      let names = list.missing(of: new)
       if !names.isEmpty { lacking.append((key, names)) }
     }
   }

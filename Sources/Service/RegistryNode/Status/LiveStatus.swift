@@ -1,5 +1,6 @@
 public import ByteCoding
 package import HypercoreCrypto
+import Registry
 
 /// What only a running node knows: its connections, what its peers have, and which nodes are up. The node sends it as
 /// JSON.
@@ -32,6 +33,8 @@ public struct LiveStatus: Sendable {
     package var isPrivate: Bool?
     /// See ``NodeCard/parting``.
     package var parting: Checkout?
+    /// Nil if the node does not say which it has.
+    var programs: ProgramList?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -42,6 +45,7 @@ public struct LiveStatus: Sendable {
       operations = card?.operations
       isPrivate = card?.contact?.privacy.isPrivate
       parting = card?.parting
+      programs = card?.habits?.programs
     }
   }
 

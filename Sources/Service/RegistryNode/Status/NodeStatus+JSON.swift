@@ -35,6 +35,10 @@ extension NodeStatus {
       object["copies"] = live.copies?.json
       object["scrub"] = live.scrub?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
+      if !isPublic {
+        object["programLists"] = .array(
+          (live.nodes ?? []).map { node in node.programs.map { .string(Hex.encode($0.encoded())) } ?? .null })
+      }
     }
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
@@ -54,6 +58,9 @@ extension LiveStatus {
     logs = list("logs") { NodeStatus.Log($0) } ?? []
     peers = list("peers") { Peer($0) } ?? []
     nodes = list("nodes") { Node($0) }
+    for (index, item) in zip((nodes ?? []).indices, json["programLists"]?.array ?? []) {
+      nodes?[index].programs = item.string.flatMap { Hex.decode($0) }.flatMap { try? ProgramList(decoding: $0) }
+    }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     standstill = json["standstill"]?.unsigned

@@ -55,6 +55,21 @@ extension NodeStatus {
     }
   }
 
+  /// The members that would stop at the next call of a program. An only member takes no call that it cannot apply.
+  func programWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) -> [NodeWait] {
+    let present = members.filter { !$0.member.isRemoved }.map(\.key)
+    guard present.count > 1 else { return [] }
+    return (live?.nodes ?? []).filter { present.contains($0.key) && $0.presence == .up }.compactMap { member in
+      let files = node.records.programs(missingIn: member.programs).map { "programs/" + $0 }
+      guard !files.isEmpty else { return nil }
+      let effect = base.info.pendingIndexers.contains(member.key) ? "gets no vote" : "stops at the first call"
+      return NodeWait(
+        .missingProgram,
+        "\(files.joined(separator: ", ")) in the store of \(name(member.key)), which otherwise \(effect): "
+          + "copy the executable from another member", from: [member.key])
+    }
+  }
+
   /// Whether any part of the bootstrap writer's log has arrived.
   private var isFounded: Bool {
     base.info.members > 0 || base.writers.contains { $0.key == base.key && $0.length > 0 }

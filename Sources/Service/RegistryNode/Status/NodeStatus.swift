@@ -44,6 +44,7 @@ public struct NodeStatus: Sendable {
     }
     waits = (live?.obstacles ?? []) + others
     let admission = try node.admission(name)
+    waits += programWaits(node, name)
     waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
     if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)

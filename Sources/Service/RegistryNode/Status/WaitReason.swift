@@ -21,6 +21,7 @@ extension NodeStatus {
     case diverged, replay, stalled
     case noAgreement = "no-agreement"
     case oddMember = "odd-member"
+    case missingProgram = "missing-program"
     case absentMember = "absent-member"
     case memberInDoubt = "member-in-doubt"
 
@@ -41,7 +42,7 @@ extension NodeStatus {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
-        .stalled, .noAgreement, .oddMember, .absentMember, .diskLow, .damaged:
+        .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream:
