@@ -161,9 +161,15 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
       let loop = try TransportLoop.start()
       let own = OwnCalls()
       let server = try NodeServer(host, extra: own, keyPair: host.keyPair, configuration, reporter, on: loop)
+      weak var running: DatabaseNode?
       _ = server.serve(until: ends[0]) {
-        started(
-          DatabaseNode(host, own, server.addresses, loop, stopper: ends[1], end: Task { for await _ in ended {} }))
+        let node = DatabaseNode(
+          host, own, server.addresses, loop, stopper: ends[1], end: Task { for await _ in ended {} })
+        running = node
+        started(node)
+      } ending: {
+        running?.signalEnd()
+        if let refusal = host.refusal { reporter.problem("\(refusal)") }
       }
     } catch {
       close(ends[1])

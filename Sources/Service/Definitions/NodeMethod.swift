@@ -11,12 +11,17 @@ package enum NodeMethod: String, CaseIterable, Sendable {
   case useInvitation = "use-invitation"
   case holdVersion = "hold-version"
   case lendBlocks = "lend-blocks"
+  /// The dot keeps these apart from the operations that descriptions have had before them.
+  case ages = "models.ages"
+  case uses = "models.uses"
 
   /// Whether a caller needs no right, also in a private database. An invitation is a right of its own.
   package var isOpenToStrangers: Bool { self == .useInvitation }
 
   /// Whether the stage for peers answers it, since it is about the files that that stage keeps.
-  package var isAnsweredWithPeers: Bool { self == .holdVersion || self == .lendBlocks }
+  package var isAnsweredWithPeers: Bool {
+    self == .holdVersion || self == .lendBlocks || self == .ages || self == .uses
+  }
 
   /// Whether a stored description may have an operation of this name, since 0.2.0 did not refuse it.
   var wasLeftToDescriptions: Bool { [.proveState, .useInvitation, .holdVersion, .lendBlocks].contains(self) }

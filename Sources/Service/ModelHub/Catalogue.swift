@@ -152,15 +152,20 @@ struct Catalogue {
   }
 
   func trash() throws {
-    let items = try shelf.read(nil) { registry in
-      try registry.notes.trash().map { item -> JSON in
-        [
-          "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(item.expiry),
-          "versions": .count(try registry.notes.standings(of: item.place).count(where: \.standing.isFinished)),
-          "wholeModel": .bool(item.isWholeModel),
-        ]
-      }
+    let (items, counts, length) = try shelf.read(nil) { registry in
+      let items = try registry.notes.trash()
+      return (
+        items, try items.map { try registry.notes.standings(of: $0.place).count(where: \.standing.isFinished) },
+        registry.length
+      )
     }
-    request.answer(.array(items))
+    let expiries = try items.isEmpty ? [] : shelf.ownAccess().expiries(of: items, at: length)
+    let rows = items.enumerated().map { index, item -> JSON in
+      [
+        "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(expiries[index]),
+        "versions": .count(counts[index]), "wholeModel": .bool(item.isWholeModel),
+      ]
+    }
+    request.answer(.array(rows))
   }
 }

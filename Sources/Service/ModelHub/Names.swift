@@ -25,7 +25,9 @@ extension SignedRegistry {
     if try has(name) { return name }
     // Another case uses the name again, too: an upload would go there.
     if let found = try notes.name(like: name).flatMap(same) { return found }
-    if followsMoves, let moved = try notes.newName(of: name), try has(moved) { return same(moved) }
+    if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try has(moved) {
+      return same(moved)
+    }
     return try owned()
   }
 }

@@ -77,7 +77,7 @@ final class Shelf: @unchecked Sendable {
     try borrow { RegistryAccess(.store($0, client: { client })) }.catchUp { try request.transfer.checkWaiting() }
   }
 
-  private func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
+  func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
 
   private func readAsItIs<R>(_ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R) throws -> R {
     try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in

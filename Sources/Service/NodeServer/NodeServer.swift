@@ -11,7 +11,7 @@ package import Transport
 /// Runs a node, or one of its stages, on sockets: for `rpc-serve`, `hc-log replicate --base`, `ab-linearize follow`, and for
 /// other programs. It catches no signal and prints nothing.
 ///
-/// The thread that calls ``serve(until:statusRequests:ready:)`` only waits, for the end and for commits of other processes.
+/// The thread that calls ``serve(until:statusRequests:ready:ending:)`` only waits, for the end and for commits of other processes.
 /// Connections, calls and the store belong to the thread of the event loop, where ``NodeHost`` has them.
 package final class NodeServer: @unchecked Sendable {
   /// A server of another protocol on the same event loop.
@@ -165,11 +165,16 @@ package final class NodeServer: @unchecked Sendable {
   /// - Parameters:
   ///   - termination: a descriptor that becomes readable when the server is to end.
   ///   - statusRequests: one that does not block, and gets a byte when the status is to be reported.
+  ///   - ending: called while the event loop still runs. The server also ends for a ``NodeHost/refusal``.
   /// - Returns: how many calls were not finished at the end.
-  package func serve(until termination: Int32, statusRequests: Int32 = -1, ready: () -> Void) -> Int {
+  package func serve(
+    until termination: Int32, statusRequests: Int32 = -1, ready: () -> Void, ending: () -> Void = {}
+  ) -> Int {
     guard let (server, tools) = servers else { return 0 }
     announce(server)
     wait(termination, statusRequests, ready: ready)
+    ending()
+    if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
     side?.finish()
     loop.execute { [host] in host?.calls.stopWaiting() }
     let time = configuration.drainMilliseconds
@@ -231,7 +236,7 @@ package final class NodeServer: @unchecked Sendable {
       let pause = host?.hasFollowedOthers == true ? Self.pauseMilliseconds.others : Self.pauseMilliseconds.own
       let patience = watcher == nil ? -1 : isPaused ? pause : Int32(StoreWatcher.pollMilliseconds)
       poll(&items, nfds_t(items.count), patience)
-      if items[0].revents != 0 { return }
+      if items[0].revents != 0 || host?.refusal != nil { return }
       if items[1].revents != 0 {
         var byte: UInt8 = 0
         while read(statusRequests, &byte, 1) > 0 {}

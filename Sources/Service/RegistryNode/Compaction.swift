@@ -113,7 +113,13 @@ package struct Compaction {
       left.insert(node.sequence)
       // Those who follow the changes would see a record again, but no other key.
       func cost(_ entry: Hyperbee.Entry) -> (Int, Int) {
-        (records.contains(entry.key.first ?? 0) ? 1 : 0, entry.value?.count ?? 0)
+        // ``Ages`` could take a branch or a deletion for a new one.
+        let isDated =
+          switch entry.key.starts(with: ModelNotes.range.gt ?? []) ? ModelNotes.subject(of: entry.key)?.subject : nil {
+          case .ref, .deletion: true
+          default: false
+          }
+        return (records.contains(entry.key.first ?? 0) ? 2 : isDated ? 1 : 0, entry.value?.count ?? 0)
       }
       if let cheapest = node.entries.min(by: { cost($0) < cost($1) }) { keys.append(cheapest.key) }
     }

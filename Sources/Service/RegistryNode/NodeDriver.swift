@@ -150,6 +150,7 @@ public final class NodeDriver {
     order?.watch.card = { [unowned self] in card(of: $0) }
     order?.voter.card = { [unowned self] in card(of: $0) }
     startTime = now
+    cards.onNotice = { [unowned self] in onNotice($0, $1) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.news = { [unowned self] in

@@ -37,6 +37,8 @@ public final class RegistryNode {
   public let application: RegistryApplication
   /// The key pair by which callers know the node; nil when the store is read-only and its secrets are missing.
   public let serverKeyPair: KeyPair?
+  /// Whether the node is about to stop, since another one runs with its keys.
+  package var isRefusedClone = false
 
   /// Opens the node of a store. Creates a new registry when the store holds none.
   ///

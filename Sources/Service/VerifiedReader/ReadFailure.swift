@@ -11,7 +11,8 @@ package enum ReadFailure: Error {
   /// The state has a chain from the key, but none from the state that was read before.
   case otherHistory
   case olderView(Fixed32, length: UInt64, seen: UInt64)
-  case olderIndexers(Fixed32)
+  /// - Parameter wereForced: whether the later ones come from a forced replacement, as those of a restored cluster do.
+  case olderIndexers(Fixed32, wereForced: Bool)
   case foreignCheckpoint(Fixed32)
   case severalViews([Fixed32])
   /// None of these has proved to be one.

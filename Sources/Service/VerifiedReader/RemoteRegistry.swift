@@ -150,6 +150,11 @@ package final class RemoteRegistry {
     let offered = answers.map { $0.reply.flatMap { try? Excerpt(decoding: $0.offer.state) }.flatMap(SignedState.init) }
     let (states, start) = (offered.compactMap(\.self), options.isPast ? anchor : seen?.core.map(Anchor.core) ?? anchor)
     let namedView = if case .formerView = name { key } else { Fixed32?.none }
+    let rivals = Self.rivals(answers, offered)
+    var none: WriterLogs?
+    let replacementCount = try replacementLimit(
+      rivals.filter { try start.trail(links, states.map(\.head), &none)[$0.state.head.key] != nil },
+      below: states.map(\.info.encryptionLength).max() ?? 0)
     var isUnsure = false
     func best(_ logs: inout WriterLogs?) throws -> (result: SignedState?, isFinal: Bool) {
       let trail = try start.trail(links, states.map(\.head), &logs)
@@ -159,14 +164,20 @@ package final class RemoteRegistry {
         states.isEmpty
         ? try trail.ends.filter { $0.key != namedView }.compactMap { try logs?.head(of: $0.key) }.compactMap(
           SignedState.init) : states
-      let best = heads.filter { trail[$0.head.key] != nil }.max { $1.isLater(than: $0) }
+      let best = heads.filter { trail[$0.head.key] != nil && $0.info.encryptionLength <= replacementCount }
+        .max { $1.isLater(than: $0) }
       let signers = best?.head.manifest.signerLogs ?? []
       isUnsure = states.isEmpty && 2 * signers.count { logs?.missing[$0] == nil } <= signers.count
       return (best, best != nil && !states.isEmpty)
     }
-    var none: WriterLogs?
     guard let state = try best(&none).result ?? nodes.read(best) else { throw try unproven(states, links) }
     if case .base(let key, _?) = name, !state.isOf(key) { throw ReadFailure.foreignCheckpoint(key) }
+    if let other = try rivals.map(\.state).first(where: {
+      try $0.info.encryptionLength != state.info.encryptionLength
+        && anchor.trail(links, [$0.head], &none)[$0.head.key] != nil
+    }), !exchange(&hasWarned, with: true) {
+      options.nodes.surroundings.report(.twoClusters(other: other.head.key))
+    }
     if isUnsure, !exchange(&hasWarned, with: true) { options.nodes.surroundings.report(.logsOfIndexersMissing) }
     guard state.info.views.count <= 1 else { throw ReadFailure.severalViews(state.info.views.map(\.key)) }
     let peers = zip(answers, offered).filter { $1 == nil || $1?.head.key == state.head.key }.map(\.0)
@@ -181,6 +192,32 @@ package final class RemoteRegistry {
       leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
   }
 
+  private typealias Rival = (server: PeerAddress, state: SignedState)
+
+  /// The indexers that have answered, if a forced replacement lies between the states of the nodes.
+  private static func rivals(_ answers: [Informants.Answer], _ offered: [SignedState?]) -> [Rival] {
+    guard Set(offered.compactMap { $0?.info.encryptionLength }).count > 1 else { return [] }
+    return zip(answers, offered).compactMap { answer, state in
+      guard let state, answer.reply?.isOfSigner(of: state.head.manifest, server: answer.server.publicKey) == true else {
+        return nil
+      }
+      return (answer.server, state)
+    }
+  }
+
+  /// The most forced replacements to follow. A cluster that was restored beside a running majority must not take its readers.
+  private func replacementLimit(_ rivals: [Rival], below most: UInt64) -> UInt64 {
+    for (server, state) in rivals.sorted(by: { $1.state.isLater(than: $0.state) })
+    where state.info.encryptionLength < most {
+      // It may have moved to the other side meanwhile.
+      let view = (try? NodeClient([server], over: options.nodes.connections()).freshStatus())?.viewKey
+      if view == state.info.views.first?.key ?? state.keyOfEmptyView(RegistryView.name, in: key) {
+        return state.info.encryptionLength
+      }
+    }
+    return .max
+  }
+
   /// Why no state counts.
   private func unproven(_ states: [SignedState], _ links: [Link]) throws -> ReadFailure {
     guard let state = states.max(by: { $1.isLater(than: $0) }) else { return .noState(key) }
@@ -190,7 +227,7 @@ package final class RemoteRegistry {
     }
     let isLater =
       state.head.manifest.start > core.start || state.info.encryptionLength > 0 && state.head.length >= core.start
-    return isLater ? .otherHistory : .olderIndexers(key)
+    return isLater ? .otherHistory : .olderIndexers(key, wereForced: core.version >= 2)
   }
 
   /// The nodes to call. Their replies come without proofs, so one that the user has not named by its key must be an indexer.

@@ -23,6 +23,8 @@ package enum ReadEvent {
   case failover(NodeClient.NoAnswer)
   /// The state is old if the indexers have changed.
   case logsOfIndexersMissing
+  /// Nodes sign another history than the one that is read, on this system core.
+  case twoClusters(other: Fixed32)
   /// Nodes of another program or release will be called, beginning with this one.
   case unproven(PeerAddress)
   case connected(PeerAddress)

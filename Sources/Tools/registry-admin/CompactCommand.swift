@@ -51,6 +51,11 @@ struct CompactCommand: AuditedCommand {
     let node =
       try isDryRun
       ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
+    if let trash = try? look(node, { try ModelNotes(node.records.bee).trash() }), let newest = trash.first {
+      Messages.warning(
+        "the trash still holds the records and files of \(counted(trash.count, "deletion")), such as \(newest.name)")
+      Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
+    }
     guard var plan = try look(node, { try Compaction(node, keeping: keptCount) }) else {
       return try report(
         try look(node) { try node.base.view(RegistryView.name).cut }, blockCount: 0, freed: 0, staleCount: 0)

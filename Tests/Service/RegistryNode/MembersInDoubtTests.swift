@@ -91,7 +91,7 @@ import Testing
     func isRefused() throws -> Bool {
       try MemberCheck(node) { [newcomer] _ in newcomer }.refusalOfVote(for: Fixed32()) != nil
     }
-    newcomer.operations = RegistryOperation.ids.dropLast()
+    newcomer.operations = RegistryOperation.ids.filter { $0 < DatabaseOperation.Common.extend.rawValue }
     #expect(try !isRefused())
     let description: JSON = [
       "namespace": "registry",
@@ -138,7 +138,7 @@ import Testing
     #expect(confirmations.knows(keys[0], .removeWriter(WriterKey(keys[0]))))
     #expect(!confirmations.knows(keys[0], deletion), "it came later")
     #expect(
-      RegistryOperation.ids.max() == DatabaseOperation.Common.extend.rawValue,
+      RegistryOperation.ids.max() == ModelOperation.Kind.redirect.rawValue,
       "`confirm` asks about the newest operation")
     for end in bytes.indices {
       #expect(throws: DecodingError.self) { try Confirmations(decoding: Array(bytes[..<end])) }

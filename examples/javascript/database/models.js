@@ -234,6 +234,18 @@ const handlers = {
     if (!old || !head || !own || !same(c.decode(pointer, head).id, id) || !same(old.driveKey, own)) return
     await entry(place, 'insert', { ...old, driveKey })
     await place.view.setNote(b4a.concat([b4a.from('stand-in/'), driveKey]), '')
+  },
+
+  async redirect ({ name, newName, formerNames }, place) {
+    const { view } = place
+    const exists = async (/** @type {string} */ name) =>
+      !!(await entry(place, 'get', { name }) ?? await new Model(view, name).get(kinds.deletion, ''))
+    if (await exists(name)) return
+    const isKept = await exists(newName)
+    for (const note of await formerNotes(view, name)) await view.setNote(note, isKept ? newName : null)
+    for (const former of isKept ? formerNames : []) {
+      if (!await view.note(`moved/${former}`)) await view.setNote(`moved/${former}`, newName)
+    }
   }
 }
 

@@ -113,7 +113,8 @@ const ofRegistry = {
   undelete: { id: 17, request: sequence({ name, time: safeUint, newName: name }) },
   'empty-trash': { id: 18, request: sequence({ name, time: safeUint }) },
   'show-main': { id: 19, request: sequence({ name, id, driveKey: c.fixed32 }) },
-  extend: { id: 2 ** 20 + 1, request: common['set-schema'].request }
+  extend: { id: 2 ** 20 + 1, request: common['set-schema'].request },
+  redirect: { id: 2 ** 20 + 2, request: sequence({ name, newName: name, formerNames: c.array(name) }) }
 }
 
 /**

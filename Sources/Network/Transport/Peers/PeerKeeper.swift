@@ -32,6 +32,8 @@ public final class PeerKeeper: @unchecked Sendable {
   private var alarm: Alarm?
   private var outgoing: [ObjectIdentifier: Connection] = [:]
   private var drained: EventLoopPromise<Void>?
+  /// Whether a connection that this peer dials may replace the present one only after ``confirm(_:)``.
+  package var needsConfirmation: (Fixed32) -> Bool = { _ in false }
 
   /// Makes a keeper that does not connect before ``start(_:)``. From any thread.
   ///
@@ -121,7 +123,17 @@ public final class PeerKeeper: @unchecked Sendable {
   /// Decides whether a connection may stay whose peer has just proved its key. If it may, another connection with the
   /// same peer is closed. Connections with peers that are not in the keeper's list always may stay.
   package func admits(_ connection: Connection, with peer: Peer) -> Bool {
-    let (key, kept) = (peer.publicKey, KeptConnection(connection))
+    connection.role == .responder && needsConfirmation(peer.publicKey) || keeps(connection, with: peer.publicKey)
+  }
+
+  /// Makes that decision now, unless it was made.
+  package func confirm(_ connection: Connection) {
+    guard connection.onClose == nil, connection.closeReason == nil, let peer = connection.peer else { return }
+    _ = keeps(connection, with: peer.publicKey)
+  }
+
+  private func keeps(_ connection: Connection, with key: Fixed32) -> Bool {
+    let kept = KeptConnection(connection)
     connection.onClose = { [self] reason in
       if reason == .notAdmitted { swarm.ban(key) }
       change { swarm.closed(kept, with: key, because: reason, now: $0) }

@@ -149,6 +149,9 @@ extension Autobase {
   /// Makes the base trust nothing but a system core and what follows it, until it has moved there. The store remembers that.
   package func setCheckpoint(_ core: Fixed32) throws { try whereabouts.setCheckpoint(core == systemKey ? nil : core) }
 
+  /// The checkpoint that the base has yet to reach.
+  package func checkpoint() throws -> Fixed32? { try whereabouts.checkpoint() }
+
   /// Whether all signed blocks of all views are stored, but for those that were given up.
   package var isWhole: Bool { allViews.allSatisfy { $0.storage.missingRange == nil } }
 }

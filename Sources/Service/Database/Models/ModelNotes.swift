@@ -102,13 +102,24 @@ package struct ModelNotes {
     try bee.get(Self.key(ofMoved: name))?.value.map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// The keys of the notes that lead from former names to a model. Renamings are rare, so it reads all of them.
-  func formerKeys(of name: String) throws -> [[UInt8]] {
+  /// Each former name, and the model or the place in the trash to which it leads.
+  package func moves() throws -> [(name: String, newName: String)] {
     let start = Self.key(ofMoved: "")
-    var (entries, keys) = (try bee.range(KeyRange(gt: start, lt: start + [0xff])), [[UInt8]]())
-    while let entry = try entries.next() { if entry.value == Array(name.utf8) { keys.append(entry.key) } }
-    return keys
+    var (entries, moves) = (try bee.range(KeyRange(gt: start, lt: start + [0xff])), [(String, String)]())
+    while let entry = try entries.next() {
+      moves.append(
+        (
+          String(decoding: entry.key.dropFirst(start.count), as: UTF8.self),
+          String(decoding: entry.value ?? [], as: UTF8.self)
+        ))
+    }
+    return moves
   }
+
+  /// Renamings are rare, so it reads all of them.
+  func formerNames(of name: String) throws -> [String] { try moves().filter { $0.newName.isExactly(name) }.map(\.name) }
+
+  func formerKeys(of name: String) throws -> [[UInt8]] { try formerNames(of: name).map { Self.key(ofMoved: $0) } }
 
   /// The first model whose name differs at most in the case of its ASCII letters.
   package func name(like name: String) throws -> String? {

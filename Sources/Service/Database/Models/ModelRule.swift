@@ -17,7 +17,7 @@ package struct ModelRule {
       WriteRefusal(.conditionFailed, "\(position)", because: cause)
     }
     switch operation {
-    case .putVersion, .noteCopies, .asSeen, .emptyTrash, .showMain: break
+    case .putVersion, .noteCopies, .asSeen, .emptyTrash, .showMain, .redirect: break
     case .moveRefs(let name, let moves):
       for (position, move) in moves.enumerated() {
         if let cause = try obstacle(to: move, name) { throw refusal(position, cause) }
@@ -76,6 +76,7 @@ package struct ModelRule {
       else { return }
       try put(old, name: name, drive: .bytes(drive.bytes))
       try view.bee.put(ModelNotes.key(ofStandIn: drive), [])
+    case .redirect(let name, let newName, let formerNames): try redirect(name, to: newName, formerNames)
     case .noteCopies(let copies):
       guard let writer else { throw CannotApply.schema("a note about copies must be applied with its log entry") }
       for copy in copies {
@@ -103,6 +104,17 @@ package struct ModelRule {
     // Another model may take this name, so no former one may lead through it.
     for key in try notes.formerKeys(of: name) + [ModelNotes.key(ofMoved: name)] {
       try view.bee.put(key, Array(newName.utf8))
+    }
+  }
+
+  private func redirect(_ name: String, to newName: String, _ formerNames: [String]) throws {
+    func exists(_ name: String) throws -> Bool { try entry(name) != nil || notes.value(name, .deletion) != nil }
+    guard try !exists(name), case let isKept = try exists(newName) else { return }
+    for key in try notes.formerKeys(of: name) {
+      if isKept { try view.bee.put(key, Array(newName.utf8)) } else { try view.bee.delete(key) }
+    }
+    for former in formerNames where try isKept && notes.newName(of: former) == nil {
+      try view.bee.put(ModelNotes.key(ofMoved: former), Array(newName.utf8))
     }
   }
 

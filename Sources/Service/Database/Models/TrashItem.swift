@@ -14,6 +14,8 @@ package struct TrashItem: Sendable, Hashable {
   let entry: [UInt8]
 
   package var isWholeModel: Bool { !entry.isEmpty }
+  /// How long it stays once it is signed.
+  package var lifetime: UInt64 { expiry - min(expiry, time) }
   /// The name of its notes.
   package var place: String { Self.place(name, time) }
 

@@ -8,6 +8,7 @@ package enum ModelOperation: Sendable, Hashable {
     case moveRefs, deleteVersion, renameModel, noteCopies
     case asSeen = 16
     case undelete, emptyTrash, showMain
+    case redirect = 0x10_0002
 
     package var name: String {
       switch self {
@@ -20,6 +21,7 @@ package enum ModelOperation: Sendable, Hashable {
       case .undelete: "undelete"
       case .emptyTrash: "empty-trash"
       case .showMain: "show-main"
+      case .redirect: "redirect"
       }
     }
   }
@@ -77,6 +79,8 @@ package enum ModelOperation: Sendable, Hashable {
   case emptyTrash(name: String, time: UInt64)
   /// Gives the entry a drive that has the files of this version, since the version's own has gone on.
   case showMain(name: String, VersionID, drive: Fixed32)
+  /// Lets the former names of what has left `name` lead to `newName`. Either can be a place in the trash.
+  case redirect(name: String, newName: String, formerNames: [String])
 
   package var kind: Kind {
     switch self {
@@ -89,6 +93,7 @@ package enum ModelOperation: Sendable, Hashable {
     case .undelete: .undelete
     case .emptyTrash: .emptyTrash
     case .showMain: .showMain
+    case .redirect: .redirect
     }
   }
 
@@ -98,7 +103,8 @@ package enum ModelOperation: Sendable, Hashable {
     case .putVersion(let name, _), .moveRefs(let name, _), .deleteVersion(let name, _), .emptyTrash(let name, _),
       .showMain(let name, _, _):
       [name]
-    case .renameModel(let name, let newName), .undelete(let name, _, let newName): [name, newName]
+    case .renameModel(let name, let newName), .undelete(let name, _, let newName), .redirect(let name, let newName, _):
+      [name, newName]
     case .asSeen(let seen): seen.sights.map(\.name)
     case .noteCopies(let copies): copies.map(\.name)
     }
@@ -128,6 +134,8 @@ package enum ModelOperation: Sendable, Hashable {
     case .emptyTrash(let name, let time): return ["name": .string(name), "time": .integer(Int64(time))]
     case .showMain(let name, let id, let drive):
       return ["name": .string(name), "id": text(id), "driveKey": .string(Hex.encode(drive.bytes))]
+    case .redirect(let name, let newName, let names):
+      return ["name": .string(name), "newName": .string(newName), "formerNames": .array(names.map { .string($0) })]
     }
   }
 }
@@ -171,6 +179,10 @@ extension ModelOperation: CompactCodable {
       writer.string(name)
       writer.buffer(id.bytes)
       writer.fixed32(drive)
+    case .redirect(let name, let newName, let names):
+      for text in [name, newName] { writer.string(text) }
+      writer.uint(UInt64(names.count))
+      for text in names { writer.string(text) }
     }
   }
 
@@ -205,6 +217,11 @@ extension ModelOperation: CompactCodable {
     case .undelete: self = try .undelete(name: reader.name(), time: reader.uint(), newName: reader.name())
     case .emptyTrash: self = try .emptyTrash(name: reader.name(), time: reader.uint())
     case .showMain: self = try .showMain(name: reader.name(), reader.value(), drive: reader.fixed32())
+    case .redirect:
+      let (name, newName) = (try reader.name(), try reader.name())
+      var names: [String] = []
+      for _ in 0..<(try reader.count(minimumSize: 2)) { names.append(try reader.name()) }
+      self = .redirect(name: name, newName: newName, formerNames: names)
     }
   }
 }

@@ -39,6 +39,9 @@ final class MirrorWriter: Sendable {
     var (isRunning, isEnding) = (false, false)
     /// What tags keep from being dropped.
     var taggedByteCounts: [String: UInt64] = [:]
+    /// Until when the upstream is not asked again for commits that it has not given.
+    var probes: [Key: (isLost: Bool?, end: UInt64)] = [:]
+    var shortage: String?
   }
 
   /// Each version repeats the list of those before, so a burst of files should make one.
@@ -49,10 +52,11 @@ final class MirrorWriter: Sendable {
   private let shelf: Shelf
   private let uploads: Uploads
   private let kept: KeptCommits
+  private let uses: UseReporter
   private let state = Monitor(State())
 
-  init(_ shelf: Shelf, _ uploads: Uploads, _ kept: KeptCommits) {
-    (self.shelf, self.uploads, self.kept) = (shelf, uploads, kept)
+  init(_ shelf: Shelf, _ uploads: Uploads, _ kept: KeptCommits, _ uses: UseReporter) {
+    (self.shelf, self.uploads, self.kept, self.uses) = (shelf, uploads, kept, uses)
   }
 
   // MARK: What waits
@@ -131,7 +135,9 @@ final class MirrorWriter: Sendable {
   private func run() {
     while let (key, news) = next() {
       do {
-        try publish(key.name, news)
+        var fitting = news
+        if !news.files.isEmpty, !hasRoom(for: key, news) { fitting.files = [:] }
+        try publish(key.name, fitting)
         uploads.release(Set(news.files.values.map(\.hash)))
         settle(key, news)
         makeRoom(for: key)
@@ -227,10 +233,56 @@ final class MirrorWriter: Sendable {
     }
   }
 
+  // MARK: The limit
+
+  private func room(for key: Key, incoming: [Fixed32: UInt64] = [:]) throws -> MirrorRoom {
+    var room = try shelf.now { try MirrorRoom($0, newest: (key.name, key.commit)) }
+    guard let upstream = shelf.settings.upstream else { return room }
+    try room.plan(limit: upstream.byteCount, incoming: incoming, uses: uses.all) {
+      isLost(Key(name: $0, commit: $1), upstream)
+    }
+    return room
+  }
+
+  private func isLost(_ key: Key, _ upstream: UpstreamSettings) -> Bool? {
+    if let known = state.wait().probes[key], TransportLoop.now < known.end { return known.isLost }
+    // All that was fetched waits meanwhile, so a silent upstream gets little time.
+    let answer = Monitor(Result<Bool, HubError>?.none)
+    try? WorkerThread.detach { [self] in
+      let result = Result { try upstream.stillGives(key.name, kept.commit(key.name, key.commit), key.commit) }
+      answer.change { $0 = result.mapError(shelf.problem) }
+    }
+    let result = answer.wait(milliseconds: TimeScale.scaled(UInt64(8_000))) { $0 != nil }
+    let isLost = (try? result?.get()).map { !$0 }
+    guard isLost != false else { return false }
+    state.change { $0.probes[key] = (isLost, TransportLoop.now + TimeScale.scaled(UInt64(60_000))) }
+    guard isLost == nil else { return true }
+    let cause = if case .failure(let error) = result { error.text } else { "the upstream does not answer" }
+    let text = "\(key.name)@\(key.commit.short) stays beyond --upstream-keep, since it may be lost: \(cause)"
+    shelf.settings.warn(text)
+    UpstreamNote.full.leave(text, in: shelf.settings.directory)
+    return nil
+  }
+
+  private func hasRoom(for key: Key, _ news: News) -> Bool {
+    let sizes = Dictionary(news.files.values.map { ($0.hash, $0.source.byteCount) }) { $1 }
+    // `makeRoom` reports a failure.
+    guard let room = try? room(for: key, incoming: sizes) else { return true }
+    guard room.isFull else {
+      if !room.isBlocked { UpstreamNote.full.leave(nil, in: shelf.settings.directory) }
+      return true
+    }
+    let text =
+      "files of \(HubName.id(of: key.name)) are served but not kept: --upstream-keep is filled by what the upstream has lost, "
+      + "such as \(room.lostNames.sorted().prefix(3).joined(separator: ", ")); raise it, or delete some of that"
+    if state.change({ exchange(&$0.shortage, with: text) }) != text { shelf.settings.warn(text) }
+    UpstreamNote.full.leave(text, in: shelf.settings.directory)
+    return false
+  }
+
   private func makeRoom(for key: Key) {
-    guard let limit = shelf.settings.upstream?.byteCount else { return }
     do {
-      let room = try shelf.now { try MirrorRoom($0, limit: limit, newest: (key.name, key.commit)) }
+      let room = try room(for: key)
       state.change { $0.taggedByteCounts = room.taggedByteCounts }
       try room.drop(shelf.ownAccess(), warn: shelf.settings.warn)
     } catch { shelf.settings.warn("old mirrors stay beyond --upstream-keep: \(shelf.settings.explain(error).text)") }

@@ -46,14 +46,16 @@ final class Mirrors: Sendable {
   private let shelf: Shelf
   private let access: Access
   private let writer: MirrorWriter
+  private let uses: UseReporter
   private let lookups = Mutex([Key: Lookup]())
   private let running = Atomic(0)
 
   init(_ shelf: Shelf, _ uploads: Uploads, _ access: Access) {
     (self.shelf, self.access, kept) = (shelf, access, KeptCommits(shelf))
-    writer = MirrorWriter(shelf, uploads, kept)
+    uses = UseReporter(shelf)
+    writer = MirrorWriter(shelf, uploads, kept, uses)
     fetches = Fetches(shelf, uploads, kept, writer, access)
-    UpstreamNote.leave(nil, in: shelf.settings.directory)
+    for note in [UpstreamNote.stale, .full] { note.leave(nil, in: shelf.settings.directory) }
   }
 
   func finish(within milliseconds: UInt64) { writer.finish(within: milliseconds) }
@@ -66,6 +68,7 @@ final class Mirrors: Sendable {
     {
       throw HubError.noModel(name)
     }
+    if case .mirrored(let commit) = found { uses.note(commit.snapshot.commit) }
     return found
   }
 
@@ -151,7 +154,7 @@ final class Mirrors: Sendable {
     request.warn(text)
     if lookup == nil {
       shelf.settings.warn(text)
-      UpstreamNote.leave(text, in: shelf.settings.directory)
+      UpstreamNote.stale.leave(text, in: shelf.settings.directory)
     }
     return current
   }
@@ -176,7 +179,7 @@ final class Mirrors: Sendable {
 
   private func fetch(_ key: Key, _ upstream: UpstreamSettings) throws -> VersionID {
     let information = try upstream.hub.information(key.name, key.revision)
-    UpstreamNote.leave(nil, in: shelf.settings.directory)
+    UpstreamNote.stale.leave(nil, in: shelf.settings.directory)
     try upstream.check(key.name, isRestricted: information.isRestricted)
     let snapshot = try find(key.name, information.commit)?.snapshot ?? upstream.hub.snapshot(key.name, information)
     if information.contradicts(snapshot) {

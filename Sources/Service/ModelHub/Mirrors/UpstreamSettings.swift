@@ -37,6 +37,26 @@ package struct UpstreamSettings: Sendable {
       code: "GatedRepo")
   }
 
+  /// Whether a commit could be fetched again. A hub goes on describing a model that it has gated or disabled, so this also begins to
+  /// download the largest file that is kept.
+  ///
+  /// - Throws: when the upstream does not say.
+  func stillGives(_ name: String, _ mirrored: Mirrored?, _ commit: VersionID) throws -> Bool {
+    struct Enough: Error {}
+    do {
+      let information = try hub.information(name, "\(commit)")
+      guard (try? check(name, isRestricted: information.isRestricted)) != nil else { return false }
+      guard let mirrored, case let files = mirrored.kept?.version.files.compactMap({ mirrored.snapshot[$0.path] }),
+        let largest = files?.max(by: { $0.byteCount < $1.byteCount })
+      else { return true }
+      try hub.download(largest, of: mirrored.snapshot) { _ in throw Enough() }
+    } catch let failure as UpstreamFailure {
+      if case .unavailable = failure { throw failure }
+      return false
+    } catch is Enough {}
+    return true
+  }
+
   /// Whether the upstream may hear of a name. A typing error must neither tell it a private one, nor load a stranger's model.
   func allows(_ name: String, _ registry: SignedRegistry, _ permits: Permits) throws -> Bool {
     let fitting = patterns(for: name)

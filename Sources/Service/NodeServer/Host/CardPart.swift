@@ -1,3 +1,4 @@
+import Basics
 import Protomux
 import RegistryNode
 import Transport
@@ -8,6 +9,13 @@ final class CardPart: ConnectionPart {
   private let now: () -> UInt64
   /// Called when the other side does not support the exchange.
   var onRejection: (() -> Void)?
+  /// Called once the other side has answered, unless it may be a clone.
+  var onConfirmation: ((Connection) -> Void)?
+  /// Ends when the other side is isolated.
+  var replication: ReplicationPart?
+  private(set) var nextDeadline: UInt64?
+
+  private static let reviewMilliseconds = TimeScale.scaled(UInt64(1_000))
 
   /// Opens the channel; nil when the connection has no room for another channel.
   ///
@@ -21,9 +29,10 @@ final class CardPart: ConnectionPart {
   ) {
     guard
       let peer = cards.attach(
-        connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: peer.publicKey)
+        connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: peer.publicKey,
+        isStranger: isStranger)
     else { return nil }
-    if isStranger { peer.standing = .stranger }
+    peer.disconnect = { [weak connection] in connection?.close() }
     self.peer = peer
     self.now = now
     self.onEvent = onEvent
@@ -40,7 +49,17 @@ final class CardPart: ConnectionPart {
     let wasOpen = peer.isOpen
     try peer.handle(event, now: now())
     if case .closed = event, !wasOpen { onRejection?() }
+    if peer.isolation != nil, nextDeadline == nil {
+      replication?.drain(on: connection)
+      nextDeadline = connection.now + Self.reviewMilliseconds
+    }
+    if peer.isolation != .clone { onConfirmation.take()?(connection) }
     onEvent()
+  }
+
+  func expire(at time: UInt64, on connection: Connection) {
+    nextDeadline = time + Self.reviewMilliseconds
+    peer.review(now: now())
   }
 
   func closed(_ reason: TransportError) {

@@ -58,6 +58,7 @@ package final class NodeHost: @unchecked Sendable {
   private var isTurnScheduled = false
   private let isFollowScheduled = Atomic(false)
   private let wasLastCommitOwn = Atomic(false)
+  private let isRefused = Atomic(false)
   /// Whether the stage for peers has left the last question unanswered.
   private var arePeersSilent = false
   /// When to store the length of the node's log again.
@@ -68,6 +69,7 @@ package final class NodeHost: @unchecked Sendable {
   /// - Throws: when another process is that already, or when the store holds no registry.
   package init(_ store: Corestore, directory: String, _ configuration: NodeConfiguration, _ reporter: Reporter) throws {
     guard let key = try RegistryNode.baseKey(in: store) else { throw RegistryNodeError.notInitialized }
+    if case let clone = RefusedClone(directory: directory), clone.isNoted { throw clone }
     let (stage, settings) = (configuration.stage, configuration.driver)
     (self.directory, self.stage, registryKey) = (directory, stage, key)
     (sharesDrives, rights, programs) = (settings.sharesDrives, configuration.rights, configuration.programs)
@@ -163,6 +165,13 @@ package final class NodeHost: @unchecked Sendable {
     driver.onStored = { [unowned self] in setNeedsTurn() }
     turn { driver.start(at: loop.now) }
     guard hasPeers else { return }
+    driver.begin(NodeRun(directory: directory), at: loop.now) { [unowned self] in
+      node.isRefusedClone = true
+      RefusedClone(directory: directory).note()
+      isRefused.store(true, ordering: .relaxed)
+    }
+    // A clone must not take the connection away from the run that has it.
+    peers?.needsConfirmation = { [weak self] in self?.driver.cards.hasRun(of: $0) == true }
     scrubber = LogScrubber(directory: directory, registry: registryKey, reporter) { [weak self] report in
       loop.execute { [self] in if self?.scrubber != nil { self?.turn { self?.driver.hear(report, at: loop.now) } } }
     } onOtherBlock: { [weak self] block in
@@ -172,12 +181,19 @@ package final class NodeHost: @unchecked Sendable {
     scrubber?.start()
   }
 
+  /// Why the node must stop. From any thread.
+  package var refusal: RefusedClone? {
+    let clone = RefusedClone(directory: directory)
+    return isRefused.load(ordering: .relaxed) || !hasPeers && clone.isNoted ? clone : nil
+  }
+
   /// Call this as the last thing on the event loop.
   func stop() {
     scrubber.take()?.stop()
     index.stop()
     deputy?.dismiss()
     calls.close()
+    driver.copies?.stop(at: TransportLoop.now)
   }
 
   /// Lets another node start on the store. Call this after the event loop has ended.
@@ -241,13 +257,17 @@ package final class NodeHost: @unchecked Sendable {
       reporter.refused(
         "\(KeyIdentifier.encode(peer.publicKey)) at \(peer.address) is not a member, and has no permissions")
       let doorman = Doorman(on: connection, cardKey: driver.cards.channelKey) { [unowned self, unowned connection] in
-        hasPeers ? cards(with: peer, on: connection, isStranger: true) : nil
+        hasPeers ? self.cards(with: peer, on: connection, isStranger: true) : nil
       }
       return [doorman, watch]
     }
     guard hasPeers else { return [watch] }
+    // The cards go first, so that the peer can isolate this node before it opens a log.
+    let cards = self.cards(with: peer, on: connection, isStranger: false)
     let replication = ReplicationPart(driver.replicator, on: connection, with: peer)
-    guard let cards = cards(with: peer, on: connection, isStranger: false) else { return [replication, watch] }
+    guard let cards else { return [replication, watch] }
+    cards.replication = replication
+    cards.onConfirmation = { [weak self] in self?.peers?.confirm($0) }
     let question = PeerQuestion(peer, on: connection)
     survey.add(question)
     if isBelieved(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(question) } }

@@ -11,6 +11,8 @@ struct Belonging: Equatable {
   var privacy: Privacy?
   /// The servers of the other members, from which the log must come back.
   var members: [Fixed32] = []
+  /// The encoded ``RestoreMark``; empty for none.
+  var restoreMark: [UInt8] = []
 
   /// Nil for none, and for one that cannot be read: the node then acts as if it did not know.
   static func of(_ store: Corestore) -> Belonging? {
@@ -23,12 +25,14 @@ extension Belonging: CompactCodable {
     writer.fixed32(registry)
     writer.array([privacy].compactMap(\.self))
     writer.array(members)
+    if !restoreMark.isEmpty { writer.buffer(restoreMark) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     registry = try reader.fixed32()
     privacy = (try reader.array(minimumSize: 1) as [Privacy]).first
     members = try reader.array(minimumSize: 32)
+    restoreMark = (try? reader.buffer()) ?? []
   }
 }
 
@@ -57,12 +61,14 @@ extension RegistryNode {
     var new = belonging
     new.privacy = [new.privacy, privacy].compactMap(\.self).max()
     if let members { new.members = Array(members.prefix(1_024)) }
+    if let mark = try restoreMark() { new.restoreMark = mark.encoded() }
     if new != Belonging.of(store) { try secrets.setNote(new.encoded()) }
   }
 
   /// Brings the note and the database up to each other.
   func recallBelonging() throws {
     guard !store.isReadOnly else { return }
+    if let mark = try? RestoreMark(decoding: belonging.restoreMark), try restoreMark() == nil { try adopt(mark) }
     let noted = belonging.privacy
     if let noted, try privacy() < noted { try adopt(noted) }
     // A node must start on a full disk, too.

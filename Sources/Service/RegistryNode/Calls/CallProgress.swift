@@ -98,6 +98,14 @@ package final class CallProgress: @unchecked Sendable {
     }
     return try goal?.isReached(by: node.base) == true
   }
+
+  /// The same as an answer about writes. Votes name only a place in a log, which says nothing if the log has two histories.
+  func confirmsWrites(at node: RegistryNode) throws -> Bool {
+    let isSigned = try isSigned(by: node)
+    guard writer == node.localKey else { return isSigned }
+    if node.isRefusedClone || node.base.local?.hasConflict == true { throw RegistryFailure.twoHistories }
+    return isSigned && !node.base.isRecovering
+  }
 }
 
 extension RegistryFailure {
@@ -110,6 +118,9 @@ extension RegistryFailure {
 
   static let unconfirmed = RegistryFailure.refused(
     "A majority of the indexers has not confirmed that the node's state is current", .noMajority)
+
+  static let twoHistories = RegistryFailure.refused(
+    "Another copy of this node's store has run, so what this one has stored may not count", .notWritable)
 
   static let shutOut = RegistryFailure.refused(
     "Not writable: the registry is private, and its members do not let this node in", .notWritable)

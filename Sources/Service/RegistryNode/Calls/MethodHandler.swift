@@ -19,7 +19,7 @@ enum MethodHandler: Sendable {
     RegistryMethod.waitSigned: .read { service, call in
       let progress = call.progress ?? CallProgress()
       if !call.value.isEmpty { try progress.follow(decode(call.value), at: service.node) }
-      guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
+      guard try progress.confirmsWrites(at: service.node) else { throw RegistryFailure.notSigned }
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
@@ -74,6 +74,7 @@ enum MethodHandler: Sendable {
     guard try batch.isNew(.model(operation)) else { return }
     switch operation {
     case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", .badRequest)
+    case .redirect: throw RegistryFailure.refused("Only a node moves the former names of a model", .badRequest)
     case .showMain: throw RegistryFailure.refused("Only a node makes a drive for main", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
     case .moveRefs(_, let moves):
@@ -125,7 +126,7 @@ enum MethodHandler: Sendable {
       self = .read { service, call in
         let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallProgress())
         try progress.follow(ticket) { try service.indexersSignAllValues() }
-        guard try progress.isSigned(by: service.node) else { throw RegistryFailure.notSigned }
+        guard try progress.confirmsWrites(at: service.node) else { throw RegistryFailure.notSigned }
         try service.node.records.refusal(of: ticket).map {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
         }

@@ -338,7 +338,11 @@ package final class NodeCalls {
   /// Sends those who wait for signatures to other nodes.
   package func stopWaiting() {
     isStopping = true
-    for (late, failure) in take(&signing) { reply(late, .failure(failure)) }
+    for (late, failure) in take(&signing) {
+      // Another node would answer for the write that the other run has in the same place.
+      let isLost = node.isRefusedClone && RegistryMethod.waits(late.call.method)
+      reply(late, .failure(isLost ? .twoHistories : failure))
+    }
     for (late, _) in take(&confirming) { reply(late, .failure(.stopping)) }
     for late in take(&watching) { reply(late, .failure(.stopping)) }
   }
@@ -350,7 +354,10 @@ package final class NodeCalls {
 
   private func answerSigned() {
     for (late, failure) in take(&signing) {
-      switch try? node.base.reading({ try late.call.progress?.isSigned(by: node) }) {
+      let (progress, isAboutWrites) = (late.call.progress, RegistryMethod.waits(late.call.method))
+      switch try? node.base.reading({
+        try isAboutWrites ? progress?.confirmsWrites(at: node) : progress?.isSigned(by: node)
+      }) {
       case true where late.call.method == RegistryMethod.waitSigned: reply(late, onDisk(.success([])))
       case false where hasTime(late) && !late.call.isAbandoned(): signing.append((late, failure))
       case false: reply(late, .failure(failure))

@@ -90,14 +90,19 @@ package struct WriteBatch {
         remedy: "delete or prune models, or give the node more space", isDamaged: false)
     }
     let operations = try asked.map { try asSeen($0) }
-    let admitted = try operations.map(gate.admit)
+    let (admitted, redirects) = (
+      try operations.map(gate.admit), try operations.flatMap { try self.redirects(after: $0) }
+    )
     unread += asked
-    defer { if hasTicket, turn.hasAdded { issueTicket() } }
+    defer {
+      if hasTicket, turn.hasAdded { issueTicket() }
+      if turn.id == nil { waiting += redirects }
+    }
     guard let id = turn.id else {
       waiting += admitted
       return turn.hasAdded = true
     }
-    var once = OnceOperation(id, messages: try operations.map { try $0.encoded() })
+    var once = OnceOperation(id, messages: try (operations + redirects.map(\.operation)).map { try $0.encoded() })
     var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
     if turn.wasMissing {
       once.writes += OnceOperation(WriteID(series: id.series, number: id.number + 1), messages: []).writes
@@ -110,6 +115,12 @@ package struct WriteBatch {
     }
     waiting.append(try gate.admit(.once(once)))
     (turn.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+  }
+
+  private func redirects(after operation: DatabaseOperation) throws -> [OperationGate.Admitted] {
+    guard case .model(let operation) = operation else { return [] }
+    let all = try ModelNotes(records.bee).redirects(after: operation).map(DatabaseOperation.model)
+    return try all.filter { try gate.doubt(about: $0) == nil }.map(gate.admit)
   }
 
   /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members

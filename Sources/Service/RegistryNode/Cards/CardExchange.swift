@@ -16,7 +16,7 @@ public import Protomux
 /// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
 /// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
 /// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer; 7 and 8 are
-/// the same by way of other nodes.
+/// the same by way of other nodes. `CardMessage` has the further types, and `Greeting` what follows the capability.
 ///
 /// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
@@ -45,11 +45,20 @@ public final class CardExchange {
   private let registry: Fixed32
   private var author: CardAuthor?
   private(set) var table = CardTable()
-  private var peers: [CardPeer] = []
+  private(set) var peers: [CardPeer] = []
+  private(set) var isolated: [CardPeer] = []
+  var clock: () -> UInt64 = { 0 }
+  /// Called when a peer has told its time for the first time.
+  var onClock: () -> Void = {}
+  var onOpen: (CardPeer) -> Void = { _ in }
+  var onUses: (LastUses, CardPeer) -> Void = { _, _ in }
+  var clones: CloneCheck?
+  var restores: RestoreCheck?
+  var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
   private var renewalTime: UInt64?
   private var lastRenewalTime: UInt64?
   /// When the first of the current peers connected; nil without peers.
-  private var listeningSince: UInt64?
+  private(set) var listeningSince: UInt64?
   /// Returns the members. Called only when the table is full.
   var members: () -> Set<Fixed32> = { [] }
   private var knownMembers: Set<Fixed32>?
@@ -109,12 +118,22 @@ public final class CardExchange {
   public func attach(
     _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32? = nil
   ) -> CardPeer? {
+    attach(carrier, role: role, handshakeHash: handshakeHash, remotePublicKey: remotePublicKey, isStranger: false)
+  }
+
+  /// - Parameter isStranger: whether only to take cards.
+  package func attach(
+    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32?, isStranger: Bool
+  ) -> CardPeer? {
+    // A stranger gets no logs anyway, and must show its card whatever its cluster is.
+    let rest = isStranger || greeting == Greeting() ? [] : greeting.encoded()
     let capability = SharedCapability.make(role, secret: registry, handshakeHash: handshakeHash)
-    guard let channel = try? carrier.mux.open(channelKey, handshake: capability.bytes) else { return nil }
+    guard let channel = try? carrier.mux.open(channelKey, handshake: capability.bytes + rest) else { return nil }
     carrier.setNeedsFlush()
     let peer = CardPeer(
       self, carrier: carrier, channel: channel, remotePublicKey: remotePublicKey,
       expected: SharedCapability.make(role.opposite, secret: registry, handshakeHash: handshakeHash))
+    if isStranger { peer.standing = .stranger }
     peers.append(peer)
     return peer
   }
@@ -125,11 +144,19 @@ public final class CardExchange {
     renewalTime = renewalTime ?? now + settings.renewalMilliseconds
     makeOffer().map(peer.send)
     peer.send(table, now: now)
+    clones?.accepted(peer, now: now)
+    onOpen(peer)
+  }
+
+  func isolate(_ peer: CardPeer) {
+    peers.removeAll { $0 === peer }
+    isolated.append(peer)
   }
 
   func closed(_ peer: CardPeer, now: UInt64) {
     peers.removeAll { $0 === peer }
-    guard peer.isOpen else { return }
+    isolated.removeAll { $0 === peer }
+    guard peer.isOpen, peer.isolation == nil else { return }
     defer { noteCompany(now) }
     if let key = peer.remotePublicKey, !isOpen(with: key) {
       table.lost(server: key, now: now)
@@ -153,6 +180,8 @@ public final class CardExchange {
     if card.writer == author?.writer {
       // This node wrote the card before a restart. The next card must have a higher sequence, and is due soon.
       author?.sequence = sealed.sequence
+      // Or a clone has.
+      if isNews { clones?.announce(now: now) }
       renewalTime = renewalTime.map { min($0, earliestRenewalTime) }
     } else if table[card.writer] != nil || makeRoom(for: card.writer, now) {
       table.put(card, isNews: isNews, now: now)
@@ -266,6 +295,16 @@ public final class CardExchange {
     return byWriter(\.answer, choosing: newer).merging(relay.answers, uniquingKeysWith: newer)
   }
 
+  /// What the clocks of the connected writers show now.
+  func clocks(at now: UInt64) -> [Fixed32: UInt64] {
+    byWriter(
+      { peer in
+        peer.clock.flatMap {
+          now < $0.heardTime + settings.silenceMilliseconds ? $0.time + now - min(now, $0.heardTime) : nil
+        }
+      }, choosing: max)
+  }
+
   /// Only its card says which connections are a writer's.
   private func byWriter<T>(_ told: (CardPeer) -> T?, choosing choose: (T, T) -> T) -> [Fixed32: T] {
     var all: [Fixed32: T] = [:]
@@ -279,6 +318,8 @@ public final class CardExchange {
   }
 
   // MARK: Asking
+
+  var isMember: Bool { author.map { members().contains($0.writer) } ?? false }
 
   /// The connections on which the channel has not been rejected.
   var peerCount: Int { peers.count }

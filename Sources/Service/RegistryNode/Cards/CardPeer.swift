@@ -12,6 +12,25 @@ public final class CardPeer {
     case barred
   }
 
+  /// Why the other side gets neither logs nor cards for as long as the connection lasts.
+  package enum Isolation { case clone, otherCluster }
+
+  package private(set) var isolation: Isolation?
+  /// Ends the connection.
+  package var disconnect: () -> Void = {}
+  /// Nil from an earlier release, and from a private node that does not let this one in.
+  private(set) var greeting: Greeting?
+  private(set) var restoreMark: RestoreMark?
+  /// What the operator was told about an isolated peer.
+  private(set) var finding: (wait: NodeWait, needsOperator: Bool)?
+  private(set) var heardTime: UInt64 = 0
+  /// Whether the other side takes this one for a possible clone.
+  private(set) var isHoldingBack = false
+  /// What its clock has last shown, and when that was by the steady clock of this node.
+  private(set) var clock: (time: UInt64, heardTime: UInt64)?
+  /// Whether only its first message can show which cluster it is of.
+  private var isUndecided = false
+
   /// Set it before the first event.
   package var standing = Standing.equal
   /// The channel. Its events go to this object.
@@ -33,7 +52,7 @@ public final class CardPeer {
   private var checkedCount = 0
   /// The newest offer of the other side; nil if it makes none.
   private(set) var offer: Offer?
-  private var sentOffer: Offer?
+  private(set) var sentOffer: Offer?
   private(set) var signatures: [UInt8] = []
   private(set) var answer: Freshness.Answer?
   /// Since when a question has had no answer.
@@ -85,17 +104,51 @@ public final class CardPeer {
       carrier.setNeedsFlush()
       return closed(now: now)
     }
-    isOpen = true
+    (isOpen, heardTime) = (true, now)
     if standing == .stranger {
       try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { _ in }
       carrier.setNeedsFlush()
+      return exchange.opened(self, now: now)
     }
-    exchange.opened(self, now: now)
+    greeting = try? Greeting(decoding: Array(handshake.dropFirst(32)))
+    let isolation = exchange.isolation(of: self, now: now)
+    isUndecided = isolation == nil && greeting == nil && exchange.restores?.mark != nil
+    if !isUndecided { decide(isolation, now) }
+  }
+
+  private func decide(_ isolation: Isolation?, _ now: UInt64) {
+    (self.isolation, isUndecided) = (isolation, false)
+    guard isolation != nil else { return exchange.opened(self, now: now) }
+    exchange.isolate(self)
+    review(now: now)
+  }
+
+  /// Call it every second while the peer is isolated.
+  package func review(now: UInt64) { if !isClosed { exchange.review(self, now: now) } }
+
+  /// - Parameter needsOperator: false for what any stranger can cause, which must not make a node unhealthy.
+  func report(_ reason: NodeStatus.Reason, _ text: String, needsOperator: Bool = true) {
+    if finding == nil { exchange.onNotice("I wait for " + text, reason.rawValue) }
+    finding = (NodeWait(reason, text), needsOperator)
+  }
+
+  private func carries(_ type: CardMessage) -> Bool {
+    switch isolation {
+    case nil: !isUndecided
+    case .clone: type == .run || type == .heldBack
+    case .otherCluster: type == .restoreMark || type == .offer
+    }
   }
 
   private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
     guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
-    hasLetIn = type != .barred
+    if isUndecided {
+      if type == .barred { standing = .barred }
+      if type == .offer { offer = try? Offer(message: Array(payload)) }
+      decide(exchange.restores?.isOfOtherCluster(self) == true ? .otherCluster : nil, now)
+    }
+    guard carries(type) else { return }
+    (hasLetIn, heardTime) = (type != .barred, now)
     switch type {
     case .remembered, .news: try receiveCards(payload, areNews: type == .news, now)
     case .barred:
@@ -110,8 +163,19 @@ public final class CardPeer {
     case .offer:
       guard var new = try? Offer(message: Array(payload)) else { return }
       if new.links.isEmpty { new.links = offer?.links ?? [] }
-      offer = new
-      exchange.noteCompany(now)
+      let isFirst = Swift.exchange(&offer, with: new) == nil
+      if isolation == nil { exchange.noteCompany(now) } else if isFirst { review(now: now) }
+    case .run: exchange.clones?.received(payload, from: self, now: now)
+    case .heldBack:
+      var reader = Reader(payload.span.bytes)
+      isHoldingBack = true
+      if let length = try? reader.uint() { exchange.clones?.heldBack(by: self, withLength: length) }
+    case .clock:
+      var reader = Reader(payload.span.bytes)
+      let isFirst = Swift.exchange(&clock, with: (try? reader.uint()).map { (min($0, 1 << 50), now) }) == nil
+      if isFirst { exchange.onClock() }
+    case .uses: (try? LastUses(decoding: Array(payload))).map { exchange.onUses($0, self) }
+    case .restoreMark: restoreMark = restoreMark ?? (try? RestoreMark(decoding: Array(payload)))
     case .question:
       var reader = Reader(payload.span.bytes)
       guard let question = try? reader.uint(), let answer = exchange.makeAnswer(question) else { return }
@@ -151,7 +215,8 @@ public final class CardPeer {
   }
 
   func send(_ offer: Offer) {
-    guard isOpen, !isClosed, standing == .equal, case let before = Swift.exchange(&sentOffer, with: offer),
+    guard isOpen, !isClosed, standing == .equal, carries(.offer),
+      case let before = Swift.exchange(&sentOffer, with: offer),
       before != offer
     else { return }
     var new = offer
@@ -162,14 +227,15 @@ public final class CardPeer {
 
   /// Sends what only a peer gets that is let in.
   func send(_ type: CardMessage, _ payload: (inout Writer) -> Void) {
-    guard isOpen, !isClosed, standing == .equal else { return }
+    guard isOpen, !isClosed, standing == .equal, carries(type) else { return }
     try? carrier.mux.send(type: type.rawValue, on: channel, encode: payload)
     carrier.setNeedsFlush()
   }
 
   func send(_ table: CardTable, now: UInt64) {
     checkedCount = 0
-    guard isOpen, !isClosed, standing != .stranger else { return }
+    guard isOpen, !isClosed, standing != .stranger, carries(.news) else { return }
+    if greeting != nil { send(.clock) { $0.uint(exchange.clock()) } }
     // Forget what peers know about writers that this node has forgotten.
     known = known.filter { table[$0.key] != nil }
     var batches: [CardMessage: [SealedCard]] = [:]
@@ -208,4 +274,14 @@ enum CardMessage: UInt64 {
   case farQuestion = 7
   /// A `QuestionRelay.Answer`.
   case farAnswer = 8
+  /// A number of hops, and a `CloneCheck.Notice`.
+  case run = 9
+  /// A `RestoreMark`.
+  case restoreMark = 10
+  /// The sender's time, in milliseconds since 1970.
+  case clock = 11
+  /// `LastUses`.
+  case uses = 12
+  /// To a possible clone: the length of its log at the sender.
+  case heldBack = 13
 }

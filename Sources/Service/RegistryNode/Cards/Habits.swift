@@ -8,6 +8,8 @@ struct Habits: Hashable {
   var takesTurns = true
   /// Nil if the node does not say.
   var programs: ProgramList?
+  /// See ``NodeRun/place``; nil from an earlier release.
+  var place: UInt64?
 }
 
 extension Habits: CompactCodable {
@@ -15,10 +17,12 @@ extension Habits: CompactCodable {
     writer.bool(takesTurns)
     writer.bool(programs != nil)
     if let programs { writer.value(programs) }
+    if let place { writer.uint64(place) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     takesTurns = try reader.bool()
     if try reader.bool() { programs = try reader.value(ProgramList.self) }
+    place = try? reader.uint64()
   }
 }

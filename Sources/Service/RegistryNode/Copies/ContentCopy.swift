@@ -136,6 +136,13 @@ final class ContentCopy {
       work -= Int(min(content.blob.blockLength, 1 << 20))
       if try content.adopt(twin, in: store) { core.logChanged() }
     }
+    // A missing file may come back. To fetch it, the store must forget it, so that waits for a peer.
+    if try content.blob.byteLength >= Content.ownFileByteCount && store.isInMissingFile(content.blob.blocks, of: log),
+      !means.logs.want(log, of: drive, blocks: []).status.peers.contains(where: \.hasSynced)
+    {
+      isLacking = true
+      return .wants([], isBusy: false)
+    }
     if try needsFile(), let crew = means.crew() {
       isLacking = true
       try forgetLostFiles(log)
@@ -169,6 +176,15 @@ final class ContentCopy {
     guard !lost.isEmpty else { return }
     try store.write(durability: .relaxed) {
       for place in lost { try log.clear(place.blocks.clamped(to: content.blob.blocks)) }
+    }
+  }
+}
+
+extension Corestore {
+  /// Whether some of the blocks belong into a complete file of the store's folder, which is not there.
+  func isInMissingFile(_ blocks: Range<UInt64>, of log: Hypercore) throws -> Bool {
+    try places(of: blocks, in: log).contains {
+      $0.file.isOwned && $0.file.stamp != nil && $0.file.condition == .missing
     }
   }
 }

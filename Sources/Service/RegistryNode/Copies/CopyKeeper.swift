@@ -48,6 +48,8 @@ package final class CopyKeeper {
   private var guests = Guests()
   private var held = HeldCalls()
   private var expiry = Expiry()
+  private var ages = Ages()
+  private let uses: UseExchange
   private var standIns: StandIns
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
@@ -67,6 +69,13 @@ package final class CopyKeeper {
     (self.sharing, self.replicator, self.cards) = (sharing, replicator, cards)
     (logs, models) = (DriveLogs(replicator), SignedModels(sharing))
     standIns = StandIns(restMilliseconds: sharing.settings.copies.restMilliseconds)
+    uses = UseExchange(sharing.node, cards.exchange)
+    cards.exchange.onClock = { [weak self] in self?.membersChanged() }
+    cards.exchange.onOpen = { [weak self] in self?.uses.greet($0) }
+    cards.exchange.onUses = { [weak self] in
+      self?.uses.hear($0, from: $1)
+      self?.wake(at: self?.uses.nextDeadline)
+    }
     logs.onChange = { [weak self] drive in
       if self?.stock?.doubtIfLonger(drive) == true { self?.replan() }
       self?.wake(at: 0)
@@ -141,6 +150,15 @@ package final class CopyKeeper {
   /// The drives of which the node has a whole version.
   var drivesOfVersions: Set<Fixed32> { Set(stock?.keptVersions.map(\.drive) ?? []) }
 
+  /// Stores the times that only the memory has.
+  package func stop(at now: UInt64) {
+    guard stock != nil, !node.store.isWrittenByOthers else { return }
+    var work = Self.workPerTurn
+    ages.saveSoon()
+    if (try? readView(&work)) == true { try? ages.step(models, of: node, cards.clocks(at: now), at: now) }
+    uses.nextDeadline.map(uses.save)
+  }
+
   // MARK: A turn
 
   /// - Returns: whether the node has appended to its log.
@@ -193,10 +211,8 @@ package final class CopyKeeper {
       planning = (corrections.isEmpty ? nil : now + 1_000, now + UInt64(count) / 20)
     }
     var operations = corrections.isEmpty ? [] : [ModelOperation.noteCopies(corrections)]
-    if isCurrent, expiry.nextDeadline ?? .max <= now {
-      let (notes, time) = (ModelNotes(node.records.bee), node.store.context.clock())
-      operations += try node.base.reading { try expiry.operations(catalogue, notes, time: time, at: now) }
-    }
+    if isCurrent { operations += try expired() }
+    uses.save(at: now)
     if isCurrent, keepsFiles { operations += try standIns.step(catalogue, at: node, now: now) }
     try guests.step(logs, in: node.store, at: now)
     if keepsFiles { try stock.claim(guests.lentDrives, catalogue) }
@@ -209,7 +225,7 @@ package final class CopyKeeper {
     if stock.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [
       stock.nextDeadline, guests.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
-      keepsFiles ? standIns.nextDeadline : nil,
+      keepsFiles ? standIns.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline,
     ] { wake(at: time) }
     if stock.queue.isBusy || !isCurrent { wake(at: now) }
     // While a member may not know an operation, the next plan tries again.
@@ -239,6 +255,15 @@ package final class CopyKeeper {
     onDamage()
     stock?.doubt(drive)
     replan()
+  }
+
+  private func expired() throws -> [ModelOperation] {
+    let clocks = cards.clocks(at: now)
+    try ages.step(models, of: node, clocks, at: now)
+    guard expiry.nextDeadline ?? .max <= now else { return [] }
+    return try node.base.reading {
+      try expiry.operations(catalogue, ModelNotes(node.records.bee), ages, clocks, at: now)
+    }
   }
 
   /// With the cards that the node has heard, as for calls: it stores none of a member whose log it lacks.
@@ -298,7 +323,7 @@ package final class CopyKeeper {
 
   // MARK: Calls
 
-  /// Answers `hold-version` and `lend-blocks`.
+  /// Answers the methods about files and their times (docs/formats/models.md §4).
   ///
   /// - Parameters:
   ///   - caller: tells one connection from others. Many readers may have one key.
@@ -310,7 +335,8 @@ package final class CopyKeeper {
     later: @escaping (Result<[UInt8], RegistryFailure>) -> Void
   ) -> Result<[UInt8], RegistryFailure>? {
     self.now = now
-    guard keepsFiles || isOfStore && method == .lendBlocks else {
+    if method == .uses { return isOfStore ? .success(noteUses(request)) : .failure(.unknownMethod(method.rawValue)) }
+    guard keepsFiles || method == .ages || isOfStore && method == .lendBlocks else {
       return .failure(.refused("The node keeps no files: it runs without --drives", .noDrives))
     }
     var reader = Reader(request.span.bytes)
@@ -324,6 +350,11 @@ package final class CopyKeeper {
           let answer = try lend(loan, to: caller, isWhole: isOfStore)
           return ([answer.rawValue], answer == .notYet)
         }
+      } else if method == .ages {
+        let length = try reader.uint()
+        var keys: [[UInt8]] = []
+        for _ in 0..<(try reader.count(minimumSize: VersionID.byteCount)) { keys.append(try reader.buffer()) }
+        question = { [unowned self, keys] in (try measure(keys, upTo: length), false) }
       } else {
         let id = VersionID(try reader.buffer())
         question = { [unowned self] in
@@ -348,6 +379,21 @@ package final class CopyKeeper {
     else { return answer }
     wake(at: held.nextDeadline)
     return nil
+  }
+
+  private func measure(_ keys: [[UInt8]], upTo length: UInt64) throws -> [UInt8] {
+    guard ages.length >= length else {
+      throw RegistryFailure.refused("The node is still reading the latest changes", .notYet)
+    }
+    let clocks = cards.clocks(at: now)
+    return Writer.bytes { writer in for key in keys { writer.uint(ages.age(of: key, clocks, at: now)) } }
+  }
+
+  private func noteUses(_ request: [UInt8]) -> [UInt8] {
+    guard let new = try? LastUses(decoding: request) else { return uses.all.encoded() }
+    uses.hear(new)
+    wake(at: uses.nextDeadline)
+    return []
   }
 
   private func hold(_ id: VersionID?) throws -> HoldReply {

@@ -3,7 +3,7 @@ import Registry
 
 /// Finds what nobody will come back for: the trash after its time, and versions whose publishers have given up.
 ///
-/// Members have no common clock, so each writer goes by its own, and the first deletion in the order holds.
+/// Each writer goes by its own ``Ages``, and the first deletion in the order holds.
 struct Expiry {
   /// The time of a version is its publisher's, whose clock may be wrong. So the node must have known it this long, too.
   private static let acquaintance: UInt64 = 3_600_000
@@ -15,23 +15,25 @@ struct Expiry {
   var nextDeadline: UInt64?
   private var firstSeen: [Catalogue.Key: UInt64] = [:]
 
-  /// - Parameters:
-  ///   - notes: the newest state. What is gone there only waits for its signatures.
-  ///   - time: milliseconds since 1970.
+  /// - Parameter notes: the newest state. What is gone there only waits for its signatures.
   mutating func operations(
-    _ catalogue: Catalogue, _ notes: ModelNotes, time: UInt64, at now: UInt64
+    _ catalogue: Catalogue, _ notes: ModelNotes, _ ages: Ages, _ clocks: MemberClocks, at now: UInt64
   ) throws -> [ModelOperation] {
     var (due, pause) = ([ModelOperation](), UInt64?.none)
     func isDue(in wait: UInt64) -> Bool {
       pause = min(pause ?? Self.longestPause, wait > 0 ? wait : 5_000)
       return wait == 0 && due.count < Self.batchCount
     }
-    for (_, item) in catalogue.trash.sorted(by: { $0.key < $1.key })
-    where isDue(in: item.expiry - min(item.expiry, time)) {
-      if try notes.trashItem(item.name, time: item.time) != nil {
-        due.append(.emptyTrash(name: item.name, time: item.time))
-      }
+    for (place, item) in catalogue.trash.sorted(by: { $0.key < $1.key }) {
+      let age = ages.age(of: Array(place.text.utf8), clocks, at: now)
+      // A deletion that the ages have not reached would count from their start.
+      guard isDue(in: ages.length < catalogue.cursor.length ? 1_000 : item.lifetime - min(item.lifetime, age)),
+        try notes.trashItem(item.name, time: item.time) != nil
+      else { continue }
+      let operation = ModelOperation.emptyTrash(name: item.name, time: item.time)
+      due += try [operation] + notes.redirects(after: operation)
     }
+    let time = clocks.agreed?.lowerBound ?? clocks.own
     let unfinished = catalogue.unfinished.filter { !$0.isInTrash }.compactMap { catalogue.items[$0] }
     firstSeen = Dictionary(uniqueKeysWithValues: unfinished.map { ($0.key, firstSeen[$0.key] ?? now) })
     for item in unfinished.sorted(by: { $0.key < $1.key }) {

@@ -54,7 +54,7 @@ struct Scrubber {
       // A last step that reads nothing would plan no further round.
       if !target.blocks.isEmpty { targets.append(target) }
       guard block == nil else { continue }
-      if try log.has(index) {
+      if try log.has(index), try !store.isInMissingFile(found.blocks, of: log) {
         try store.write(durability: .relaxed) { try log.clear(found.blocks) }
         return found
       }

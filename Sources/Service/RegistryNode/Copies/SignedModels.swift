@@ -14,6 +14,7 @@ struct SignedModels {
   /// The signed log alone, so that reading it never holds up the base.
   private var signed: Hyperbee?
   private(set) var viewKey: Fixed32?
+  private(set) var cut = Cut.none
   private let sharing: Sharing
 
   init(_ sharing: Sharing) {
@@ -35,6 +36,7 @@ struct SignedModels {
     let node = sharing.node
     let view = try node.base.reading { try node.base.view(RegistryView.name) }
     guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
+    cut = view.cut
     if viewKey != view.key || catalogue.cursor.isBehind(view.cut) {
       // Indexers that were replaced by force take back what only they had signed.
       signed = Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256))

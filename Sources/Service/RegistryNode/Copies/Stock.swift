@@ -284,7 +284,9 @@ final class Stock {
     defer { log.close() }
     guard block.index < log.length, try log.soundBlock(block.index) == nil else { return nil }
     hasDeleted = ()
-    guard try log.has(block.index) else { return complete?.drive }
+    guard try log.has(block.index), try !node.store.isInMissingFile(block.index..<block.index + 1, of: log) else {
+      return complete?.drive
+    }
     try node.store.write(durability: .relaxed) { try log.clear(block.index..<block.index + 1) }
     return drive
   }

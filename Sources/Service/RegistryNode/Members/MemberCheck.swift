@@ -71,8 +71,10 @@ package struct MemberCheck {
   package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
     let newcomer = try known(key)
     if newcomer?.parting != nil { return MemberRefusal(.viewDiffers, key) }
-    // A new node waits for its programs by itself. The vote of one that has written counts at once.
-    if let file = node.records.programs(missingIn: newcomer?.programs).first, try node.base.member(key)?.length ?? 0 > 0
+    // Since 0.4.0, a new node waits for its programs by itself. The vote of one that has written counts at once.
+    let waits = newcomer?.operations?.contains(ModelOperation.Kind.redirect.rawValue) == true
+    if let file = node.records.programs(missingIn: newcomer?.programs).first,
+      try !waits || node.base.member(key)?.length ?? 0 > 0
     {
       return MemberRefusal(.missingProgram(file), key)
     }

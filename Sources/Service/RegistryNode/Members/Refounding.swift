@@ -45,7 +45,7 @@ package enum Refounding {
     }
   }
 
-  /// Founds another registry in the store, with the records and versions of the one that it holds.
+  /// Founds another registry in the store, with the records, versions and former names of the one that it holds.
   ///
   /// - Parameter old: on a connection of its own, which goes on showing the store as it was.
   package static func copy(
@@ -77,6 +77,11 @@ package enum Refounding {
         }
         try append(batch, node)
       }
+      // No entry has the name from which these take their notes.
+      let redirects = try notes.moves().filter { !TrashItem.isPlace($0.newName) }.map {
+        DatabaseOperation.model(.redirect(name: "\0", newName: $0.newName, formerNames: [$0.name]))
+      }
+      try append(redirects, node)
       return node
     }
     for record in try store.cores() {

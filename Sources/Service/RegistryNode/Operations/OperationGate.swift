@@ -59,7 +59,9 @@ package final class OperationGate {
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(about: .extend(parent: Fixed32(), text: []))
+    try doubt(
+      about: isRegistry
+        ? .model(.redirect(name: "", newName: "", formerNames: [])) : .extend(parent: Fixed32(), text: []))
   }
 
   /// Whether deletions can spare later work, and go to the trash.
@@ -105,7 +107,7 @@ package final class OperationGate {
     case .model(let operation):
       let last: ModelOperation.Kind =
         operation.kind.rawValue < ModelOperation.Kind.asSeen.rawValue ? .noteCopies : .showMain
-      return (last.rawValue, operation.kind.name)
+      return (max(last.rawValue, operation.kind.rawValue), operation.kind.name)
     }
   }
 

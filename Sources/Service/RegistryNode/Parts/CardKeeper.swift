@@ -31,8 +31,12 @@ final class CardKeeper {
     }
     exchange = CardExchange(registry: node.base.key, author: author, settings: settings.cards)
     exchange.parting = try? node.viewRecord().parting
-    exchange.makeHabits = { [unowned node] in
-      Habits(takesTurns: settings.writeDelayMilliseconds > 0, programs: node.application.programs?.list)
+    exchange.clock = { [unowned node] in node.store.context.clock() }
+    exchange.restores = RestoreCheck(node, exchange)
+    exchange.makeHabits = { [unowned node, unowned exchange] in
+      Habits(
+        takesTurns: settings.writeDelayMilliseconds > 0, programs: node.application.programs?.list,
+        place: exchange.clones?.run.place)
     }
     for card in stored { exchange.remember(card) }
     exchange.members = { [unowned node] in
@@ -56,6 +60,13 @@ final class CardKeeper {
       return (members + others).sorted(by: <).map { standing(of: $0, now) }
     }
     return (try? node.base.reading(all)) ?? all()
+  }
+
+  func clocks(at now: UInt64) -> MemberClocks {
+    let others = exchange.clocks(at: now).filter { key, _ in
+      key != node.localKey && (try? node.base.reading { try node.base.member(key) })?.isRemoved == false
+    }
+    return MemberClocks(own: exchange.clock(), others: others, indexerCount: node.base.info.indexers.count)
   }
 
   /// The current members and indexers. While the list of members has not arrived, all writers that are known.

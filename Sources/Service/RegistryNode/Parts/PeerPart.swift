@@ -260,8 +260,14 @@ final class PeerPart {
         remoteLength: status.remoteLength, peerCount: status.peers.count { $0.isOpen }, isFrozen: status.isFrozen,
         waits: status.waits.map { "\($0)" })
     }
-    live.nodes = cards.nodes(at: now)
+    let skews = node.localKey.map(cards.clocks(at: now).skews) ?? [:]
+    live.nodes = cards.nodes(at: now).map { member in
+      var member = member
+      member.clockSkew = skews[member.key]
+      return member
+    }
     (live.addresses, live.closedDoors) = (cards.exchange.contact.addresses, cards.exchange.closedDoors)
+    live.isolations = cards.exchange.isolationWaits
     (live.copies, live.scrub) = (copies.status(at: now), scrub)
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }

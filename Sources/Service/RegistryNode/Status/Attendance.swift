@@ -16,7 +16,20 @@ struct Attendance {
 
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
-    return members + [lostQuorum ?? standstill].compactMap(\.self) + detours(name) + leaks(name)
+    return members + [lostQuorum ?? standstill].compactMap(\.self) + detours(name) + leaks(name) + clocks(name)
+  }
+
+  private func clocks(_ name: (Fixed32) -> String) -> [NodeWait] {
+    (status.live?.nodes ?? []).compactMap { node in
+      guard let skew = node.clockSkew, case let minutes = (skew.magnitude + 30_000) / 60_000 else { return nil }
+      let span =
+        minutes < 120 ? "\(minutes) minutes" : minutes < 2_880 ? "\(minutes / 60) hours" : "\(minutes / 1_440) days"
+      let others = node.key == status.base.localKey ? "those of the others" : "this node's"
+      return NodeWait(
+        .clock,
+        "the clock of \(name(node.key)) is \(span) \(skew > 0 ? "ahead of" : "behind") \(others): set the wrong one",
+        from: [node.key])
+    }
   }
 
   /// Between indexers, the node in the middle is a single point of failure.

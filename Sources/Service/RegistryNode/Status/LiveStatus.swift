@@ -33,6 +33,8 @@ public struct LiveStatus: Sendable {
     package var isPrivate: Bool?
     /// See ``NodeCard/parting``.
     package var parting: Checkout?
+    /// For how many milliseconds its clock is ahead; nil unless it is known to be far off.
+    var clockSkew: Int64?
     /// Nil if the node does not say which it has.
     var programs: ProgramList?
 
@@ -121,6 +123,8 @@ public struct LiveStatus: Sendable {
   package var dht = ""
   /// The servers that are private, and do not let the node in.
   package var closedDoors: [Fixed32] = []
+  /// The connected clones and nodes of other clusters.
+  var isolations: [NodeWait] = []
   /// Nil without a DHT.
   package var reach: ReachStatus?
 

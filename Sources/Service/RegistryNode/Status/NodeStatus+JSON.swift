@@ -31,6 +31,7 @@ extension NodeStatus {
       object["addresses"] = .array(live.addresses.map { .string($0) })
       object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
       object["closedDoors"] = .array(live.closedDoors.map { .string(name($0)) })
+      if !live.isolations.isEmpty { object["isolated"] = .array(live.isolations.map { $0.json(name) }) }
       object["reachable"] = live.reach?.json
       object["copies"] = live.copies?.json
       object["scrub"] = live.scrub?.json
@@ -70,9 +71,8 @@ extension LiveStatus {
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
     reach = ReachStatus(json["reachable"])
     (copies, scrub) = (CopyStatus(json["copies"]), json["scrub"].map { ScrubReport($0) })
-    if let reason = json["search"]?["reason"]?.string, let text = json["search"]?["text"]?.string {
-      search = NodeWait(reason, text)
-    }
+    func wait(_ json: JSON) -> NodeWait? { json["reason"]?.string.map { NodeWait($0, json["text"]?.string ?? "") } }
+    (search, isolations) = (json["search"].flatMap(wait), list("isolated", wait) ?? [])
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
   }
@@ -96,6 +96,7 @@ extension LiveStatus.Node {
       "operations": operations.map { .array($0.map { .integer(Int64(clamping: $0)) }) } ?? .null,
       "presence": .string(presence.rawValue), "silence": silence.map { .integer(Int64(clamping: $0)) } ?? .null,
       "route": route.map { .string($0.rawValue) } ?? .null, "private": isPrivate.map { .bool($0) } ?? .null,
+      "clockSkew": clockSkew.map { .integer($0) } ?? .null,
       "differsAt": parting.map { Ticket(writer: $0.key, length: $0.length).json } ?? .null,
     ]
   }
@@ -108,7 +109,7 @@ extension LiveStatus.Node {
     software = json["software"]?.string
     operations = json["operations"]?.array?.compactMap(\.unsigned)
     presence = json["presence"]?.string.flatMap { NodePresence(rawValue: $0) } ?? .unknown
-    silence = json["silence"]?.unsigned
+    (silence, clockSkew) = (json["silence"]?.unsigned, json["clockSkew"]?.integer)
     (route, isPrivate) = (json["route"]?.string.flatMap { Route(rawValue: $0) }, json["private"]?.bool)
     parting = (try? Ticket(json["differsAt"] ?? .null)).map { Checkout(key: $0.writer, length: $0.length) }
   }

@@ -100,7 +100,7 @@ extension NodeStatus {
           from: [log.key])
       }
     }
-    if let live, live.replicatingCount == 0, live.closedDoors.isEmpty,
+    if let live, live.replicatingCount == 0, live.closedDoors.isEmpty, live.isolations.isEmpty,
       logs.contains(where: { $0.role == "writer" && !$0.isFrozen })
     {
       waits.append(NodeWait(.peer, "a peer" + live.missingPeer))

@@ -42,7 +42,7 @@ public struct NodeStatus: Sendable {
     do { members = try node.base.members() } catch is LogError {
       members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
     }
-    waits = (live?.obstacles ?? []) + others
+    waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
     let admission = try node.admission(name)
     waits += programWaits(node, name)
     waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)

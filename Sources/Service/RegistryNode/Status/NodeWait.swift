@@ -80,12 +80,14 @@ extension NodeWait {
 }
 
 extension NodeWait {
-  /// What the folder of a store tells: that its disk is short of space, and that the upstream has failed.
+  /// What the folder of a store tells: that its node was refused, that its disk is short of space, and that the upstream has failed.
   package static func ofStore(in directory: String) -> [NodeWait] {
-    [
+    let clone = RefusedClone(directory: directory)
+    return [
+      clone.isNoted ? NodeWait(.clone, "an operator: \(clone)") : nil,
       Room.shortage(directory).map { NodeWait(.diskFull, $0) }
         ?? Room.warning(directory).map { NodeWait(.diskLow, $0) },
-      UpstreamNote.wait(in: directory),
+      UpstreamNote.stale.wait(in: directory), UpstreamNote.full.wait(in: directory),
     ].compactMap(\.self)
   }
 }

@@ -1,27 +1,32 @@
 import Corestore
 import Glibc
 
-/// How the hub tells `status`, which may run in another process, that it serves old commits.
-package enum UpstreamNote {
+/// How the hub tells `status`, which may run in another process, what is wrong with its mirrors.
+package enum UpstreamNote: String {
+  /// It serves old commits.
+  case stale = "/upstream.note"
+  /// It keeps no more files.
+  case full = "/upstream.full"
+
   /// Only a client's request finds out that the upstream is back.
   private static let lifetimeSeconds = 3_600
 
-  /// - Parameter text: nil when the upstream has answered.
-  package static func leave(_ text: String?, in store: String) {
-    unlink(store + "/upstream.note")
-    guard let text, case let file = open(store + "/upstream.note", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600),
+  /// - Parameter text: nil when that is over.
+  package func leave(_ text: String?, in store: String) {
+    unlink(store + rawValue)
+    guard let text, case let file = open(store + rawValue, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600),
       file >= 0
     else { return }
     _ = write(file, text, text.utf8.count)
     close(file)
   }
 
-  static func wait(in store: String) -> NodeWait? {
-    guard case let file = open(store + "/upstream.note", O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0
+  func wait(in store: String) -> NodeWait? {
+    guard case let file = open(store + rawValue, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0
     else { return nil }
     defer { close(file) }
     var (status, bytes) = (stat(), [UInt8](repeating: 0, count: 2_000))
-    guard fstat(file, &status) == 0, status.st_mtim.tv_sec + lifetimeSeconds > SystemClock.milliseconds() / 1_000,
+    guard fstat(file, &status) == 0, status.st_mtim.tv_sec + Self.lifetimeSeconds > SystemClock.milliseconds() / 1_000,
       case let count = read(file, &bytes, bytes.count), count > 0
     else { return nil }
     return NodeWait(.upstream, String(decoding: bytes[..<count], as: UTF8.self))

@@ -15,7 +15,8 @@ extension NodeStatus {
     case copies, files, damaged, upstream
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
-    case indirect
+    case otherCluster = "other-cluster"
+    case clone, clock, indirect
     case notAdmitted = "not-admitted"
     case openMember = "open-member"
     case diverged, replay, stalled
@@ -42,7 +43,8 @@ extension NodeStatus {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
-        .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged:
+        .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged, .otherCluster, .clone,
+        .clock:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream:

@@ -61,6 +61,7 @@ package struct Daemon {
       ready()
       Messages.goOnUnread()
     }
+    if let refusal = host?.refusal { throw refusal }
     guard unfinished > 0 else { return }
     throw ToolError(
       .temporary,

@@ -9,13 +9,13 @@ extension ReadFailure: ToolErrorConvertible {
   package var toolError: ToolError {
     let checkpoint = "--system KEY trusts the core that `registry-admin status` shows on a node; ask an operator for it"
     func text(_ key: Fixed32) -> String { KeyIdentifier.encode(key) }
-    func older(_ key: Fixed32, _ found: String) -> ToolError {
+    func older(_ key: Fixed32, _ found: String, _ hints: [String] = []) -> ToolError {
       ToolError(
         .temporary, "the nodes have an older state than was read here before: \(found)",
         hints: [
           "they may be catching up; name another node, or try again",
           "--at LENGTH reads an older state; without \(ToolSurroundings.path(key) ?? "") any state will do",
-        ])
+        ] + hints)
     }
     return switch self {
     case .notAnnounced(let key): .notAnnounced(key, option: "--peer")
@@ -34,7 +34,12 @@ extension ReadFailure: ToolErrorConvertible {
         .integrity, "the state of the nodes does not follow the one that was read here before",
         hints: ["the indexers were replaced by force, or somebody has the key of a former one", checkpoint])
     case .olderView(let key, let length, let seen): older(key, "\(length) blocks of the view, not \(seen)")
-    case .olderIndexers(let key): older(key, "they do not know the later indexers")
+    case .olderIndexers(let key, let wereForced):
+      older(
+        key, "they do not know the later indexers",
+        wereForced
+          ? ["if you have read from a restore drill, one read with --system KEY returns to these nodes", checkpoint]
+          : [])
     case .foreignCheckpoint(let key):
       ToolError(.integrity, "the core of --system belongs to another registry than \(text(key))")
     case .severalViews(let keys):

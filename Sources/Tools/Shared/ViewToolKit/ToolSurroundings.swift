@@ -38,6 +38,11 @@ package struct ToolSurroundings: Surroundings {
     case .failover(let reason): Messages.warning(reason.toolError.message)
     case .logsOfIndexersMissing:
       Messages.warning("the nodes lack the logs of most indexers: if these have changed, the state is old")
+    case .twoClusters(let other):
+      Messages.warning(
+        "two clusters sign under this key: one was restored from a backup, or has replaced its indexers by force")
+      Messages.hint(
+        "ask an operator which is right; one read with --system \(KeyIdentifier.encode(other)) changes to the other")
     case .unproven(let node):
       Messages.warning("nothing proves that these nodes belong to the registry: they are of another program or release")
       Messages.hint("to trust one, name it with its key: \(node)")

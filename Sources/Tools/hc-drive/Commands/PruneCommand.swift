@@ -16,7 +16,8 @@ struct PruneCommand: ParsableCommand {
   var keptCount: UInt32?
 
   @Option(
-    name: .customLong("older-than"), help: ArgumentHelp("Keep those that are younger, such as 30d.", valueName: "time"))
+    name: .customLong("older-than"),
+    help: ArgumentHelp("Keep those that a branch or tag has named within this time, such as 30d.", valueName: "time"))
   var age: DurationArgument?
 
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be deleted, and delete nothing.")
@@ -38,6 +39,9 @@ struct PruneCommand: ParsableCommand {
     let (history, named) = (try signed.history(of: name), Set(try signed.notes.refs(of: name).map(\.id)))
     let end = age.map { Int64(SystemClock.milliseconds()) - $0.milliseconds } ?? .max
     var ids = history.dropFirst(Int(keptCount ?? 0)).filter { !named.contains($0.id) && $0.time < end }.map(\.id)
+    if let age, age.milliseconds > 0, !ids.isEmpty {
+      ids = try unnamed(ids, for: UInt64(age.milliseconds), access, signed)
+    }
     signed.warnIfBehind()
     if !dryRun, !ids.isEmpty {
       try confirmation.ask("delete \(ids.count) of \(counted(history.count, "version")) of \(name) from all nodes")
@@ -56,5 +60,23 @@ struct PruneCommand: ParsableCommand {
     for id in ids { try output.line(SafeText.line("\(verb) \(name)@\(id.short)")) }
     try output.flush()
     Messages.note("\(verb) \(ids.count) of \(counted(history.count, "version")): up to \(sizeText(size)) on each node")
+  }
+
+  private func unnamed(
+    _ ids: [VersionID], for time: UInt64, _ access: RegistryAccess, _ signed: SignedRegistry
+  ) throws -> [VersionID] {
+    guard let ages = try access.ages(of: ids, at: signed.length) else {
+      let text = "all versions stay: only a running node of release 0.4.0 or later knows when a branch has left them"
+      guard dryRun else { throw ToolError(.temporary, text) }
+      Messages.warning(text)
+      return []
+    }
+    let old = zip(ids, ages).filter { $1 >= time }.map(\.0)
+    if old.count < ids.count {
+      Messages.note(
+        "\(counted(ids.count - old.count, "older version stays", "older versions stay")): the age counts from when a branch "
+          + "or tag left it, or from when the node was upgraded or joined")
+    }
+    return old
   }
 }

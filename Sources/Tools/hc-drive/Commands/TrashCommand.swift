@@ -39,7 +39,7 @@ struct TrashCommand: ParsableCommand {
         "empty the trash of \(counted(items.count, "deletion")), with \(counted(count, "version")), on all nodes")
       try access.empty(items)
     }
-    try TrashList(items, signed).write(options)
+    try TrashList(items, signed).write(options, expiries: empties ? nil : access.expiries(of: items, at: signed.length))
     if items.isEmpty || empties { Messages.note(items.isEmpty ? "the trash is empty" : "these are gone for good") }
   }
 }
@@ -113,13 +113,13 @@ private struct TrashList {
 
   func versionCount() throws -> Int { try items.reduce(0) { try $0 + signed.notes.standings(of: $1.place).count } }
 
-  func write(_ options: OutputOptions) throws {
+  func write(_ options: OutputOptions, expiries: [UInt64]? = nil) throws {
     let output = Output.standard()
     var table = Table(("DELETED", .left), ("EXPIRES", .left), ("SIZE", .right), ("NAME", .left), ("WHAT", .left))
-    for item in items {
+    for (item, end) in zip(items, expiries ?? items.map(\.expiry)) {
       let (ids, refs) = (try signed.notes.standings(of: item.place).map(\.id), try signed.notes.refs(of: item.place))
       let size = try signed.byteCount(onlyOf: Set(ids), item.place)
-      let (time, expiry) = (timeText(milliseconds: item.time), timeText(milliseconds: item.expiry))
+      let (time, expiry) = (timeText(milliseconds: item.time), timeText(milliseconds: end))
       guard options.json else {
         let versions = ids.count == 1 ? "version \(ids[0].short)" : counted(ids.count, "version")
         let names = refs.isEmpty ? "" : " (\(refs.map(\.name).joined(separator: ", ")))"

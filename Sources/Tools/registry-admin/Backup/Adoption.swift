@@ -1,5 +1,6 @@
 import Autobase
 import Corestore
+import Glibc
 import JSON
 import RegistryNode
 import RegistryToolKit
@@ -11,6 +12,7 @@ extension AdoptCommand {
   func run() throws {
     let path = try location.resolve().path
     let problem = try location.openNode(isReadOnly: true).placeProblem()
+    if case let clone = RefusedClone(directory: path), clone.isNoted, problem == nil { return try adopt(clone) }
     guard case .copiedStore(_, let original, let isOriginalThere)? = problem else {
       if let problem { throw problem }
       return try report(path, original: nil)
@@ -24,18 +26,34 @@ extension AdoptCommand {
         ])
     }
     if !isDryRun {
-      try Corestore.adopt(directory: path) { store in
-        guard try RegistryNode.baseKey(in: store) != nil else { return }
-        // The old store may have written more after it was copied. If there are other writers, ask them first.
-        let node = try RegistryNode.forTool(store)
-        if try node.hasOtherWriters() {
-          try node.base.beginRecovery()
-          try store.beginDoubt()
-        }
-      }
+      try Corestore.adopt(directory: path) { try askPeersFirst($0) }
+      if isForced { _ = RefusedClone(directory: path).forget() }
     }
     try report(path, original: original)
     if !isDryRun { try OwnLogs(location.open())?.adviseAfterAdoption(at: path) }
+  }
+
+  private func adopt(_ clone: RefusedClone) throws {
+    guard isForced else {
+      throw ToolError(
+        .refused, clone.description, hint: "--force adopts this store anyway; the other node must then never run again")
+    }
+    if !isDryRun {
+      try askPeersFirst(location.open())
+      guard clone.forget() else { throw ToolError.system("cannot change \(clone.directory)", errno) }
+    }
+    try report(clone.directory, original: "another disk")
+    Messages.warning("if both nodes have written since the disk was cloned, starting this one ruins their log")
+    Messages.hint("to be safe, save its unsigned writes and delete store.db*: its peers then send the log back")
+  }
+
+  /// The old store may have written more after it was copied.
+  private func askPeersFirst(_ store: Corestore) throws {
+    guard try RegistryNode.baseKey(in: store) != nil, case let node = try RegistryNode.forTool(store),
+      try node.hasOtherWriters()
+    else { return }
+    try node.base.beginRecovery()
+    try store.beginDoubt()
   }
 
   private func report(_ path: String, original: String?) throws {

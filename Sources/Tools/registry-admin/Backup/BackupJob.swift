@@ -71,7 +71,7 @@ extension BackupCommand {
       // Check what is on disk before the file appears under its name.
       if let path = target.temporaryPath { try Self.verify(path, manifest) }
       if target.temporaryPath != nil, !isForced {
-        try Predecessor(path: file, temporaryFolder: temporaryFolder(directory))
+        try Predecessor(path: file, temporaryFolder: temporaryFolder(directory), store: store)
           .requireNoLoss(by: manifest, completeness, programs: programs)
       }
       try target.commit()

@@ -12,7 +12,7 @@ struct Completeness {
   private(set) var hasRecords = true
   /// Whether the node is a member, whose secrets can keep the key of the registry.
   private(set) var isMember = false
-  private(set) var viewKey: Fixed32?
+  private(set) var signedLength: UInt64 = 0
   /// The versions of which files are missing.
   private var gaps: [(name: String, version: ModelVersion?)] = []
   private var versionCount = 0
@@ -23,7 +23,7 @@ struct Completeness {
     do {
       let node = try RegistryNode(store)
       let view = try node.base.view(RegistryView.name)
-      viewKey = view.key
+      signedLength = view.signedLength
       hasRecords =
         try node.base.info.members > 0 && !node.isMistakenForFounder
         && (view.signedLength == 0 || store.get(key: view.key).wholeLength >= view.signedLength)
@@ -44,9 +44,12 @@ struct Completeness {
   var isComplete: Bool { hasRecords && gaps.isEmpty }
   var lacking: [String] { gaps.map(\.name) }
 
-  /// Those of the lacking versions that another store has.
-  func lacking(storedIn other: Corestore) throws -> [String] {
-    try gaps.filter { try $0.version?.isStored(in: other) == true }.map(\.name)
+  /// Those of the lacking versions that another store has, or that need one of some files of its folder.
+  func lacking(storedIn other: Corestore, orAmong files: Set<String>) throws -> [String] {
+    try gaps.filter { _, version in
+      try version?.files.contains { files.contains(FileFolder.name + "/" + Hex.encode($0.hash.bytes)) } == true
+        || version?.isStored(in: other) == true
+    }.map(\.name)
   }
 
   static func examples(_ versions: [String]) -> String {

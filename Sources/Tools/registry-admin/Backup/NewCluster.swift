@@ -35,6 +35,7 @@ struct NewCluster {
       _ = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
       let node = try RegistryNode.forTool(store)
       try Refounding.takeOver(node)
+      try node.markAsRestored()
       return try describe(node, ownLogs, NewCluster(keepsKey: true, completeness: found, lostTrashCount: 0))
     }
   }
@@ -64,11 +65,11 @@ struct NewCluster {
           + "saved proofs hold only for the old key")
     Messages.hint(
       keepsKey
-        ? "an old node that returns is not a member, and what it wrote after the backup does not count: empty its store"
+        ? "an old node keeps its data, and exchanges nothing with this one; for a drill, start this one without --dht and --peer"
         : "an old node that turns up has the old registry, and never mixes with this one: empty its store")
     guard keepsKey else { return }
     Messages.warning(
-      "if the indexers have changed since the backup, neither holds: the later ones can go on signing under this key")
-    Messages.hint("then start none of them, and give readers --system \(options.text(keys.system))")
+      "a majority of the old indexers can still sign under this key, and readers that find it stay with it")
+    Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
   }
 }

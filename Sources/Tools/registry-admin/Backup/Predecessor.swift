@@ -1,13 +1,19 @@
 import ByteCoding
 import Corestore
 import Glibc
+import Hypercore
 import HypercoreArchive
+import Hyperdrive
+import Registry
+import RegistryNode
 import ToolKit
 
 /// The backup that a new one is about to replace. It may be the last copy of what the node no longer has.
 struct Predecessor {
   let path: String
   let temporaryFolder: String
+  /// The one that is being backed up.
+  let store: Corestore
 
   /// Refuses a backup that lacks something which this one has, unless the registry has deleted that.
   ///
@@ -37,18 +43,45 @@ struct Predecessor {
     if let name = programs.first(where: { old.programs.contains($0) && !new.programs.contains($0) }) {
       return "its program \(name)"
     }
-    func viewLength(_ manifest: BackupManifest) -> UInt64 {
-      manifest.logs.first { $0.key == completeness?.viewKey }?.length ?? 0
+    if old.hasSecrets, !new.hasSecrets {
+      Messages.warning("\(path) had secrets, and the new backup has none; --with-secrets adds them")
     }
-    guard completeness?.isComplete != true || viewLength(new) < viewLength(old) else { return nil }
-    return try reader.preview(in: temporaryFolder) { store in
-      if completeness?.hasRecords != true || viewLength(new) < viewLength(old),
-        try Completeness(store)?.hasRecords == true
+    let lengths = Dictionary(new.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max)
+    let drives = (try? store.read { try lackingDrives(among: old.logs.map(\.key)) }) ?? []
+    // Most nights, the old one need not be unpacked.
+    guard
+      completeness?.isComplete != true || !drives.isEmpty
+        || old.logs.contains(where: { lengths[$0.key] ?? 0 < $0.length })
+    else { return nil }
+    return try reader.preview(in: temporaryFolder) { saved in
+      if let before = try Completeness(saved), before.hasRecords,
+        completeness?.hasRecords != true || completeness?.signedLength ?? 0 < before.signedLength
       {
         return "some of its records"
       }
-      let lost = try completeness?.lacking(storedIn: store) ?? []
-      return lost.isEmpty ? nil : "its files of \(Completeness.examples(lost))"
+      let files = Set(old.contents.map(\.name)).subtracting(new.contents.map(\.name))
+      let lost = try completeness?.lacking(storedIn: saved, orAmong: files) ?? []
+      guard lost.isEmpty else { return "its files of \(Completeness.examples(lost))" }
+      return drives.first { Self.isWhole($0.key, in: saved) }.map { "its files of \($0.name)" }
     }
+  }
+
+  /// The entries without versions that name one of these logs, and whose files are not all in the store.
+  private func lackingDrives(among logs: [Fixed32]) throws -> [(name: String, key: Fixed32)] {
+    let node = try RegistryNode(store)
+    guard try node.records.definition().isRegistry else { return [] }
+    return try logs.compactMap { key in
+      guard let name = try node.view.get(driveKey: key)?.name, try !ModelNotes(node.records.bee).has(name),
+        !Self.isWhole(key, in: store)
+      else { return nil }
+      return (name, key)
+    }
+  }
+
+  private static func isWhole(_ key: Fixed32, in store: Corestore) -> Bool {
+    guard (try? store.has(key: key)) == true, let drive = try? Drive(key: key, in: store), drive.log.length > 0 else {
+      return false
+    }
+    return (try? drive.files().collect().allSatisfy { try $0.content?.isStored() != false }) == true
   }
 }

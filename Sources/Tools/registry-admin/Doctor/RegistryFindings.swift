@@ -37,6 +37,9 @@ struct RegistryFindings {
       return [.ok("members", "\(keys.count) members; only a running node knows which are up")]
     }
     let problems = report.status.memberProblems.map { problem in
+      if problem.knownReason == .clock {
+        return Finding(check: "members", result: .warn, text: report.nodes.beside(problem.text))
+      }
       let hint =
         problem.knownReason == .silent
         ? "start it; if it is permanently lost, `registry-admin rotate \(options.text(problem.keys[0])) NEW`"

@@ -28,8 +28,11 @@ struct Setup {
       throw ToolError(.usage, "--system needs --bootstrap, or the store of a node")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
+    let store = try location.open(create: true)
+    // A new database has no second history of any log.
+    if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
     let node = try RegistryNode.forTool(
-      location.open(create: true), bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
+      store, bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
     try invitation?.join(node)
     let standing = try Standing(node)
     let schema = standing.schema

@@ -1,0 +1,97 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+
+/// Keeps a cluster that was restored from a backup apart from the one that made the backup
+/// (docs/adr/0050-clones-and-restored-clusters.md).
+///
+/// Nodes with different marks exchange only these and their offers. A node takes the mark of a peer if it gives nothing up by that,
+/// or if its operator has named a checkpoint in that cluster.
+final class RestoreCheck {
+  private(set) var mark: RestoreMark?
+  private let node: RegistryNode
+  private unowned let exchange: CardExchange
+
+  init(_ node: RegistryNode, _ exchange: CardExchange) {
+    (self.node, self.exchange, mark) = (node, exchange, try? node.restoreMark())
+  }
+
+  /// Whether a peer without a greeting is of another cluster, by its first message. Earlier releases have no marks.
+  func isOfOtherCluster(_ peer: CardPeer) -> Bool {
+    guard let mark else { return false }
+    guard let offer = peer.offer, !offer.state.isEmpty else {
+      // A new node could carry logs between the clusters. Nobody expects one at a drill, which has one member.
+      return wasRemoved(peer) || peer.standing != .barred && node.base.info.members < 2
+    }
+    return !Self.cores(of: offer).contains(mark.core.key)
+  }
+
+  /// Joins the cluster of an isolated peer, or reports it.
+  func review(_ peer: CardPeer) {
+    if peer.greeting == nil, peer.offer?.state.isEmpty != false, !isOfOtherCluster(peer) { return peer.disconnect() }
+    guard let server = peer.remotePublicKey, peer.finding == nil else { return }
+    let (name, offer) = ("the peer " + KeyIdentifier.encode(server), peer.offer ?? Offer())
+    guard let theirs = peer.restoreMark, isLater(theirs, offer) else {
+      // A new node has no mark either, and is about to take this one.
+      guard peer.greeting?.restore == nil || peer.offer != nil, !offer.state.isEmpty || peer.greeting == nil else {
+        return
+      }
+      return peer.report(
+        .otherCluster,
+        "\(name) to leave: it is not of this cluster, which was restored from a backup, so they exchange nothing; "
+          + "if this is a drill, stop this node", needsOperator: wasRemoved(peer))
+    }
+    var logs: WriterLogs?
+    let isProven = (try? Anchor.base(node.base.key).trail(offer.checkedLinks, [], &logs))?[theirs.core.key] != nil
+    // If the store fails, the next review tries again.
+    guard let joins = try? node.base.reading({ try joins(theirs, offer, of: server, isProven: isProven) }) else {
+      return
+    }
+    if joins {
+      guard !node.store.isWrittenByOthers, (try? node.adopt(theirs)) != nil else { return }
+      mark = theirs
+      exchange.onNotice("I join the cluster of \(name), which was restored from a backup", "restored-cluster")
+      for peer in exchange.peers + exchange.isolated { peer.disconnect() }
+    } else if isProven {
+      peer.report(
+        .otherCluster,
+        "\(name) to leave: its cluster was restored from a backup of this one, so they exchange nothing; if that is a drill, "
+          + "stop it; to give up all that was written here since the backup, start this node with `registry-admin run "
+          + "--system \(KeyIdentifier.encode(theirs.core.key))`")
+    }
+  }
+
+  /// No node goes back: it has a second history of one member's log, which would ruin that log in the earlier cluster.
+  private func isLater(_ theirs: RestoreMark, _ offer: Offer) -> Bool {
+    mark.map { $0.core.start < theirs.core.start && Self.cores(of: offer).contains($0.core.key) } ?? true
+  }
+
+  private func joins(_ theirs: RestoreMark, _ offer: Offer, of server: Fixed32, isProven: Bool) throws -> Bool {
+    let (base, core) = (node.base, theirs.core.key)
+    if try base.info.members == 0 && node.joined()?.server == server { return true }
+    if let checkpoint = try base.checkpoint() {
+      var logs: WriterLogs?
+      let later = try Anchor.core(theirs.core).trail(offer.checkedLinks, [], &logs)
+      return checkpoint == core || isProven && later[checkpoint] != nil
+    }
+    // It may have joined as an earlier release.
+    guard base.info.members == 0 else { return try Self.cores(of: base.offer()).contains(core) }
+    // A node that has lost its database still knows the other members.
+    let members = node.belonging.members
+    return isProven
+      && (members.isEmpty ? exchange.company.offers.allSatisfy(\.state.isEmpty) : members.contains(server))
+  }
+
+  private static func cores(of offer: Offer) -> [Fixed32] {
+    offer.checkedLinks.map(\.key) + [try? Excerpt(decoding: offer.state).key].compactMap(\.self)
+  }
+
+  private func wasRemoved(_ peer: CardPeer) -> Bool {
+    let isSo = try? node.base.reading {
+      try node.members().contains { try $0.member.isRemoved && node.card(of: $0.key)?.server == peer.remotePublicKey }
+    }
+    return isSo == true
+  }
+}

@@ -1,0 +1,57 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+
+/// Says that a cluster comes from `restore --new-cluster`. Each of its nodes stores the mark.
+struct RestoreMark {
+  /// The first system core of the new cluster. Its only signer has signed the mark.
+  let core: Manifest
+  private let signature: [UInt8]
+
+  /// Names the mark to peers that have not yet proved that they know the registry's key.
+  var id: Fixed32 { discoveryKey(of: core.key) }
+
+  init(_ core: Manifest, signedBy keyPair: KeyPair) {
+    (self.core, signature) = (core, keyPair.sign(Self.signable(core)))
+  }
+
+  private static func signable(_ core: Manifest) -> [UInt8] {
+    namespace("hypertools/restored", 0).bytes + core.key.bytes
+  }
+}
+
+extension RestoreMark: CompactCodable {
+  func encode(into writer: inout Writer) {
+    writer.value(core)
+    writer.raw(signature)
+  }
+
+  init(from reader: inout Reader) throws(DecodingError) {
+    (core, signature) = (try reader.value(), try reader.fixed64())
+    guard core.signers.count == 1,
+      verifySignature(signature, of: Self.signable(core), publicKey: core.signers[0].publicKey)
+    else { throw .invalid("The mark of a restored cluster has a wrong signature") }
+  }
+}
+
+extension RegistryNode {
+  private static let markKey = "hypertools/restored"
+
+  func restoreMark() throws -> RestoreMark? { try kept(Self.markKey) }
+
+  func adopt(_ mark: RestoreMark) throws {
+    try store.write { try keep(mark, as: Self.markKey) }
+    // The secrets may be read-only.
+    try? noteBelonging(nil)
+  }
+
+  /// Call it when the node has just made itself the only indexer of a restored registry.
+  package func markAsRestored() throws {
+    guard let keyPair = base.local?.keyPair, let core = try store.get(key: base.systemKey).manifest else {
+      throw AutobaseError.notWritable
+    }
+    try adopt(RestoreMark(core, signedBy: keyPair))
+  }
+}
