@@ -11,7 +11,8 @@ from unittest.mock import patch
 
 from soak import checks, history, run
 from soak.cluster import Cluster
-from soak.events import EVENTS, Episode, Event
+from soak.episode import Episode
+from soak.events import EVENTS, Event
 from soak.processes import Tools
 from soak.scenario import Scenario
 

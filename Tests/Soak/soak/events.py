@@ -4,50 +4,17 @@ import json
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from itertools import combinations
 from pathlib import Path
-from random import Random
 
-from . import models, rot
-from .caller import Caller
-from .changes import Changes
+from . import mistakes, models, rot
 from .cluster import Cluster
+from .episode import Episode
 from .history import Entry
 from .links import Link
 from .node import Node
 from .processes import Process
-
-
-@dataclass
-class Episode:
-    """Events that hold at the same time."""
-
-    cluster: Cluster
-    random: Random
-    caller: Callable[[Node], Caller]
-    changes: Changes
-    harmed: dict[Node, str] = field(default_factory=dict)  # nothing is expected of these
-    away: list[Node] = field(default_factory=list)  # these surely do nothing
-    is_compacted: bool = False
-
-    def sound(self) -> list[Node]:
-        return [node for node in self.cluster.nodes if node not in self.harmed]
-
-    def victims(self, staged: bool = False) -> list[Node]:
-        # One stays sound, so that somebody can say what is wrong.
-        return [node for node in self.sound() if len(self.sound()) > 1 and (len(node.parts) > 1 or not staged)]
-
-    def harm(self, how: str, node: Node | None = None, away: bool = False) -> Node:
-        node = node or self.random.choice(self.victims())
-        self.harmed[node] = how
-        self.away += [node] * away
-        return node
-
-    def harm_stage(self, how: str) -> tuple[Node, str]:
-        node = self.random.choice(self.victims(staged=True))
-        part = self.random.choice(node.parts)
-        return self.harm(f"{how} {part}", node), part
 
 
 def end_gently(cluster: Cluster, node: Node) -> None:
@@ -300,6 +267,9 @@ def lacks(episode: Episode, *harms: str) -> bool:
 
 # Events of one episode begin and end in this order, so those whose end needs a majority come last.
 EVENTS = [
+    Event("drill", 2, mistakes.drill, all_are_new),
+    Event("clone", 2, mistakes.clone, all_are_new),
+    Event("wrong-clock", 2, mistakes.wrong_clock, lambda episode: all_are_new(episode) and not episode.harmed),
     Event("lost-fetch", 2, lose_fetch, lambda episode: not episode.harmed
           and all("--upstream" in node.options for node in episode.cluster.nodes)),
     Event("late-deletion", 2, delete_late, lambda episode: all_are_new(episode) and not episode.cluster.links.cut

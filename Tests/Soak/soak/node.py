@@ -53,13 +53,13 @@ class Node:
     def server(self) -> str:
         return f"{self.keys['rpcKey']}@unix:{self.socket}"
 
-    def start(self, *parts: str) -> None:
+    def start(self, *parts: str, clock: str = "") -> None:
         for part in parts or self.parts:
             options = self.options
             if part != "whole":
                 asking = ["registry-admin", "stage-options", part, "--", *options]
                 options = shlex.split(self._processes.run(self.tools, *asking, limit=600).output)
-            self.running[part] = self._processes.start(self.tools, *COMMANDS[part], *options)
+            self.running[part] = self._processes.start(self.tools, *COMMANDS[part], *options, clock=clock)
             self.followers.append(Thread(target=self._follow, args=(part, self.running[part])))
             self.followers[-1].start()
 

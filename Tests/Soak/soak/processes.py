@@ -67,9 +67,13 @@ class Processes:
         # The user's settings could name a DHT or another store. A small cache lets the memory level off soon.
         self._environment = {"PATH": os.environ["PATH"], "HYPERTOOLS_CACHE": "8M"}
 
-    def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT, user: str = "operator") -> Process:
-        """Each user has a home, since the tools remember there what they have seen."""
+    def start(self, tools: Tools, tool: str, *arguments: str, errors: int = subprocess.STDOUT, user: str = "operator",
+              clock: str = "") -> Process:
+        """Each user has a home, since the tools remember there what they have seen. `clock` is how far it is off, as +8d."""
         environment = {**self._environment, "HOME": os.path.abspath(f"homes/{user}")}
+        if clock:
+            library = subprocess.check_output(["faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"], text=True).strip()
+            environment.update(LD_PRELOAD=library, FAKETIME=clock, FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
         os.makedirs(environment["HOME"], exist_ok=True)
         with self._lock:
             if self._ended:

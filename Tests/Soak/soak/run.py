@@ -16,7 +16,8 @@ from . import models, records, strangers
 from .caller import Caller, Knowledge
 from .changes import Changes
 from .cluster import Cluster, Stuck
-from .events import EVENTS, Episode, end_gently, old_nodes
+from .episode import Episode
+from .events import EVENTS, end_gently, old_nodes
 from .history import Entry
 from .node import Node
 from .processes import Tools
