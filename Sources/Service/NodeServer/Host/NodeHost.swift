@@ -150,6 +150,7 @@ package final class NodeHost: @unchecked Sendable {
     var wasRecovering = node.base.isRecovering
     driver.onEvent = { [unowned self] event in
       reporter.happened(event, node)
+      if node.base.isRecovering { wasRecovering = true }
       guard event == .becameWriter, wasRecovering else { return }
       wasRecovering = false
       reporter.notice("My log is complete, and I can write again", event: "recovered")

@@ -151,10 +151,13 @@ final class CloneCheck {
   // MARK: This run
 
   /// Without logs from its peers, an older copy of the disk would not learn that it lacks the end of its own, and would write on.
+  /// Its drives may be as old.
   func heldBack(by peer: CardPeer, withLength length: UInt64) {
     let isShort = try? node.base.reading { !node.base.isRecovering && node.base.local?.length ?? .max < length }
     // If the store fails, the peer says it again in a second.
-    guard isShort == true, member(at: peer) != nil, (try? node.base.beginRecovery()) != nil else { return }
+    guard isShort == true, member(at: peer) != nil, (try? node.store.beginDoubt()) != nil,
+      (try? node.base.beginRecovery()) != nil
+    else { return }
     exchange.onNotice("A peer has more of my log. I write nothing until my peers confirm where it ends", "recovering")
   }
 

@@ -41,7 +41,9 @@ final class RestoreCheck {
       return peer.report(
         .otherCluster,
         "\(name) to leave: it is not of this cluster, which was restored from a backup, so they exchange nothing; "
-          + "if this is a drill, stop this node", needsOperator: wasRemoved(peer))
+          + "if this is a drill, stop this node"
+          + (offer.state.isEmpty ? "; if that is a new node, add it by its local key" : ""),
+        needsOperator: wasRemoved(peer))
     }
     var logs: WriterLogs?
     let isProven = (try? Anchor.base(node.base.key).trail(offer.checkedLinks, [], &logs))?[theirs.core.key] != nil
