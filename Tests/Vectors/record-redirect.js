@@ -1,6 +1,6 @@
 'use strict'
 
-// Records 12-redirect.json: a few models are renamed, deleted and undeleted, and their former names follow, or are sent elsewhere.
+// Records 12-redirect.json: models are renamed, deleted and undeleted, and their former names are redirected.
 const crypto = require('hypercore-crypto')
 const { record, registry } = require('./recorder')
 
