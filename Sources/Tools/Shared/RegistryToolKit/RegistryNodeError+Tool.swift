@@ -33,13 +33,13 @@ extension RegistryNodeError: ToolErrorConvertible {
 
 extension RefusedClone: ToolErrorConvertible {
   package var toolError: ToolError {
-    let store = "--store \(SafeText.word(directory))"
+    let store = SafeText.word(directory)
     return ToolError(
       .refused, description,
       hints: [
-        "`hdb-view diff \(store) signed` shows its unsigned writes, which you can repeat at another node",
+        "`hdb-view diff --store \(store) signed` shows its unsigned writes, which you can repeat at another node",
         "to keep both machines, give this one an empty store and a token of `registry-admin invite`",
-        "to keep only this one: `registry-admin adopt --force \(store)`",
+        "to keep only this one: `registry-admin adopt --force --store \(store)`",
       ])
   }
 }
