@@ -15,7 +15,9 @@ protocol AuditedCommand: ParsableCommand {
 }
 
 extension AuditedCommand {
-  func run() throws {
+  func run() throws { try performAudited() }
+
+  func performAudited() throws {
     guard !isDryRun, let directory = try? location.resolve().path else { return try perform() }
     // The change may hold even if the command is killed.
     if !line("STARTED").leave(in: directory) { Messages.warning("the node's audit log will lack this command") }

@@ -18,7 +18,10 @@ struct RegistryAdmin: ToolCommand {
         ]),
       CommandGroup(
         name: "Membership",
-        subcommands: [AddWriterCommand.self, RemoveWriterCommand.self, RotateCommand.self, ConfirmCommand.self]),
+        subcommands: [
+          AddWriterCommand.self, RemoveWriterCommand.self, RotateCommand.self, ConfirmCommand.self,
+          AdminAddWriterCommand.self,
+        ]),
       CommandGroup(
         name: "Recovery",
         subcommands: [

@@ -16,6 +16,7 @@ struct Membership {
   var isDryRun: Bool
   /// Whether to change the indexers even if too few of them would be up.
   var isForced = false
+  var startsNode = false
   var location: StoreLocation
   var options: OutputOptions
 
@@ -48,7 +49,9 @@ struct Membership {
       try plan.operations.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory)
     try report(plan, verdict)
     // An only indexer makes the change final at once, and has told nobody.
-    if change != .remove, verdict?.isFinal == true, !options.json, NodeLock.holder(directory: directory) == nil {
+    if change != .remove, verdict?.isFinal == true, !options.json, !startsNode,
+      NodeLock.holder(directory: directory) == nil
+    {
       Messages.hint("no node runs on this store: start it, or the new writer does not hear of this")
     }
   }
@@ -97,7 +100,9 @@ struct Membership {
       try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")")
     } else if let verdict {
       try output.line(verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:")
-      if !verdict.isFinal { try output.line(plan.nodes.beside(verdict.wait)) }
+      if !verdict.isFinal {
+        try output.line(startsNode ? "it waits for the other indexers" : plan.nodes.beside(verdict.wait))
+      }
     } else {
       try output.line("would \(words.deed)")
     }

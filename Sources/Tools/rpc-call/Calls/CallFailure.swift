@@ -79,7 +79,9 @@ extension CallFailure {
       hints = [
         settings.hasKeptIdentity
           ? "this caller's key is \(key); the server must allow it, as `rpc-serve --rights` does"
-          : "this caller's key is \(key), and a new one each time; \(Identity.hint)"
+          : settings.isOfStore
+            ? "the store's own key may only read and write; `registry-admin` changes the members"
+            : "this caller's key is \(key), and a new one each time; \(Identity.hint)"
       ]
     }
     return ToolError(status, text, hints: hints)

@@ -19,6 +19,8 @@ struct CallSettings: Sendable {
   var isStream = false
   /// Whether other callers may have the same identity.
   var hasKeptIdentity = false
+  /// Whether the server is a ``LocalNode``.
+  var isOfStore = false
   /// Whether to say nothing of failed attempts.
   var isQuiet = false
 

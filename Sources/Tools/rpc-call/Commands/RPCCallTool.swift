@@ -20,6 +20,7 @@ struct RPCCallTool: ToolCommand {
       rpc-call --server <server> ... [<options>] <method> [<json>]
       rpc-call --server <server> ... [<options>] --batch <method>
       rpc-call --server <server> ... --ping
+      rpc-call [--store <dir>] [<options>] <method> [<json>]
       rpc-call --make-identity <file>
       """,
     discussion: """
@@ -34,6 +35,13 @@ struct RPCCallTool: ToolCommand {
       "A server: KEY@HOST:PORT, KEY@unix:PATH, or KEY with --dht; repeatable (default: $HYPERTOOLS_SERVER).",
       valueName: "server"), transform: ServerArgument.parseAddress)
   var servers: [ServerArgument] = []
+
+  @Option(
+    name: [.customShort("s"), .customLong("store"), .customLong("storage")],
+    help: ArgumentHelp(
+      "Without a server: call the node of this store (default: $HYPERTOOLS_STORE, else ~/.local/share/hypertools).",
+      valueName: "dir"), completion: .directory)
+  var store: String?
 
   @OptionGroup var dht: DHTOptions
   @OptionGroup var registry: BaseOptions
@@ -104,6 +112,7 @@ struct RPCCallTool: ToolCommand {
 
   func validate() throws {
     if registry.base == nil { try ServerArgument.requireKeys(servers, option: "--server") }
+    if store == "" { throw ValidationError("--store is empty") }
     if retries < 0 { throw ValidationError("--retries must be at least 0") }
     if timeout?.milliseconds == 0 { throw ValidationError("--timeout must be above 0") }
     if newIdentity != nil {
@@ -186,9 +195,13 @@ struct RPCCallTool: ToolCommand {
   private func callSettings(_ once: OnceKey? = nil, needsServer: Bool = true) throws -> CallSettings {
     let settings = try Settings()
     var servers = servers
-    if servers.isEmpty { servers = try ServerArgument.list(in: settings) }
+    // The command line counts for more than a setting.
+    if servers.isEmpty, store == nil || registry.base != nil { servers = try ServerArgument.list(in: settings) }
+    let local = servers.isEmpty && registry.base == nil ? try LocalNode(store, settings) : nil
+    if let local, needsServer || local.hasSocket { servers = [local.server] }
     guard try !servers.isEmpty || !needsServer || registry.base != nil && !dht.nodes().isEmpty else {
-      let hint = "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable)"
+      let hint =
+        "use --server KEY@HOST:PORT or set \(Settings.Name.server.variable); for a node on this machine, --store DIR"
       throw ToolError(
         .usage, "no server is named", hint: registry.base == nil ? hint : "use --server HOST:PORT, or --dht NODES")
     }
@@ -203,10 +216,10 @@ struct RPCCallTool: ToolCommand {
     }
     if servers.contains(where: { $0.address == .dht }) { try TransportLoop.main.find(servers, in: dht) }
     return CallSettings(
-      servers: servers, identity: keyPair ?? .random(), method: method ?? "",
+      servers: servers, identity: keyPair ?? local?.keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
       waitsUntilSigned: terms.waitsUntilSigned, consistency: terms.consistency ?? .local, once: once,
-      isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil)
+      isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil, isOfStore: local != nil)
   }
 
   private func loadSchema() throws(ToolError) -> Schema? {
