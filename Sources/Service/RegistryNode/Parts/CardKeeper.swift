@@ -62,6 +62,10 @@ final class CardKeeper {
     return (try? node.base.reading(all)) ?? all()
   }
 
+  func isUp(_ writer: Fixed32, at now: UInt64) -> Bool {
+    (try? node.base.reading { standing(of: writer, now).presence }) == .up
+  }
+
   func clocks(at now: UInt64) -> MemberClocks {
     let others = exchange.clocks(at: now).filter { key, _ in
       key != node.localKey && (try? node.base.reading { try node.base.member(key) })?.isRemoved == false

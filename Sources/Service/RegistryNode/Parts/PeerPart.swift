@@ -34,6 +34,7 @@ final class PeerPart {
   /// The latest announcements of writers, in the order of their keys.
   private var hints: [Autobase.Hint] = []
   private var announcementCount: UInt64 = 0
+  private var hasFirstBlock = false
 
   /// As many as a base opens for announcements.
   private static let maximumHintCount = 4_096
@@ -108,18 +109,33 @@ final class PeerPart {
       !indexers.isEmpty
     else { return .good }
     let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
-    // Readers open the logs of writers, too, but only nodes ask for announcements.
-    let allSendCards = topic.peers.count(where: \.isOpen) <= exchange.peerCount
+    // Only nodes ask for announcements, but those of the workshop do not.
+    let hasPlainNode = topic.peers.count(where: \.isOpen) > exchange.peerCount
+    let unknown = indexers.filter { $0 != node.localKey && exchange.table[$0] == nil }
+    let connected = unknown.filter { hasPlainNode || hasPlainSource(of: $0) }
+    // A vote may have come by way of another node. It says nothing to a node that has lost all of those since.
+    let voting = exchange.listeningSince == nil ? [] : unknown.filter { cards.isUp($0, at: now) }
     func canAnswer(_ key: Fixed32) -> Bool {
-      key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? allSendCards
+      key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? connected.isEmpty
     }
     let up = indexers.filter { key in
-      key == node.localKey || (exchange.table[key] == nil ? !allSendCards : exchange.presence(of: key, now: now) == .up)
+      key == node.localKey || connected.contains(key) || voting.contains(key)
+        || exchange.presence(of: key, now: now) == .up
     }
     // Only a node that hears of a majority may go by its own state. Any other one goes on asking.
     let half = indexers.count / 2
-    guard up.count > half, up.count(where: canAnswer) <= half else { return .good }
+    guard up.count > half, up.count(where: { canAnswer($0) && !voting.contains($0) }) <= half else { return .good }
     return indexers.count(where: canAnswer) > half ? .poor : .hopeless
+  }
+
+  /// Whether a peer that sends no cards has a writer's log. Readers open it, too, but get their blocks from this node.
+  private func hasPlainSource(of writer: Fixed32) -> Bool {
+    guard let core = replicator.core(discoveryKey(of: writer)), case let status = core.status else { return false }
+    let sources = status.peers.filter { $0.isOpen && $0.length >= max(1, status.length) && $0.blocksUploaded == 0 }
+    return replicator.streams.contains { stream in
+      sources.contains { $0.number == stream.peer(of: core)?.number }
+        && !cards.exchange.peers.contains { $0.remotePublicKey == stream.remotePublicKey }
+    }
   }
 
   /// Forgets the announcements, which the base has processed.
@@ -131,7 +147,7 @@ final class PeerPart {
   ///
   /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
   func serve(_ needs: Needs) throws -> Bool {
-    let isDone = replicate(needs.cores.preferring(scrub.wanted))
+    let isDone = replicate(addingFirstBlock(to: needs.cores).preferring(scrub.wanted))
     fetch(needs.blocks)
     let before = exchange(&served, with: needs)
     if needs.lookupCount != before.lookupCount { topic.lookup() }
@@ -143,6 +159,23 @@ final class PeerPart {
   }
 
   // MARK: Logs
+
+  /// A new JavaScript node begins with the founder's first block. A fast-forward skips that, or the founder's whole log.
+  private func addingFirstBlock(to cores: [WantedCore]) -> [WantedCore] {
+    guard !hasFirstBlock else { return cores }
+    let key = node.base.key
+    let known = replicator.core(discoveryKey(of: key))?.log
+    let log = known ?? (try? node.store.get(key: key, isReadOnly: true))
+    defer { if known == nil { log?.close() } }
+    hasFirstBlock = log?.contiguousLength ?? 0 > 0
+    if hasFirstBlock { return cores }
+    switch cores.first(where: { $0.key == key })?.download {
+    case nil: return cores + [WantedCore(key: key, role: .writer, download: .head(blocks: [0..<1]), isActive: true)]
+    case .head?: return cores.preferring([key: [0..<1]])
+    // The log rests during a fast-forward, or comes whole.
+    case .nothing?, .everything?: return cores
+    }
+  }
 
   /// Starts and stops the replication of logs.
   private func replicate(_ cores: [WantedCore]) -> Bool {
