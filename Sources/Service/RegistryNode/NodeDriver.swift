@@ -82,6 +82,7 @@ public final class NodeDriver {
 
   let settings: Settings
   let order: OrderPart?
+  var voteHold: VoteHold?
   let peers: PeerPart?
   let notes: StageNotes?
   package private(set) var signing = SigningClock()
@@ -150,11 +151,15 @@ public final class NodeDriver {
     order?.watch.card = { [unowned self] in card(of: $0) }
     order?.voter.card = { [unowned self] in card(of: $0) }
     startTime = now
+    replicator.withholds = { [unowned self] in
+      cards.restores?.withholds($0, from: $1.remotePublicKey, isAsked: $2, settings.sharedLogs) == true
+    }
     cards.onNotice = { [unowned self] in onNotice($0, $1) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.news = { [unowned self] in
-      peers?.news(withOwnLog: node.base.isRecovering) ?? notes?.read(.peers)?.news ?? PeerNews()
+      peers?.news(withOwnLog: node.base.isRecovering || voteHold?.isOn == true) ?? notes?.read(.peers)?.news
+        ?? PeerNews()
     }
     peers?.onEvent = { [unowned self] in onEvent?($0) }
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
@@ -370,7 +375,8 @@ public final class NodeDriver {
     if let peers {
       if let asked = calls?.question, asked > question { ask(asked, at: now) }
       (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
-      mine.news = peers.news(withOwnLog: (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
+      mine.news = peers.news(
+        withOwnLog: voteHold?.isOn == true || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)

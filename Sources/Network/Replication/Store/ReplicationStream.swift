@@ -72,13 +72,16 @@ public final class ReplicationStream {
   // MARK: Channels
 
   /// Opens a log's channel unless it is already open.
-  func open(_ core: AttachedCore) {
+  func open(_ core: AttachedCore, isAsked: Bool = false) {
     let key = core.replicator.pairKey
     // That this side has closed a channel is reported with the next read, which a quiet peer may never cause.
     if let old = channels[key], cores[old]?.peer.isClosed == true, !core.replicator.state.isFrozen {
       channelClosed(old, isRemote: false, now: 0)
     }
     guard !isClosed, channels[key] == nil else { return }
+    guard !store.withholds(core.log, self, isAsked) else {
+      return core.isActive ? rejections.add(key, now: store.now) : store.scheduleIdleCheck()
+    }
     // The muxer fails only if it has no ids left. Then no more logs can be offered on this connection.
     guard let peer = try? core.replicator.open(on: carrier, role: role, handshakeHash: handshakeHash) else { return }
     channels[key] = peer.channel
@@ -91,7 +94,7 @@ public final class ReplicationStream {
   /// Opens the channel for blocks of a frozen log unless it is already open.
   private func openFrozen(_ core: AttachedCore) {
     let key = core.replicator.frozenPairKey
-    guard !isClosed, channels[key] == nil,
+    guard !isClosed, channels[key] == nil, !store.withholds(core.log, self, false),
       let peer = try? core.replicator.openFrozen(on: carrier, role: role, handshakeHash: handshakeHash)
     else { return }
     channels[key] = peer.channel
@@ -124,7 +127,7 @@ public final class ReplicationStream {
     }
     if isLog {
       guard let core = store.find(identifier, for: self) else { return false }
-      open(core)
+      open(core, isAsked: true)
       return channels[core.replicator.pairKey] != nil
     }
     if isFrozenLog {

@@ -37,6 +37,8 @@ public final class StoreReplicator {
   public var admits: ((ReplicationStream, Fixed32) -> Bool)?
   /// Decides whether a log in use is offered on a connection. A peer may still ask for it.
   package var offers: (Fixed32, ReplicationStream) -> Bool = { _, _ in true }
+  /// Keeps a log from a peer for now, even if it is in use. `isAsked` is true if the peer has asked for it.
+  package var withholds: (Hypercore, ReplicationStream, _ isAsked: Bool) -> Bool = { _, _, _ in false }
   /// Returns the topic for an identifier that a peer has asked for and that is not in ``topics``.
   public var onUnknownTopic: ((ReplicationStream, Fixed32) -> WakeupTopic?)?
   /// Called when a connection was added or removed.
@@ -56,7 +58,7 @@ public final class StoreReplicator {
   public private(set) var topics: [Fixed32: WakeupTopic] = [:]
   var cores: [Fixed32: AttachedCore] = [:]
   private var touched: [AttachedCore] = []
-  private var now: UInt64 = 0
+  private(set) var now: UInt64 = 0
   private var nextIdleCheck: UInt64?
   /// The store context's count of commits by other processes, when it was last checked.
   private var seenGeneration: UInt64?

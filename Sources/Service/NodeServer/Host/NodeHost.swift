@@ -164,9 +164,11 @@ package final class NodeHost: @unchecked Sendable {
     driver.copies?.onWake = { [unowned self] in alarm?.set(driver.nextDeadline) }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTurn() }
+    let run = NodeRun(directory: directory)
+    driver.holdVotes(of: run)
     turn { driver.start(at: loop.now) }
     guard hasPeers else { return }
-    driver.begin(NodeRun(directory: directory), at: loop.now) { [unowned self] in
+    driver.begin(run, at: loop.now) { [unowned self] in
       node.isRefusedClone = true
       RefusedClone(directory: directory).note()
       isRefused.store(true, ordering: .relaxed)

@@ -11,6 +11,7 @@ import HypercoreCrypto
 /// or if its operator has named a checkpoint in that cluster.
 final class RestoreCheck {
   private(set) var mark: RestoreMark?
+  private var hasToldOfWithholding = false
   private let node: RegistryNode
   private unowned let exchange: CardExchange
 
@@ -22,10 +23,29 @@ final class RestoreCheck {
   func isOfOtherCluster(_ peer: CardPeer) -> Bool {
     guard let mark else { return false }
     guard let offer = peer.offer, !offer.state.isEmpty else {
-      // A new node could carry logs between the clusters. Nobody expects one at a drill, which has one member.
-      return wasRemoved(peer) || peer.standing != .barred && node.base.info.members < 2
+      return wasRemoved(peer) || peer.standing != .barred && !expectsUnmarkedPeers
     }
     return !Self.cores(of: offer).contains(mark.core.key)
+  }
+
+  /// Whether to keep a log with a second history from a peer without the mark, which could carry it to the earlier cluster.
+  func withholds(_ log: Hypercore, from server: Fixed32?, isAsked: Bool, _ shared: SharedLogs) -> Bool {
+    guard let source = mark?.source, log.key == source || log.manifest?.signerLogs.contains(source) == true,
+      !exchange.peers.contains(where: { $0.remotePublicKey == server && $0.greeting?.restore == mark?.id }),
+      !shared.contains(discoveryKey(of: source)), !expectsUnmarkedPeers
+    else { return false }
+    if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
+      exchange.onNotice(
+        "I keep a log from before the restore from a peer, since it would harm the cluster that made the backup; if that "
+          + "cluster is gone for good, --share \(KeyIdentifier.encode(source)) lets all peers have such logs",
+        "unshared")
+    }
+    return true
+  }
+
+  /// Whether the operator has added a JavaScript node, or one of an earlier release. A drill needs none.
+  private var expectsUnmarkedPeers: Bool {
+    exchange.members().contains { $0 != node.localKey && exchange.table[$0]?.card.habits?.place == nil }
   }
 
   /// Joins the cluster of an isolated peer, or reports it.

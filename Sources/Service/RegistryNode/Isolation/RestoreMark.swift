@@ -1,5 +1,5 @@
 import Autobase
-import ByteCoding
+package import ByteCoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
@@ -8,17 +8,19 @@ import HypercoreCrypto
 struct RestoreMark {
   /// The first system core of the new cluster. Its only signer has signed the mark.
   let core: Manifest
+  /// The member whose backup it was. Its log, and the views that it signs, now have a second history.
+  let source: Fixed32?
   private let signature: [UInt8]
 
   /// Names the mark to peers that have not yet proved that they know the registry's key.
   var id: Fixed32 { discoveryKey(of: core.key) }
 
-  init(_ core: Manifest, signedBy keyPair: KeyPair) {
-    (self.core, signature) = (core, keyPair.sign(Self.signable(core)))
+  init(_ core: Manifest, source: Fixed32, signedBy keyPair: KeyPair) {
+    (self.core, self.source, signature) = (core, source, keyPair.sign(Self.signable(core, source)))
   }
 
-  private static func signable(_ core: Manifest) -> [UInt8] {
-    namespace("hypertools/restored", 0).bytes + core.key.bytes
+  private static func signable(_ core: Manifest, _ source: Fixed32?) -> [UInt8] {
+    namespace("hypertools/restored", 0).bytes + core.key.bytes + (source?.bytes ?? [])
   }
 }
 
@@ -26,12 +28,14 @@ extension RestoreMark: CompactCodable {
   func encode(into writer: inout Writer) {
     writer.value(core)
     writer.raw(signature)
+    if let source { writer.fixed32(source) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     (core, signature) = (try reader.value(), try reader.fixed64())
+    source = try? reader.fixed32()
     guard core.signers.count == 1,
-      verifySignature(signature, of: Self.signable(core), publicKey: core.signers[0].publicKey)
+      verifySignature(signature, of: Self.signable(core, source), publicKey: core.signers[0].publicKey)
     else { throw .invalid("The mark of a restored cluster has a wrong signature") }
   }
 }
@@ -48,10 +52,10 @@ extension RegistryNode {
   }
 
   /// Call it when the node has just made itself the only indexer of a restored registry.
-  package func markAsRestored() throws {
+  package func markAsRestored(from source: Fixed32) throws {
     guard let keyPair = base.local?.keyPair, let core = try store.get(key: base.systemKey).manifest else {
       throw AutobaseError.notWritable
     }
-    try adopt(RestoreMark(core, signedBy: keyPair))
+    try adopt(RestoreMark(core, source: source, signedBy: keyPair))
   }
 }

@@ -21,6 +21,8 @@ final class OrderPart {
   /// The indexed length, and until when its last change shows that the node keeps up.
   private var progress: (length: UInt64, end: UInt64)
   private var countTime: UInt64?
+  /// When to review the ``VoteHold`` again. A peer that has no new block causes no step.
+  private var reviewTime: UInt64?
   /// Whether the last ordering has left out logs, and since when it may take them in: see ``Lockstep/followed``.
   private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
   private var adoption = CutAdoption()
@@ -61,8 +63,11 @@ final class OrderPart {
 
   /// When ``advance(at:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
-    [node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, deferral.end, watch.nextDeadline]
-      .compactMap(\.self).min()
+    [
+      node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, reviewTime, deferral.end,
+      watch.nextDeadline,
+    ]
+    .compactMap(\.self).min()
   }
 
   // MARK: Steps
@@ -105,6 +110,8 @@ final class OrderPart {
 
   /// Draws the consequences of a step, or of a commit that calls have made.
   func settle(at now: UInt64) throws {
+    if let hold = voter.hold, hold.isOn { try hold.review(news().ownLog) }
+    reviewTime = voter.hold?.isOn == true ? now + 250 : nil
     try watch.follow(at: now)
     try voter.update(at: now)
     let isDeferring = node.base.followed != nil

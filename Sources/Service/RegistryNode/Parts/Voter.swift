@@ -14,6 +14,7 @@ final class Voter {
 
   var areWritesHeld: () -> Bool = { false }
   var card: (Fixed32) -> NodeCard? = { _ in nil }
+  var hold: VoteHold?
   /// Nil while calls may append at any time.
   private(set) var permit: Permit?
 
@@ -38,7 +39,8 @@ final class Voter {
 
   /// When to call ``vote(at:)``.
   var nextDeadline: UInt64? {
-    [voteTime, lockstep.nextDeadline].compactMap(\.self).min().map { max($0, catchingUp.nextLook) }
+    if hold?.isOn == true { return nil }
+    return [voteTime, lockstep.nextDeadline].compactMap(\.self).min().map { max($0, catchingUp.nextLook) }
   }
 
   private var voteTime: UInt64? {

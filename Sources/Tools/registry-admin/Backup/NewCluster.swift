@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Corestore
 import HypercoreArchive
 import Registry
@@ -17,16 +18,18 @@ struct NewCluster {
   static func make<R>(
     _ restoration: Restoration, isRehearsal: Bool, describe: (RegistryNode, OwnLogs?, NewCluster) throws -> R
   ) throws -> R {
-    var (keepsKey, ownLogs) = (false, OwnLogs?.none)
+    var (member, ownLogs) = (Fixed32?.none, OwnLogs?.none)
     return try restoration.asHeir(isRehearsal: isRehearsal) { store, heir in
       ownLogs = try? OwnLogs(store)
-      keepsKey = try completeness(of: store).isMember
-      if keepsKey { try Refounding.bequeath(.forTool(store), to: RegistryNode.localKey(in: heir)) }
+      guard try completeness(of: store).isMember else { return }
+      let node = try RegistryNode.forTool(store)
+      member = node.localKey
+      try Refounding.bequeath(node, to: RegistryNode.localKey(in: heir))
     } _: { store, path in
       ownLogs = ownLogs ?? (try? OwnLogs(store))
       let reader = try Corestore(directory: path, options: StoreOptions(create: false, isReadOnly: true))
       let found = try reader.read { try completeness(of: reader) }
-      guard keepsKey else {
+      guard let member else {
         let old = try RegistryNode(reader)
         let count = try ModelNotes(old.records.bee).trash().count
         let node = try Refounding.copy(old, into: store, programs: StorePrograms(of: store))
@@ -35,7 +38,7 @@ struct NewCluster {
       _ = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
       let node = try RegistryNode.forTool(store)
       try Refounding.takeOver(node)
-      try node.markAsRestored()
+      try node.markAsRestored(from: member)
       return try describe(node, ownLogs, NewCluster(keepsKey: true, completeness: found, lostTrashCount: 0))
     }
   }
