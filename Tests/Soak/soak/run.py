@@ -12,7 +12,7 @@ from pathlib import Path
 from random import Random
 from threading import Event as Flag
 
-from . import models, records, strangers
+from . import models, pipe, records, strangers
 from .caller import Caller, Knowledge
 from .changes import Changes
 from .cluster import Cluster, Stuck
@@ -225,6 +225,7 @@ class Run:
         for node in self.cluster.nodes:
             end_gently(self.cluster, node)
             self.cluster.admin(node, "doctor")
+            pipe.compare(self.cluster, node)
 
     def _lose_all(self) -> None:
         """One backup must bring back all records and versions, in a cluster that signs."""

@@ -74,7 +74,7 @@ extension MerkleTree {
   /// Appends a subtree directly after the last block. Appends it and the new inner nodes to `created`.
   ///
   /// - Throws: ``MerkleError/tooLarge`` when the log would exceed 2^53 − 1 blocks or bytes.
-  mutating func append(root: TreeNode, creating created: inout [TreeNode]) throws(MerkleError) {
+  package mutating func append(root: TreeNode, creating created: inout [TreeNode]) throws(MerkleError) {
     var node = root
     try push(node)
     created.append(node)

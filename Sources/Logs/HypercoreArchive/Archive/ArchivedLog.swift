@@ -7,6 +7,7 @@ public final class ArchivedLog: ReadableLog {
   private struct Section {
     var number: Int
     var blocks: [ArraySlice<UInt8>]
+    var proof: [TreeNode]
   }
 
   private static let keptSectionCount = 4
@@ -45,25 +46,38 @@ public final class ArchivedLog: ReadableLog {
   /// - Throws: `LogError` when the archive does not contain it, ``ArchiveError`` when it is damaged.
   public func block(at index: UInt64) throws -> [UInt8] {
     guard let number = section(with: index) else { throw LogError.blockNotAvailable(index: index, length: length) }
-    let first = stored[number].lowerBound
-    if let place = kept.lastIndex(where: { $0.number == number }) {
-      return Array(kept[place].blocks[Int(index - first)])
-    }
+    return Array(try section(number).blocks[Int(index - stored[number].lowerBound)])
+  }
+
+  /// One of the largest subtrees in a gap. The proofs of the sections around the gap have these.
+  package func nodeOfGap(at index: UInt64) throws -> TreeNode? {
+    let next = firstSection(endingAfter: index / 2)
+    let proofs = try (next - 1...next).filter(stored.indices.contains).flatMap { try section($0).proof }
+    return (proofs + head.tree.roots).first { $0.index == index }
+  }
+
+  private func section(_ number: Int) throws -> Section {
+    if let section = kept.last(where: { $0.number == number }) { return section }
     let section = try read(number)
     if kept.count == Self.keptSectionCount { kept.removeFirst() }
     kept.append(section)
-    return Array(section.blocks[Int(index - first)])
+    return section
   }
 
   /// The index of the section that contains a block; nil when there is none.
   private func section(with index: UInt64) -> Int? {
+    let number = firstSection(endingAfter: index)
+    return number < stored.count && stored[number].contains(index) ? number : nil
+  }
+
+  private func firstSection(endingAfter index: UInt64) -> Int {
     var low = 0
     var high = stored.count
     while low < high {
       let middle = (low + high) / 2
       if stored[middle].upperBound <= index { low = middle + 1 } else { high = middle }
     }
-    return low < stored.count && stored[low].contains(index) ? low : nil
+    return low
   }
 
   private func read(_ number: Int) throws -> Section {
@@ -76,7 +90,7 @@ public final class ArchivedLog: ReadableLog {
         throw DecodingError.invalid("its blocks do not match the index")
       }
       _ = try RangeProof.check(section.blocks, from: section.first, with: section.proof, in: head.tree)
-      return Section(number: number, blocks: section.blocks)
+      return Section(number: number, blocks: section.blocks, proof: section.proof)
     } catch let error as DecodingError {
       throw ArchiveError.damaged(offset: file.offset(of: frame), part: part, detail: "\(error)")
     } catch let error as MerkleError {

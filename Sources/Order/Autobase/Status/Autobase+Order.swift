@@ -40,7 +40,7 @@ extension Autobase {
 
   private func wholeOrder() throws -> OrderWalk.Input {
     let writers = try writers()
-    let (start, epochs) = try OrderStart(self, writers).find()
+    let (start, epochs) = try OrderStart(self, writers, end: indexedLength).find(in: self)
     return try order(of: writers, from: start, epochs)
   }
 

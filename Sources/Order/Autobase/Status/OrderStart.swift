@@ -1,5 +1,6 @@
 import AutobaseOrder
 import ByteCoding
+import Hyperbee
 import Hypercore
 
 /// Finds where the order of a base can begin: after the oldest final state from which all blocks are stored that
@@ -10,54 +11,67 @@ import Hypercore
 /// between groups, so the system lengths that they have signed are suitable, including the one that the
 /// fast-forward led to. So is the newest final state, from which the engine itself starts.
 struct OrderStart {
-  private let base: Autobase
+  let system: Hyperbee
+  /// The newest final state.
+  let end: UInt64
+  let endInfo: SystemInfo
+  private let messages: (Fixed32) throws -> any MessageSource
   /// For logs whose beginning is missing: the length from which on all final blocks are stored.
-  private var firstLengths: [(key: Fixed32, length: UInt64)] = []
+  private var firstLengths: [Fixed32: UInt64] = [:]
 
-  /// - Parameter writers: all writers that may have nodes.
-  init(_ base: Autobase, _ writers: [Fixed32]) throws {
-    self.base = base
+  /// - Parameters:
+  ///   - writers: all writers that may have nodes.
+  ///   - firstStored: where the run of a writer's stored blocks begins that ends at a length.
+  init(
+    _ system: Hyperbee, end: UInt64, _ endInfo: SystemInfo, _ writers: [Fixed32],
+    messages: @escaping (Fixed32) throws -> any MessageSource, firstStored: (Fixed32, UInt64) throws -> UInt64
+  ) throws {
+    (self.system, self.end, self.endInfo, self.messages) = (system, end, endInfo, messages)
     for writer in writers {
-      guard let final = try length(writer, at: base.indexedLength) else { continue }
-      let first = try base.messages(of: writer).log.firstStored(below: final)
-      if first > 0 { firstLengths.append((writer, first)) }
+      guard let final = try length(writer, at: end), case let first = try firstStored(writer, final), first > 0 else {
+        continue
+      }
+      firstLengths[writer] = first
     }
   }
 
-  /// Returns that state, and the sets of indexers from there on.
-  func find() throws -> (start: GraphStart, epochs: [IndexerEpoch]) {
+  init(_ base: Autobase, _ writers: [Fixed32], end: UInt64) throws {
+    try self.init(
+      base.system.bee, end: end, base.system.info(at: end), writers, messages: base.messages,
+      firstStored: { try base.messages(of: $0).log.firstStored(below: $1) })
+  }
+
+  var areLogsWhole: Bool { firstLengths.isEmpty }
+
+  /// Returns that state of the base, and the sets of indexers from there on.
+  func find(in base: Autobase) throws -> (start: GraphStart, epochs: [IndexerEpoch]) {
     var lowest: UInt64 = 0
     while true {
-      let isWhole = lowest == 0 && firstLengths.isEmpty
-      let length = try isWhole ? 0 : signedLength(atLeast: lowest) ?? base.indexedLength
+      let length = try lowest == 0 && areLogsWhole ? 0 : signedLength { length, _ in length >= lowest } ?? end
       do {
-        let info = length == base.indexedLength ? base.indexedInfo : try base.system.info(at: length)
+        let info = length == end ? endInfo : try base.system.info(at: length)
         return (try base.graphStart(at: length, info), try base.indexerEpochs(from: length))
-      } catch LogError.blockNotAvailable(let index, _) where length < base.indexedLength {
+      } catch LogError.blockNotAvailable(let index, _) where length < end {
         // The info of a state is in the last block before its length.
         lowest = max(index + 2, length + 1)
       }
     }
   }
 
-  /// The smallest length of the system view, from `lowest` on, that an indexer has signed and after which all logs
-  /// are stored.
-  private func signedLength(atLeast lowest: UInt64) throws -> UInt64? {
-    var least: UInt64?
-    for indexer in base.indexedInfo.indexers {
-      let messages = try base.messages(of: indexer.key)
-      let found = try signedLength(in: messages, upTo: indexer.length) { try $0 >= lowest && isStored(behind: $0) }
-      if let found { least = min(found, least ?? found) }
-    }
-    return least
+  /// The smallest length of the system view that an indexer has signed, and after which all logs are stored.
+  ///
+  /// - Parameter fits: a further condition, which holds from some state on.
+  func signedLength(where fits: (UInt64, SystemInfo) -> Bool) throws -> UInt64? {
+    try endInfo.indexers.compactMap { indexer in
+      try signedLength(by: indexer) { length in try storedInfo(at: length).map { fits(length, $0) } ?? false }
+    }.min()
   }
 
   /// The first length that satisfies `fits` among those that an indexer has signed. They increase along its log.
-  private func signedLength(
-    in log: LoggedMessages, upTo end: UInt64, _ fits: (UInt64) throws -> Bool
-  ) throws -> UInt64? {
-    var low = (firstLengths.first { $0.key == log.log.key }?.length ?? 0) + 1
-    var high = end + 1
+  private func signedLength(by indexer: Checkout, _ fits: (UInt64) throws -> Bool) throws -> UInt64? {
+    let log = try messages(indexer.key)
+    var low = (firstLengths[indexer.key] ?? 0) + 1
+    var high = indexer.length + 1
     while low < high {
       let middle = low + (high - low) / 2
       let isEnough = try signedLength(in: log, at: middle).map(fits) ?? false
@@ -65,7 +79,7 @@ struct OrderStart {
     }
     // Nodes in the tip may still carry signatures of final states.
     while low <= log.length {
-      guard let signed = try signedLength(in: log, at: low), signed <= base.indexedLength else { return nil }
+      guard let signed = try signedLength(in: log, at: low), signed <= end else { return nil }
       if try fits(signed) { return signed }
       low += 1
     }
@@ -73,7 +87,7 @@ struct OrderStart {
   }
 
   /// The system length that a writer had signed when it wrote a node; nil if it is not known here.
-  private func signedLength(in log: LoggedMessages, at length: UInt64) throws -> UInt64? {
+  private func signedLength(in log: any MessageSource, at length: UInt64) throws -> UInt64? {
     do {
       guard let mark = try log.message(length).checkpoint?.system else { return nil }
       if let here = mark.checkpoint { return here.length }
@@ -86,21 +100,20 @@ struct OrderStart {
     }
   }
 
-  /// Whether a state is known here, and the logs hold everything final after it.
-  private func isStored(behind length: UInt64) throws -> Bool {
-    guard length > 0, length <= base.indexedLength else { return false }
+  /// Nil unless the state is known here, and the logs hold everything final after it.
+  private func storedInfo(at length: UInt64) throws -> SystemInfo? {
     do {
-      guard let info = try SystemView.info(at: length, base.system.bee) else { return false }
-      _ = try base.graphStart(at: length, info)
+      guard length > 0, length <= end, let info = try SystemView.info(at: length, system) else { return nil }
+      _ = try GraphStart(system, at: length, info)
+      return try firstLengths.allSatisfy { try self.length($0.key, at: length) ?? 0 >= $0.value } ? info : nil
     } catch LogError.blockNotAvailable {
-      return false
+      return nil
     }
-    return try firstLengths.allSatisfy { try self.length($0.key, at: length) ?? 0 >= $0.length }
   }
 
   /// Length of a log's final part in a state; nil if the record with that length is not stored.
   private func length(_ writer: Fixed32, at length: UInt64) throws -> UInt64? {
-    do { return try base.system.member(writer, at: length)?.length ?? 0 } catch LogError.blockNotAvailable {
+    do { return try SystemView.member(writer, at: length, system)?.length ?? 0 } catch LogError.blockNotAvailable {
       return nil
     }
   }

@@ -81,6 +81,8 @@ public final class MemoryWriterLog: LocalLog {
   /// The key pair, if this is the local writer's log.
   public internal(set) var keyPair: KeyPair?
   private var data: [ExactText: [UInt8]] = [:]
+  /// The number of blocks before ``blocks``, which are not stored.
+  var offset: UInt64 = 0
   private var localRecords: [[UInt8]: [UInt8]] = [:]
 
   init(key: Fixed32, manifest: Manifest?) {
@@ -88,13 +90,13 @@ public final class MemoryWriterLog: LocalLog {
     self.manifest = manifest
   }
 
-  public var length: UInt64 { UInt64(blocks.count) }
-  public var contiguousLength: UInt64 { length }
+  public var length: UInt64 { offset + UInt64(blocks.count) }
+  public var contiguousLength: UInt64 { offset == 0 ? length : 0 }
   public var fork: UInt64 { 0 }
 
   public func block(at index: UInt64) throws -> [UInt8] {
-    guard index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
-    return blocks[Int(index)]
+    guard index >= offset, index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
+    return blocks[Int(index - offset)]
   }
 
   public func snapshot() throws -> any ReadableLog { MemoryLog(blocks) }

@@ -70,7 +70,9 @@ final class SystemView {
   }
 
   /// The record of a writer at an earlier length of the system view.
-  func member(_ key: Fixed32, at length: UInt64) throws -> Member? {
+  func member(_ key: Fixed32, at length: UInt64) throws -> Member? { try Self.member(key, at: length, bee) }
+
+  static func member(_ key: Fixed32, at length: UInt64, _ bee: Hyperbee) throws -> Member? {
     guard length > 0, let value = try bee.at(length).get(Self.memberKey(key))?.value else { return nil }
     return try Member(decoding: value)
   }

@@ -2,6 +2,7 @@ import Autobase
 import AutobaseClassic
 import ByteCoding
 import Hypercore
+import Registry
 
 /// Finds the indexers of the base to which the given oplogs belong. Oplogs do not list them, but there are four ways:
 ///
@@ -10,7 +11,7 @@ import Hypercore
 /// * The system view lists the indexers. Its log may be available under the key that the writers name.
 /// * The operations of a registry add and remove indexers. If applying them again leads to the system core that the
 ///   writers name, the result is right; otherwise, the base is not a registry.
-/// * A base that begins with a schema is a database, which has the same operations on members.
+/// * Logs with a schema, or after a signed state, are those of a database, which has the same operations on members.
 ///
 /// If none of these works, the indexers are unknown, and no position may be called final.
 struct IndexerSearch {
@@ -20,19 +21,34 @@ struct IndexerSearch {
   let systemKeys: SystemKeys
 
   func find() throws -> KnownIndexers {
-    guard let bootstrap = try bootstrap, let newest = systemKeys.newest else { return .unknown(missing: []) }
+    if let start = logs.start { return try epochs(MemberBase(start)) }
+    guard let bootstrap = try bootstrap else { return .unknown(missing: []) }
     if systemKeys.all.count == 1 { return .known([IndexerEpoch(indexers: [bootstrap])]) }
     // The copy may lack blocks.
-    if let epochs = try (try? logs.system(newest, of: bootstrap)?.epochs()) ?? replay(bootstrap, newest) {
+    if let epochs = systemKeys.newest.flatMap({ try? logs.system($0, of: bootstrap)?.epochs() }) {
       return .known(epochs)
     }
-    if OperationNames.beginsWithSchema(logs.inputs) {
-      let members = try MemberBase(bootstrap: bootstrap)
-      try members.advance(logs)
-      return .known(try members.base.indexerEpochs())
+    if OperationNames.beginsWithSchema(logs.inputs) || count(where: isOnlyOfDatabases) > 0 {
+      return try epochs(MemberBase(bootstrap: bootstrap))
     }
+    guard let newest = systemKeys.newest else { return .unknown(missing: []) }
+    if let epochs = try replay(bootstrap, newest) { return .known(epochs) }
     let encryptionCore = logs.encryption == nil ? nil : logs.manifest(newest)?.linked?.first
     return .unknown(missing: [newest] + [encryptionCore].compactMap(\.self))
+  }
+
+  private func epochs(_ members: MemberBase) throws -> KnownIndexers {
+    try members.advance(logs)
+    return .known(try members.base.indexerEpochs(from: members.initialLength))
+  }
+
+  /// Whether a value extends a registry, which may then need programs, or replaces its indexers, so that no core may be the newest.
+  private func isOnlyOfDatabases(_ value: [UInt8]) -> Bool {
+    switch try? Definition.registry.operation(value) {
+    case .extend(_, let text): (try? Definition(text: text)) != nil
+    case .replaceIndexers(_, let system, _): systemKeys.all.contains(system)
+    default: false
+    }
   }
 
   /// The writer whose first node has no references: its log has the key of the base. Nil unless there is exactly one.
@@ -48,9 +64,8 @@ struct IndexerSearch {
 
   /// Applies the nodes as those of a registry, until all changes of members are final.
   private func replay(_ bootstrap: Fixed32, _ newest: Fixed32) throws -> [IndexerEpoch]? {
-    let count = operationCount()
-    // The operations of another database may need programs.
-    guard count > 0, !OperationNames.beginsWithSchema(logs.inputs) else { return nil }
+    let count = count(where: MemberOperations.contains)
+    guard count > 0 else { return nil }
     let application = MemberOperations()
     do {
       var replayed = try ReplayedBase(logs, bootstrap: bootstrap, application)
@@ -68,13 +83,12 @@ struct IndexerSearch {
     }
   }
 
-  /// The number of nodes that change the members of a registry.
-  private func operationCount() -> Int {
+  private func count(where isCounted: ([UInt8]) -> Bool) -> Int {
     logs.inputs.reduce(0) { count, log in
       count
         + (0..<log.length).count { seq in
           guard let message = try? OplogMessage(decoding: try log.block(at: seq)) else { return false }
-          return message.value.map(MemberOperations.contains) ?? false
+          return message.value.map(isCounted) ?? false
         }
     }
   }

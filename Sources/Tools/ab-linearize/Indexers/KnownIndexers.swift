@@ -35,7 +35,7 @@ enum KnownIndexers {
 
   /// For named indexers. They have decided all places only if they never changed, and else the logs must tell when they did.
   func completed(by search: IndexerSearch) throws -> KnownIndexers {
-    guard search.systemKeys.all.count > 1 else { return self }
+    guard search.systemKeys.all.count > 1 || search.logs.start != nil else { return self }
     let found = try search.find()
     if !found.isUnknown, found.epochs.last.map({ Set($0.indexers) }) == Set(epochs[0].indexers) { return found }
     Messages.warning(

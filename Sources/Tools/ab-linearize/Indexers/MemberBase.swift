@@ -17,6 +17,16 @@ final class MemberBase {
   /// A block that is missing although its log's newest one is stored. Nothing after it can be ordered.
   private(set) var hole: (key: Fixed32, index: UInt64)?
 
+  /// The length of its system view before the first log entry.
+  private(set) var initialLength: UInt64 = 0
+
+  convenience init(_ start: SignedStart) throws {
+    try self.init(bootstrap: start.info.indexers[0].key)
+    try start.seed(base, in: storage)
+    // Replacements of the indexers that still follow in the logs have had their effect before that state.
+    (initialLength, rule.base) = (base.length, nil)
+  }
+
   init(bootstrap: Fixed32) throws {
     base = try Autobase(storage, rule, key: bootstrap, isReadOnly: true, options: .init(fastForwards: false))
     rule.base = base
@@ -24,7 +34,12 @@ final class MemberBase {
 
   /// Whether the indexers have changed although no operation of a database says so. The founder would have written
   /// the first such operation.
-  var hasOtherRule: Bool { rule.systemKeys.count(namedBy: base.key) > 1 && !rule.hasChangedMembers }
+  var hasOtherRule: Bool {
+    initialLength == 0 && rule.systemKeys.count(namedBy: base.key) > 1 && !rule.hasChangedMembers
+  }
+
+  /// How far a log was read.
+  func length(of writer: Fixed32) -> UInt64 { storage.writerLog(writer).length }
 
   /// Orders the blocks that the logs have gained, up to the first one of each that is not stored.
   func advance(_ logs: OpenLogs) throws {

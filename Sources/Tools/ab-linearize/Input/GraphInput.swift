@@ -50,16 +50,18 @@ struct GraphInput: ParsableArguments {
       try refuseCausalOptions()
       return try baseHistory(opened.store, keptBytes)
     }
-    let logs = try OpenLogs(sources, in: opened?.store)
+    let logs = try OpenLogs(sources, in: opened?.store, findsBase: !causal)
     return try logs.naming {
-      let hasClassic = try logs.read { try logs.inputs.contains(where: isClassic) }
+      let hasClassic = try logs.read { try logs.start == nil && logs.inputs.contains(where: isClassic) }
       guard causal || hasClassic && indexer.isEmpty else {
         try refuseCausalOptions()
         let (order, indexers) = try logs.read {
           try hasClassic ? mixedHistory(logs, keptBytes) : oplogHistory(logs, keptBytes)
         }
         indexers.warn()
-        return .history(order, isKnown: !indexers.isUnknown, labels: EntryLabels(logs, place: order.position))
+        warnOfLateStart(at: order.systemLength)
+        let labels = EntryLabels(logs, isKnown: !indexers.isUnknown, place: order.position)
+        return .history(order, isKnown: !indexers.isUnknown, labels: labels)
       }
       let base = ClassicAutobase(inputs: logs.inputs)
       try logs.read { try inputs.applyFreezes(to: base, logs) }
@@ -81,7 +83,9 @@ struct GraphInput: ParsableArguments {
   private func baseHistory(_ store: Corestore, _ keptBytes: Int) throws -> DrawnOrder {
     try store.read {
       let base = try sources.base.open(store)
-      let labels = EntryLabels(try WriterNames(store)) { (try OpenLogs(sources, in: store), OperationNames(base)) }
+      let labels = EntryLabels(try WriterNames(store), base: base) {
+        (try OpenLogs(sources, in: store), OperationNames(base))
+      }
       return .history(try base.drawnHistory(keptBytes), isKnown: true, labels: labels)
     }
   }
@@ -90,6 +94,7 @@ struct GraphInput: ParsableArguments {
   private func oplogHistory(_ logs: OpenLogs, _ keptBytes: Int) throws -> (OrderHistory, KnownIndexers) {
     var keys = SystemKeys()
     func history(_ epochs: [IndexerEpoch]) throws -> OrderHistory {
+      if let late = try logs.lateHistory(epochs, keptBytes: keptBytes) { return late }
       var inputs: [Fixed32: any CausalLog] = [:]
       for log in logs.inputs { inputs[log.key] = log }
       return try OrderHistory(

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Corestore
-import HypercoreArchive
+import Glibc
 import StoreToolKit
 import ToolKit
 
@@ -38,15 +38,23 @@ struct LogSources: ParsableArguments {
   /// when the logs come from elsewhere.
   func openBase() throws -> (store: Corestore, isKept: Bool)? {
     guard isOfBase else { return nil }
+    try warnOfUnreadPipe()
     guard base.base != nil else { return (try location.openNode(isReadOnly: true), true) }
     let store = try location.open(isReadOnly: true)
     return (store, try base.isKept(in: store))
   }
 
-  func archivedLogs() throws -> [ArchivedLog] {
-    try archive.flatMap { path in
-      try OutputGuard.willRead(path)
-      return try ArchiveFile(path: path).logs
+  /// Says which store is read if something is piped in. Cron gives its jobs a pipe, too, but closes it.
+  func warnOfUnreadPipe() throws {
+    var (status, input) = (stat(), pollfd(fd: 0, events: Int16(POLLIN), revents: 0))
+    guard !isPiped, !location.isNamed, fstat(0, &status) == 0 else { return }
+    let kind = status.st_mode & S_IFMT
+    guard kind == S_IFIFO || kind == S_IFREG && status.st_size > 0 else { return }
+    // A pipe that stays silent may only be inherited.
+    guard try poll(&input, 1, 100) == 0 ? Settings().value(.store) == nil : input.revents & Int16(POLLIN) != 0 else {
+      return
     }
+    Messages.warning(
+      "reading the store \(SafeText.word(try location.resolve().path)); --stdin reads standard input instead")
   }
 }

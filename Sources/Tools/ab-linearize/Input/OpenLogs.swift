@@ -5,6 +5,7 @@ import Corestore
 import Hypercore
 import HypercoreArchive
 import RecordStream
+import Registry
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -13,7 +14,7 @@ import ToolKit
 final class OpenLogs {
   /// The inputs without duplicates, in the order of the arguments.
   private(set) var inputs: [any CausalLog] = []
-  private let sources: LogSources
+  let sources: LogSources
   private let named: [LogReference]
   private var storedNames: LogNames?
   private var storedNodeNames: [Fixed32: String]?
@@ -21,6 +22,7 @@ final class OpenLogs {
   private(set) var encryption: OplogEncryption?
   private var copiedBase: CopiedBase?
   private let origin: Origin
+  private var storedStart: SignedStart?
 
   private enum Origin {
     case store(Corestore, StoreWatcher?)
@@ -31,10 +33,11 @@ final class OpenLogs {
   ///   - more: logs to open in addition to those of `--input`.
   ///   - open: the store, if it is already open.
   ///   - isLive: whether ``wait(timeoutMilliseconds:)`` will be called. If not, a pipe is read to its end first.
+  ///   - findsBase: whether to take only the writers of a base from an archive, from where it has them.
   ///   - received: the logs of the pipe and the archives, if they were already read.
   init(
     _ sources: LogSources, _ more: [LogReference] = [], in open: Corestore? = nil, isLive: Bool = false,
-    received: PipedLogs? = nil
+    findsBase: Bool = false, received: PipedLogs? = nil
   ) throws {
     self.sources = sources
     named = sources.input + more
@@ -44,8 +47,10 @@ final class OpenLogs {
     } else if sources.isPiped {
       let piped = try PipedLogs(readsPipe: sources.stdin)
       if !isLive { while try piped.takeRecord() {} }
-      origin = .given(try sources.archivedLogs(), piped)
+      let archived = try ArchivedLogs(sources.archive, findsBase: findsBase && named.isEmpty)
+      (origin, storedStart) = (.given(archived.logs, piped), archived.start)
     } else {
+      if open == nil { try sources.warnOfUnreadPipe() }
       // Create the watcher before reading the store, so that no commit in between is missed.
       let watcher = isLive ? StoreWatcher(directory: try sources.location.resolve().path) : nil
       let store = try open ?? sources.location.open(isReadOnly: true)
@@ -81,6 +86,25 @@ final class OpenLogs {
     if case .given(_, let piped) = origin { piped } else { nil }
   }
 
+  /// The state after which the logs go on, if they lack their beginning.
+  var start: SignedStart? { piped?.start ?? storedStart }
+
+  /// Finds a new ``start`` if the logs of a base in the store need one.
+  ///
+  /// - Parameter reached: how far each log was read.
+  func renewStart(reached: (Fixed32) -> UInt64?) throws {
+    guard let store, named.isEmpty, copiedBase == nil else { return }
+    let base = try sources.base.open(store)
+    if try base.needsStart(after: start, reached: reached) {
+      storedStart = try base.signedStart(view: RegistryView.name)
+    }
+  }
+
+  /// The order after ``start``.
+  func lateHistory(_ epochs: [IndexerEpoch], keptBytes: Int = .max) throws -> OrderHistory? {
+    try start?.history(of: inputs.map { ($0.key, $0) }, epochs: epochs, keptBytes: keptBytes)
+  }
+
   var names: WriterNames {
     if let store, storedNodeNames == nil { storedNodeNames = StoredNodeNames.all(in: store) }
     return WriterNames(log: exactName, nodes: piped?.nodeNames ?? storedNodeNames ?? [:])
@@ -114,6 +138,8 @@ final class OpenLogs {
     case .given(_, let piped):
       guard piped.waitForInput() else { return .end }
       var count = 0
+      let before = start
+      defer { if start !== before { inputs = [] } }
       repeat {
         guard try piped.takeRecord() else { return count > 0 ? .some : .end }
         count += 1
@@ -143,7 +169,7 @@ final class OpenLogs {
   }
 
   /// The archived logs, then those from the pipe. An archived log replaces one from the pipe with the same key.
-  private static func merge(_ archived: [ArchivedLog], _ piped: [KeyedMemoryLog]) -> [any CausalLog] {
+  private static func merge(_ archived: [ArchivedLog], _ piped: [any CausalLog]) -> [any CausalLog] {
     archived + piped.filter { log in !archived.contains { $0.key == log.key } }
   }
 

@@ -23,7 +23,11 @@ struct OperationNames {
   private var later: [(place: UInt64, definition: Definition)] = []
 
   /// Logs alone do not tell whether they belong to a registry, but values of other programs hardly look like its own.
-  init() { initial = .registry }
+  ///
+  /// - Parameter view: the database in the state after which the logs begin.
+  init(after view: (any ReadableLog)? = nil) {
+    initial = view.flatMap { try? DatabaseView($0, initial: .registry).definition() } ?? .registry
+  }
 
   /// For a base that a store keeps.
   init(_ base: Autobase) {
@@ -33,15 +37,17 @@ struct OperationNames {
     }
   }
 
+  var definition: Definition? { later.last?.definition ?? initial }
+
   func callAsFunction(_ value: [UInt8]?) -> ShownOperation? {
-    guard let value, let shown = (later.last?.definition ?? initial)?.shown(value) else { return nil }
+    guard let value, let shown = definition?.shown(value) else { return nil }
     return ShownOperation(name: shown.name, request: shown.request)
   }
 
   /// Takes the value at a place in the order. Forgets those that were noted at this place and later ones.
   mutating func note(_ value: [UInt8]?, at place: UInt64) {
     while let last = later.last, last.place >= place { later.removeLast() }
-    guard let present = later.last?.definition ?? initial, let (parent, text, extends) = Self.schema(in: value),
+    guard let present = definition, let (parent, text, extends) = Self.schema(in: value),
       extends == present.isRegistry ? parent == present.asParent : place == 0,
       let definition = try? Definition(text: text)
     else { return }
@@ -52,8 +58,7 @@ struct OperationNames {
   ///
   /// - Parameter place: that of a log entry; nil if it is not known.
   mutating func note(_ logs: [any CausalLog], place: (Checkout) -> Int?) {
-    guard initial?.isBuiltIn == true else { return }
-    let isRegistry = !Self.beginsWithSchema(logs)
+    let isRegistry = initial?.isRegistry == true && !Self.beginsWithSchema(logs)
     var found: [(place: Int, value: [UInt8])] = []
     for log in logs {
       for length in 1..<log.length + 1 {

@@ -9,13 +9,13 @@ extension Autobase {
     warnOfLateStart(at: history.systemLength)
     return history
   }
+}
 
-  func warnOfLateStart(at systemLength: UInt64) {
-    guard systemLength > 0 else { return }
-    Messages.warning(
-      "the beginning of the base is not stored here: places are counted from the state at system length "
-        + "\(systemLength)")
-  }
+func warnOfLateStart(at systemLength: UInt64) {
+  guard systemLength > 0 else { return }
+  Messages.warning(
+    "the beginning of the base is not stored here: places are counted from the state at system length "
+      + "\(systemLength)")
 }
 
 extension OrderHistory {

@@ -1,3 +1,4 @@
+import Autobase
 import AutobaseClassic
 import ByteCoding
 import Glibc
@@ -5,13 +6,16 @@ import Hypercore
 import HypercoreCrypto
 import RecordStream
 import RegistryNode
+import StoreToolKit
 import ToolKit
 
 /// Logs received as records of `hc-stream(5)`. Records of different logs may be mixed, but each log must be in sequence
-/// from its beginning.
+/// from its beginning, or from a signed state.
 final class PipedLogs {
   /// The logs in the order in which they appeared.
-  private(set) var logs: [KeyedMemoryLog] = []
+  private(set) var logs: [any CausalLog & AppendableLog] = []
+  private(set) var start: SignedStart?
+  private(set) var startReader = StartReader()
   private var stream: StreamReader?
   /// The names from core records.
   private(set) var names: [Fixed32: String] = [:]
@@ -68,7 +72,7 @@ final class PipedLogs {
     logs.first { $0.length < announced[$0.key] ?? 0 }.map { Checkout(key: $0.key, length: $0.length + 1) }
   }
 
-  func log(_ key: Fixed32) -> KeyedMemoryLog? { place(key).map { logs[$0] } }
+  func log(_ key: Fixed32) -> (any CausalLog & AppendableLog)? { place(key).map { logs[$0] } }
 
   /// The index of a log. Most records follow one of the same log, so that log is checked first.
   func place(_ key: Fixed32) -> Int? {
@@ -76,8 +80,19 @@ final class PipedLogs {
     return places[key]
   }
 
+  /// Forgets all blocks: the logs go on after this state.
+  func begin(at start: SignedStart) {
+    self.start = start
+    logs = logs.map { newLog($0.key) }
+  }
+
+  private func newLog(_ key: Fixed32) -> any CausalLog & AppendableLog {
+    start.map { LogEnd(key: key, after: $0.length(of: key)) } ?? KeyedMemoryLog(key: key)
+  }
+
   /// Records of views and of unknown types are ignored.
   func add(_ record: StreamRecord) throws {
+    if startReader.wants(record) { return try startReader.take(record).map(begin) ?? () }
     switch record {
     case .core(let core):
       _ = enter(core.core)
@@ -97,12 +112,12 @@ final class PipedLogs {
     }
   }
 
-  private func enter(_ key: Fixed32) -> KeyedMemoryLog {
+  private func enter(_ key: Fixed32) -> any CausalLog & AppendableLog {
     let place = place(key) ?? logs.count
     last = place
     if place == logs.count {
       places[key] = place
-      logs.append(KeyedMemoryLog(key: key))
+      logs.append(newLog(key))
     }
     return logs[place]
   }
@@ -111,6 +126,7 @@ final class PipedLogs {
   func add(_ block: [UInt8], at seq: UInt64, of key: Fixed32) throws -> Bool {
     let log = enter(key)
     if seq < log.length {
+      if seq < start?.length(of: key) ?? 0 { return false }
       // Receiving a block twice is harmless, but two different blocks mean that the log was forked.
       guard try log.block(at: seq) == block else {
         throw ToolError(.integrity, "two different blocks \(seq) of \(KeyIdentifier.encode(key)): the log was forked")
@@ -124,5 +140,27 @@ final class PipedLogs {
     }
     try log.append([block])
     return true
+  }
+}
+
+/// A log in memory without its first blocks.
+private final class LogEnd: CausalLog, AppendableLog {
+  let key: Fixed32
+  private let offset: UInt64
+  private let rest: MemoryLog
+
+  init(key: Fixed32, after offset: UInt64, _ blocks: [[UInt8]] = []) {
+    (self.key, self.offset, rest) = (key, offset, MemoryLog(blocks))
+  }
+
+  var length: UInt64 { offset + rest.length }
+  var fork: UInt64 { rest.fork }
+  func snapshot() -> any ReadableLog { LogEnd(key: key, after: offset, rest.blocks) }
+  func append(_ blocks: [[UInt8]]) throws -> UInt64 { try offset + rest.append(blocks) }
+  func truncate(to length: UInt64) throws { try rest.truncate(to: max(length, offset) - offset) }
+
+  func block(at index: UInt64) throws -> [UInt8] {
+    guard index >= offset, index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
+    return try rest.block(at: index - offset)
   }
 }

@@ -17,8 +17,9 @@ struct WriterNames {
   /// The names that drawings show.
   func drawn(_ keys: [Fixed32], hex: Bool) -> NodeNames {
     var labels: [Fixed32: String] = [:]
+    let nodes = StoredNodeNames.distinct(nodes)
     for key in keys where !hex {
-      // An argument would lead to another writer, or to none, if the node shared its name.
+      // An argument would lead to another writer, or to none, if a log had the name of the node.
       labels[key] = nodes[key].flatMap { name in named(name, among: keys) == [key] ? name : nil } ?? log(key)
     }
     return NodeNames(keys, labels: labels) { hex ? $0.description : KeyIdentifier.encode($0) }
@@ -29,7 +30,9 @@ struct WriterNames {
     guard let position = PositionArgument(argument: text), position.length > 0 else {
       throw ToolError(
         .usage, "\(SafeText.message(text)) is not a log entry",
-        hint: "write it as WRITER:LENGTH, with the name of a log or node, or the beginning of a key")
+        hint:
+          "write it as WRITER:LENGTH, with the name of a log or node, or the beginning of a key; --record takes the name of a record"
+      )
     }
     return Checkout(key: try key(position.log, among: keys), length: position.length)
   }
@@ -69,7 +72,9 @@ struct WriterNames {
     let logs = keys.filter { key in
       log(key).map { $0.isExactly(text) || DisplayText.escape($0).isExactly(text) } == true
     }
-    return logs.isEmpty ? keys.filter { nodes[$0] == text } : logs
+    let parts = text.split(separator: "~", maxSplits: 1)
+    guard logs.isEmpty, let name = parts.first.map(String.init) else { return logs }
+    return keys.filter { nodes[$0] == name && (parts.count == 1 || KeyIdentifier.encode($0).hasPrefix(parts[1])) }
   }
 
   private static func list(_ names: [String]) -> String {

@@ -42,6 +42,9 @@ final class LiveOrder {
 
   private let logs: OpenLogs
   private var members: MemberBase?
+  /// The signed state after which the places count.
+  private var start: SignedStart?
+  private var awaitsStart = false
   /// The fork of each log whose core record was written.
   private var forks: [Fixed32: UInt64] = [:]
   private var nodes: [Checkout] = []
@@ -54,16 +57,26 @@ final class LiveOrder {
 
   init(_ logs: OpenLogs) { self.logs = logs }
 
-  var hasBegun: Bool { !nodes.isEmpty }
+  var hasBegun: Bool { start === logs.start && (start != nil || !nodes.isEmpty) }
 
   /// Orders what has arrived; nil when that changes nothing, or the first log entry of the base is missing.
   func update() throws -> Update? {
+    do { try logs.renewStart { self.members?.length(of: $0) } } catch LogError.blockNotAvailable {
+      awaitsStart = true
+      return nil
+    }
+    awaitsStart = false
     _ = try logs.addMembers()
+    let isNew = exchange(&self.start, with: logs.start) !== logs.start
+    if isNew { (members, forks, nodes, indexedCount) = (nil, [:], [], 0) }
     // Places may have got other blocks.
     let isForked = logs.inputs.contains { forks[$0.key] ?? $0.fork != $0.fork }
-    if isForked { (members, anchor) = (nil, (0, 0)) }
+    if isForked { members = nil }
     if members == nil {
-      members = try IndexerSearch(logs: logs, systemKeys: SystemKeys()).bootstrap.map { try MemberBase(bootstrap: $0) }
+      members =
+        try logs.start.map { try MemberBase($0) }
+        ?? IndexerSearch(logs: logs, systemKeys: SystemKeys()).bootstrap.map { try MemberBase(bootstrap: $0) }
+      anchor = (members?.initialLength ?? 0, 0)
     }
     guard let members else { return nil }
     let (start, rest, final) = try order(members)
@@ -74,7 +87,7 @@ final class LiveOrder {
     nodes.replaceSubrange(start..., with: rest)
     indexedCount = max(indexedCount, final)
     try moveAnchor(members.base)
-    guard same < max(before.count, nodes.count) || indexedCount > before.final else { return nil }
+    guard isNew || same < max(before.count, nodes.count) || indexedCount > before.final else { return nil }
     let cores = logs.inputs.filter { forks.updateValue($0.fork, forKey: $0.key) != $0.fork }
     return Update(
       passed: cores.map { .core(logs.record($0.key, length: $0.length, fork: $0.fork)) }, start: UInt64(same),
@@ -101,7 +114,9 @@ final class LiveOrder {
   private func moveAnchor(_ base: Autobase) throws {
     let lengths = try base.indexedLengths()
     let count = anchor.count + nodes[anchor.count...].prefix { $0.length <= lengths[$0.key] ?? 0 }.count
-    if UInt64(count) == lengths.values.reduce(0, +) { anchor = (base.indexedLength, count) }
+    if UInt64(count) == lengths.reduce(0, { $0 + $1.value - (start?.length(of: $1.key) ?? 0) }) {
+      anchor = (base.indexedLength, count)
+    }
   }
 }
 
@@ -110,11 +125,14 @@ extension LiveOrder {
   private static let patienceMilliseconds: Int32 = 2_000
 
   /// Writes the updates until the input ends, or a signal asks to end.
-  func run(_ output: inout OrderOutput) throws {
+  func run(_ form: OrderOutput.Form) throws {
+    var output = OrderOutput(form, logs)
     var told: String?
     repeat {
+      let before = start
       // The order of a part of the logs would set a reader back that has seen all of them in an earlier run.
-      if hasBegun || logs.piped?.awaited == nil, let update = try update() {
+      if hasBegun || logs.piped?.awaited == nil, let update = try logs.read(update) {
+        if start !== before { try form.begin(at: start) }
         try output.write(update: update)
         if Signals.terminationDescriptor < 0 { _ = try Signals.catchEndOfStream() }
       }
@@ -132,6 +150,7 @@ extension LiveOrder {
   }
 
   private var wait: String? {
+    if awaitsStart { return ToolError.startIsMissing.message }
     if !hasBegun, let node = logs.piped?.awaited {
       return "log entry \(node.length) of \(logs.text(node.key)) has not arrived"
     }
@@ -139,8 +158,7 @@ extension LiveOrder {
       return "exactly one log must begin a base, with a log entry that refers to no other"
     }
     if let hole = members?.hole {
-      return "block \(hole.index) of \(logs.text(hole.key)) is not stored here, and --live needs the logs from their "
-        + "beginning; this node may have compacted, or joined later"
+      return "block \(hole.index) of \(logs.text(hole.key)) is not stored here"
     }
     return gaps.first.map { LeftOver.text($0) }
   }

@@ -43,38 +43,50 @@ struct OrderCommand: ParsableCommand {
   func run() throws {
     Heap.growsInLargeSteps()
     if live {
-      let logs = try OpenLogs(sources, log, isLive: true)
-      var output = OrderOutput(try form(), logs)
-      return try LiveOrder(logs).run(&output)
+      return try LiveOrder(OpenLogs(sources, log, isLive: true)).run(form())
     }
     let opened = log.isEmpty && indexer.isEmpty ? try sources.openBase() : nil
     if let opened, opened.isKept {
-      let stored = try StoredOrder(sources, in: opened.store)
-      try write(stored, stored.logs, stored.operations)
+      let stored = try StoredOrder(sources, in: opened.store, withState: !text)
+      try write(stored, after: stored.start, stored.logs, stored.operations)
       return try LeftOver.report(stored.gaps)
     }
     let (input, logs) = try OrderInput.read(sources, log, in: opened?.store)
     let indexers = try input.indexers(logs, named: indexer.isEmpty ? nil : KnownIndexers.named(indexer, among: logs))
     let epochs = indexers.epochs
     let order =
-      try epochs.count == 1
-      ? NodeOrder(input.logs, indexers: epochs[0].indexers) : NodeOrder(OrderHistory(input.logs, epochs: epochs))
+      try epochs.count == 1 && logs.start == nil
+      ? NodeOrder(input.logs, indexers: epochs[0].indexers)
+      : NodeOrder(logs.lateHistory(epochs) ?? OrderHistory(input.logs, epochs: epochs))
     indexers.warn()
-    try write(CollectedOrder(order: order, input: input), logs, OperationNames(), isUnknown: indexers.isUnknown)
+    try write(
+      CollectedOrder(order: order, input: input), after: logs.start, logs, OperationNames(),
+      isUnknown: indexers.isUnknown)
     try LeftOver.report(order.gaps, unfinished: input.unfinished)
   }
 
   /// - Parameter isUnknown: whether the indexers are unknown, so that no position may be called final.
   private func write(
-    _ order: any OrderedRecords, _ logs: OpenLogs, _ operations: OperationNames, isUnknown: Bool = false
+    _ order: any OrderedRecords, after start: SignedStart?, _ logs: OpenLogs, _ operations: OperationNames,
+    isUnknown: Bool = false
   ) throws {
     Heap.keepToTheEnd(order)
-    var output = OrderOutput(try form(), logs, operations, isUnknown: isUnknown)
+    let form = try form()
+    try form.begin(at: start)
+    var output = OrderOutput(form, logs, operations, isUnknown: isUnknown)
     try output.write(order)
     try output.end()
   }
 
   private func form() throws -> OrderOutput.Form {
     text ? .text(hex: hex) : .records(try StreamWriter(stream), decodes: decode)
+  }
+}
+
+extension OrderOutput.Form {
+  /// Records carry the state after which their places count. People are only told of it.
+  func begin(at start: SignedStart?) throws {
+    guard let start else { return }
+    if case .records(let stream, _) = self { try stream.write(start) } else { warnOfLateStart(at: start.system.length) }
   }
 }

@@ -15,6 +15,8 @@ struct OrderInput {
   /// The part of a writer's log that was read.
   private struct Log {
     let key: Fixed32
+    /// The number of log entries before the signed state.
+    let offset: UInt64
     var nodes: [StreamNode] = []
     /// The messages of the leading nodes. For classic formats, they are added after all logs are read.
     var messages: [OplogMessage] = []
@@ -90,13 +92,16 @@ struct OrderInput {
   }
 
   private mutating func readArchives(_ sources: LogSources) throws {
-    for log in try sources.archivedLogs() {
+    let archived = try ArchivedLogs(sources.archive, findsBase: !isPicking)
+    archived.start.map(received.begin)
+    for log in archived.logs {
       var core = StreamCore(core: log.key, length: log.length, fork: log.fork)
       core.name = log.head.name
       core.manifest = log.head.manifest?.encoded()
       try open(core)
-      for seq in 0..<log.length {
+      for seq in min(archived.start?.length(of: log.key) ?? 0, log.length)..<log.length {
         guard log.has(seq) else {
+          if archived.mayLack(seq, of: log.key) { break }
           try refuse(log.key, ClassicError.unavailable(key: log.key, seq: seq, length: log.length))
           break
         }
@@ -110,18 +115,19 @@ struct OrderInput {
   /// For each log whose last batch is incomplete, the first node that was left out.
   var unfinished: [Checkout] {
     writers.map { entries[$0] }.filter { $0.messages.count < $0.nodes.count }
-      .map { Checkout(key: $0.key, length: UInt64($0.messages.count) + 1) }
+      .map { Checkout(key: $0.key, length: $0.offset + UInt64($0.messages.count) + 1) }
   }
 
   func record(_ node: Checkout) -> StreamNode? {
-    guard let nodes = received.place(node.key).map({ entries[$0].nodes }) else { return nil }
-    return node.length >= 1 && node.length <= UInt64(nodes.count) ? nodes[Int(node.length) - 1] : nil
+    guard let place = received.place(node.key) else { return nil }
+    let index = Int(node.length) - Int(entries[place].offset) - 1
+    return entries[place].nodes.indices.contains(index) ? entries[place].nodes[index] : nil
   }
 
   /// - Parameter named: those of `--indexer`.
   func indexers(_ logs: OpenLogs, named: KnownIndexers?) throws -> KnownIndexers {
     let classic = writers.count { entries[$0].isClassic }
-    if classic == writers.count { return named ?? .nobody }
+    if classic == writers.count, logs.start == nil { return named ?? .nobody }
     guard classic == 0 else { return named ?? .unknown(missing: []) }
     var keys = SystemKeys()
     for place in writers { for message in entries[place].messages { keys.note(message, of: entries[place].key) } }
@@ -132,6 +138,12 @@ struct OrderInput {
   // MARK: Records
 
   private mutating func add(_ record: StreamRecord) throws {
+    if received.startReader.wants(record) {
+      let before = received.start
+      try received.add(record)
+      if received.start !== before { entries = entries.map { newLog($0.key) } }
+      return
+    }
     switch record {
     case .core(let core): try open(core)
     case .block(let block): try add(block)
@@ -144,7 +156,7 @@ struct OrderInput {
       guard let core = truncate.core else { return lastOthers.append(record) }
       try received.add(record)
       guard let place = received.place(core) else { return }
-      let length = Int(received.logs[place].length)
+      let length = Int(received.logs[place].length - entries[place].offset)
       entries[place].nodes.removeSubrange(length...)
       // Messages are read up to the first block that is not one.
       if !entries[place].isClassic, entries[place].messages.count > length {
@@ -178,8 +190,10 @@ struct OrderInput {
   }
 
   private mutating func enter(_ core: Fixed32) {
-    if received.place(core) == entries.count { entries.append(Log(key: core)) }
+    if received.place(core) == entries.count { entries.append(newLog(core)) }
   }
+
+  private func newLog(_ key: Fixed32) -> Log { Log(key: key, offset: received.start?.length(of: key) ?? 0) }
 
   private mutating func add(_ block: StreamBlock) throws {
     guard try isNew(block.value, at: block.seq, of: block.core) else { return }

@@ -1,3 +1,4 @@
+import Autobase
 import AutobaseClassic
 import GraphDrawing
 import HypercoreCrypto
@@ -8,7 +9,7 @@ import ToolKit
 /// Writes an order as records of `hc-stream(5)` or as lines for people.
 struct OrderOutput {
   enum Form {
-    /// - Parameter decodes: whether the records of log entries get their operations and the names of their nodes.
+    /// - Parameter decodes: whether the records of log entries get their operations, outcomes and the names of their nodes.
     case records(StreamWriter, decodes: Bool)
     case text(hex: Bool)
   }
@@ -19,6 +20,7 @@ struct OrderOutput {
   /// Whether the indexers are unknown, so that no position may be called final.
   private let isUnknown: Bool
   private var hasHeader = false
+  private var replayed: ReplayedEffects?
 
   init(_ form: Form, _ logs: OpenLogs, _ operations: OperationNames = OperationNames(), isUnknown: Bool = false) {
     (self.form, self.logs, self.operations, self.isUnknown) = (form, logs, operations, isUnknown)
@@ -33,6 +35,9 @@ struct OrderOutput {
 
   /// Writes what a live order has changed, and passes it on at once.
   mutating func write(update: LiveOrder.Update) throws {
+    if update.start == 0 { replayed = nil }
+    try replayed?.truncate(to: update.start)
+    defer { replayed?.settle(update.indexedCount) }
     guard case .records(let stream, _) = form else {
       if update.isTruncation { try Output.standard().line("\(update.start) truncate") }
       return try write(update)
@@ -50,7 +55,8 @@ struct OrderOutput {
     for record in order.passed { try stream.write(record) }
     var others = order.others
     let nodes = decodes ? logs.names.nodes : [:]
-    try order.forEach { place in
+    let isUnknown = isUnknown
+    try forEach(in: order, decodes: decodes) { place, operation, outcome in
       guard var record = place.record else { return }
       if !others.isEmpty, let before = others.removeValue(forKey: place.node) {
         for record in before { try stream.write(record) }
@@ -59,7 +65,8 @@ struct OrderOutput {
       record.indexed = place.isIndexed
       if isUnknown { record.extra["indexersKnown"] = false }
       if decodes, let name = nodes[place.node.key] { record.extra["nodeName"] = .string(name) }
-      if decodes, let operation = operation(at: place) { record.extra["operation"] = operation.json }
+      if let operation { record.extra["operation"] = operation.json }
+      outcome?.add(to: &record.extra)
       try stream.write(.node(record))
     }
     // The remaining records preceded nodes without a position, or followed all nodes.
@@ -82,11 +89,14 @@ struct OrderOutput {
       table.widen(column, toFit: title)
     }
     let names = logs.names.drawn(logs.inputs.map(\.key), hex: hex)
-    try order.forEach { place in
+    try forEach(in: order, decodes: true) { place, operation, outcome in
       var value = place.value.map {
         Terminal.isText($0) ? SafeText.message(String(decoding: $0, as: UTF8.self)) : counted($0.count, "byte")
       }
-      if let operation = operation(at: place) { value = DisplayText.code(operation.text) }
+      if let operation {
+        let remark = outcome.flatMap { $0.kind == .applied ? nil : $0.kind == .unknown ? "outcome unknown" : $0.text }
+        value = DisplayText.code(operation.text) + (remark.map { "  (\($0))" } ?? "")
+      }
       table.add(
         "\(place.index)", place.isIndexed ? "indexed" : "tip",
         names.labels[place.node.key] ?? names.full(place.node.key),
@@ -97,8 +107,27 @@ struct OrderOutput {
     try output.flush()
   }
 
-  private mutating func operation(at place: OrderPlace) -> ShownOperation? {
-    operations.note(place.value, at: place.index)
-    return operations(place.value)
+  private mutating func forEach(
+    in order: any OrderedRecords, decodes: Bool, _ body: (OrderPlace, ShownOperation?, WriteOutcome?) throws -> Void
+  ) throws {
+    guard decodes else { return try order.forEach { try body($0, nil, nil) } }
+    let stored = order as? StoredOrder
+    if stored == nil, replayed == nil {
+      (replayed, operations) = (try ReplayedEffects(logs, isKnown: !isUnknown), OperationNames(after: logs.start?.view))
+    }
+    let effects: (any OrderEffects)? = stored?.effects ?? replayed
+    var batch: [OrderPlace] = []
+    try order.forEach { place in
+      operations.note(place.value, at: place.index)
+      batch.append(place)
+      guard place.batch <= 1 else { return }
+      var outcomes: [Checkout: WriteOutcome] = [:]
+      if let effects, let definition = operations.definition {
+        outcomes = try logs.read { effects.outcomes(of: batch, effects.next(batch), definition) }
+      }
+      for place in batch { try body(place, operations(place.value), outcomes[place.node]) }
+      batch = []
+    }
+    for place in batch { try body(place, operations(place.value), nil) }
   }
 }

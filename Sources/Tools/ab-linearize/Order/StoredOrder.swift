@@ -4,6 +4,7 @@ import ByteCoding
 import Corestore
 import Hypercore
 import RecordStream
+import Registry
 import StoreToolKit
 import ToolKit
 
@@ -23,6 +24,8 @@ struct StoredOrder: OrderedRecords {
 
   let logs: OpenLogs
   let operations: OperationNames
+  let effects: RecordedEffects?
+  let start: SignedStart?
   private let outline: OrderOutline
   private let sources: [Fixed32: Source]
   let passed: [StreamRecord]
@@ -31,13 +34,23 @@ struct StoredOrder: OrderedRecords {
   var count: UInt64 { outline.count }
   var gaps: [NodeOrder.Gap] { outline.gaps }
 
-  init(_ options: LogSources, in store: Corestore) throws {
+  /// - Parameter withState: whether an order that lacks its beginning gets a ``start``.
+  init(_ options: LogSources, in store: Corestore, withState: Bool) throws {
     let logs = try OpenLogs(options, in: store)
     self.logs = logs
-    (outline, sources, passed, operations) = try store.read {
+    (start, outline, sources, passed, operations, effects) = try store.read {
       let base = try options.base.open(store)
-      let outline = try base.orderOutline()
-      base.warnOfLateStart(at: outline.systemLength)
+      var (start, outline) = (SignedStart?.none, try base.orderOutline())
+      if withState, outline.systemLength > 0 {
+        do { start = try base.signedStart(view: RegistryView.name) } catch LogError.blockNotAvailable {
+          // The order is still of use to people, and `hdb-view apply` refuses it.
+          Messages.warning(ToolError.startIsMissing.message)
+        }
+      }
+      if let length = start?.system.length, length != outline.systemLength {
+        outline = try base.orderOutline(of: base.writers(), after: length)
+      }
+      warnOfLateStart(at: outline.systemLength)
       let inputs = Dictionary(uniqueKeysWithValues: logs.inputs.map { ($0.key, $0) })
       var sources: [Fixed32: Source] = [:]
       for key in outline.writers {
@@ -45,7 +58,7 @@ struct StoredOrder: OrderedRecords {
         sources[key] = Source(log: log, fork: log.fork)
       }
       let cores = logs.inputs.map { StreamRecord.core(logs.record($0.key, length: $0.length, fork: $0.fork)) }
-      return (outline, sources, cores, OperationNames(base))
+      return (start, outline, sources, cores, OperationNames(base), RecordedEffects(base, from: outline.systemLength))
     }
   }
 

@@ -17,6 +17,10 @@ struct ToldStatus {
   let unknown: [MoreWait]
 
   init(_ logs: OpenLogs) throws {
+    guard logs.start == nil else {
+      throw ToolError(
+        .negative, "these logs lack their beginning", hint: "`ab-linearize status --store DIR` asks their store")
+    }
     var keys = SystemKeys()
     var messages: [WriterMessages] = []
     for log in logs.inputs {

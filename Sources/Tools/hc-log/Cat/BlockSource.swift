@@ -11,9 +11,13 @@ final class BlockSource: BlockOrigin {
   var key: Fixed32 { log.key }
   private(set) var fork: UInt64
   /// The record before the blocks.
-  let record: StreamCore
+  private(set) var record: StreamCore
   /// The command that fetches what the logs of a base lack.
   var fetchCommand: String?
+  /// The block to write next.
+  var next: UInt64 { range.lowerBound }
+  /// The number of blocks that a signed state stands for.
+  private var skipped: UInt64 = 0
   private let store: Corestore
   private var reader: BlockReader
   private var range: Range<UInt64>
@@ -53,6 +57,14 @@ final class BlockSource: BlockOrigin {
     self.record = record
   }
 
+  /// Leaves out the blocks before `start`, and those that the node has neither fetched nor applied.
+  func narrow(from start: UInt64, appliedLength: UInt64) throws {
+    (skipped, range) = (start, start..<max(start, range.upperBound))
+    guard case let end = try stored(range), end < range.upperBound, end >= appliedLength else { return }
+    range = start..<end
+    (record.length, record.byteLength, record.treeHash, record.signature) = (end, nil, nil, nil)
+  }
+
   /// Writes the available blocks. When following a log, stops at a termination signal.
   ///
   /// - Throws: ``LogTruncated`` when blocks were removed. When following, ``update()`` reports that instead.
@@ -71,9 +83,8 @@ final class BlockSource: BlockOrigin {
       if let fetchCommand {
         throw ToolError(
           .negative,
-          "block \(index) of \(text) is not stored here: a node that has joined later, or has compacted, lacks the "
-            + "beginning of the logs",
-          hint: "`\(fetchCommand)`, with the address of an older node, fetches the rest")
+          "block \(index) of \(text) is not stored here, nor is a signed state of a database after it",
+          hint: "`\(fetchCommand)`, with the address of a node that has the block, fetches the rest")
       }
       throw ToolError(
         .negative, "block \(index) of \(text) is not stored here",
@@ -97,7 +108,7 @@ final class BlockSource: BlockOrigin {
       }
       fork = log.fork
       reader = try BlockReader(log, as: text, in: store)
-      range = min(kept, log.length)..<log.length
+      range = max(skipped, min(kept, log.length))..<max(skipped, log.length)
       return range.lowerBound < next && next > first ? range.lowerBound : nil
     }
   }

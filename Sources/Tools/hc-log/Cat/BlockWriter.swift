@@ -1,3 +1,4 @@
+import Autobase
 import RecordStream
 import StoreToolKit
 import ToolKit
@@ -59,6 +60,8 @@ final class BlockWriter {
       try stream.write(.node(record))
     }
   }
+
+  func write(_ start: SignedStart) throws { try stream.write(start) }
 
   func truncate(_ source: some BlockOrigin, to length: UInt64) throws {
     if isStream {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Autobase
 import Corestore
 import Hypercore
 import HypercoreCrypto
@@ -71,10 +72,20 @@ struct CatCommand: ParsableCommand {
     let writer = try BlockWriter(format: format, framing: stream.framing, force: binary)
     // Only records of hc-stream(5) have an end record to write.
     let termination = follow && isStream ? try Signals.catchEndOfStream() : -1
+    let first = try writers ? logOfBase(in: store) : nil
+    var base = try first.map { try BaseWriters(of: $0, in: store) }
+    let node =
+      try isStream && selected == .all ? first.flatMap { try NodeStart(of: $0, in: store, follows: follow) } : nil
+    func newSources(_ range: BlockRange) throws -> [BlockSource] {
+      let found = try self.sources(base?.next().map { ($0, nil) } ?? [], range, store)
+      try node?.narrow(found)
+      return found
+    }
     // Read all heads in one transaction, so that references between the logs are complete.
-    var base = writers ? try BaseWriters(of: logOfBase(in: store), in: store) : nil
     var sources = try store.read {
-      try self.sources(base?.next().map { ($0, nil) } ?? log.map { (try $0.find(in: store), $0.text) }, selected, store)
+      _ = try node?.beginsAnew(after: nil)
+      return try writers
+        ? newSources(selected) : self.sources(log.map { (try $0.find(in: store), $0.text) }, selected, store)
     }
     if writers {
       let words = ["hc-log replicate --store", SafeText.word(try location.resolve().path), "--connect KEY@HOST:PORT"]
@@ -82,6 +93,7 @@ struct CatCommand: ParsableCommand {
       for source in sources { source.fetchCommand = command }
     }
     guard let watcher else {
+      try node?.start.map(writer.write)
       for source in sources {
         try writer.open(source.record)
         try source.copy(to: writer)
@@ -90,11 +102,17 @@ struct CatCommand: ParsableCommand {
     }
     // The stream has no end, so a reader learns from these records when it has caught up.
     for source in sources { try writer.open(source.record) }
+    try node?.start.map(writer.write)
     for source in sources { try source.copy(to: writer) }
     try writer.flush()
     while Signals.termination == nil {
-      let joined = try store.read { try self.sources(base?.next().map { ($0, nil) } ?? [], .all, store) }
+      let (start, joined): (SignedStart?, [BlockSource]) = try store.read {
+        guard let first, try node?.beginsAnew(after: sources) == true else { return (nil, try newSources(.all)) }
+        (base, sources) = (try BaseWriters(of: first, in: store), [])
+        return (node?.start, try newSources(.all))
+      }
       for source in joined { try writer.open(source.record) }
+      try start.map(writer.write)
       sources += joined
       for source in sources {
         if let length = try source.update() { try writer.truncate(source, to: length) }

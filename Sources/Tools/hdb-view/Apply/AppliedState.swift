@@ -2,6 +2,7 @@ import CompactEncoding
 import Hypercore
 import HypercoreCrypto
 import RecordStream
+import Registry
 
 /// How much of an order was applied to a view. Several states are stored with the view's log: the last one, and earlier
 /// ones to return to.
@@ -10,7 +11,8 @@ import RecordStream
 /// of writers, see ``AppliedMembers``.
 struct AppliedState: Hashable {
   var nodes: UInt64 = 0
-  /// Identifies these nodes: `H( previous digest ‖ writer ‖ index in its log ‖ block )`, beginning with 32 zero bytes.
+  /// Identifies these nodes: `H( previous digest ‖ writer ‖ index in its log ‖ block )`, beginning with 32 zero bytes,
+  /// or with a hash of the signed state before them. That state is stored as the one after 0 nodes.
   var digest = Fixed32()
   var viewLength: UInt64 = 0
   /// The writers after these nodes.

@@ -14,8 +14,10 @@ struct AppliedWriters: ChangeWriters {
     try log.locals(from: Self.key(index), to: Self.key(0) + [0], limit: 1).first.flatMap { Fixed32($0.value) }
   }
 
-  func name(of writer: Fixed32) throws -> String? {
-    try log.local(Self.key(writer)).map { String(decoding: $0, as: UTF8.self) }
+  func names() throws -> [Fixed32: String] {
+    try log.locals(from: Array("n".utf8), to: Array("o".utf8)).reduce(into: [:]) { names, item in
+      if let writer = Fixed32(item.key.dropFirst()) { names[writer] = String(decoding: item.value, as: UTF8.self) }
+    }
   }
 
   func note(_ writer: Fixed32, fromBlock index: UInt64) throws { try log.setLocal(Self.key(index), writer.bytes) }

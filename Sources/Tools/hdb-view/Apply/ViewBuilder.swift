@@ -46,6 +46,13 @@ final class ViewBuilder {
   private var names: [Fixed32: String] = [:]
   /// The position of the last state that ``settle(indexedLength:)`` has kept.
   private var lastKept: UInt64 = 0
+  /// A signed state that the next commit stores.
+  private var newStart: AppliedStart?
+  /// The state before this order, or this update of a live one, while the log has only grown since.
+  private var earlier: AppliedState?
+  /// Whether the input will say when the order is complete. The log of a single writer is followed without that.
+  private var hasEnd = true
+  private var isLive = false
 
   /// - Parameter name: the name or key that the user gave.
   /// - Throws: ``ToolError`` when this tool did not make the log.
@@ -62,13 +69,17 @@ final class ViewBuilder {
       let mark = try stored.map { try AppliedMark(decoding: $0) }
       let isForeign = try mark.map { try $0.digest == states.last?.digest && $0.treeHash != log.treeHash() } ?? false
       guard log.length <= made, log.length < made || !isForeign else { throw Self.foreign(name, log.length, made) }
-      let isBroken = try log.length < made || !log.has(0..<made)
+      let isBroken = try log.length < made || !log.has(0..<made) && !Self.hasAllAfterCut(log)
       return (isBroken ? [] : states[...], isBroken, stored)
     }
-    hasOldEnd = isBroken
+    (hasOldEnd, earlier) = (isBroken, ahead.last ?? state)
     guard isBroken else { return }
     Messages.warning(
       "another program truncated or cleared blocks of \(name): rebuilding it from the first log entry")
+  }
+
+  private static func hasAllAfterCut(_ log: Hypercore) -> Bool {
+    log.wholeLength == log.length && (try? log.walkTree()) != nil
   }
 
   private static func foreign(_ name: String, _ length: UInt64, _ made: UInt64) -> ToolError {
@@ -85,8 +96,26 @@ final class ViewBuilder {
   /// Takes the names of nodes, by the keys of their logs.
   func name(_ nodes: [Fixed32: String]) { names.merge(nodes) { $1 } }
 
+  /// Begins the order anew after a signed state.
+  func begin(at signed: SignedStart) throws {
+    try finish()
+    let (start, stored) = (try AppliedStart(signed), try isBroken ? [] : AppliedState.all(of: log))
+    (state, position, lastKept, ahead) = (start.state, 0, 0, stored.dropFirst())
+    guard stored.first != state else { return }
+    if stored.last?.membership.known.isDisjoint(with: state.membership.known) == true { warnOfOtherBase() }
+    (ahead, hasOldEnd, newStart) = ([], true, start)
+  }
+
   func add(_ node: StreamNode) throws {
+    if node.index == nil { (hasEnd, earlier) = (false, nil) }
     if position == nil { try start(at: node.index ?? 0) }
+    if node.index == 0, state.membership.known.isEmpty,
+      node.seq > 1 || node.heads.contains(where: { $0.key != node.core })
+    {
+      throw ToolError(
+        .integrity, "the order has neither the first log entries of its base, nor the signed state after them",
+        hint: "`ab-linearize order` of this version writes that state, once its store has all of it")
+    }
     let place = position ?? 0
     if let index = node.index, index != place {
       throw ToolError(
@@ -99,7 +128,7 @@ final class ViewBuilder {
     if let next = ahead.first {
       if place + 1 == next.nodes { try compare(with: next) }
     } else if waiting.count >= Self.nodesPerCommit || waitingBytes >= Self.bytesPerCommit {
-      try commit()
+      try pause()
     }
   }
 
@@ -107,13 +136,14 @@ final class ViewBuilder {
   func truncate(to length: UInt64) throws {
     try finish()
     guard length < state.nodes else { return }
-    guard let target = try length == 0 ? AppliedState() : AppliedState.all(of: log, in: length..<length + 1).first
+    guard
+      let target = try AppliedState.all(of: log, in: length..<length + 1).first ?? (length == 0 ? AppliedState() : nil)
     else {
       throw ToolError(
         .integrity, "the order has changed from log entry \(length) on, although these log entries were final",
         hint: "apply the whole order to a new log")
     }
-    (state, hasOldEnd, position) = (target, true, length)
+    (state, hasOldEnd, position, hasEnd) = (target, true, length, isLive)
     lastKept = min(lastKept, length)
   }
 
@@ -121,6 +151,7 @@ final class ViewBuilder {
   /// the comparison in the next run.
   func settle(indexedLength: UInt64) throws {
     try finish()
+    isLive = true
     var dropped: [AppliedState] = []
     let end = min(indexedLength, state.nodes)
     for old in try AppliedState.all(of: log, in: min(lastKept + 1, end)..<end) {
@@ -135,6 +166,7 @@ final class ViewBuilder {
     guard position != nil else { return }
     if !ahead.isEmpty { try leave() }
     try commit()
+    earlier = state
     if let node = waiting.first {
       throw ToolError(
         .integrity, "the order ends inside the atomic batch that begins with block \(node.seq) of a writer",
@@ -142,8 +174,17 @@ final class ViewBuilder {
     }
   }
 
-  /// Commits complete batches while the input has no further node ready.
-  func pause() throws { if ahead.isEmpty { try commit() } }
+  /// Commits complete batches before the order has ended, unless they replace blocks: a failure must not cost the log what it had.
+  func pause() throws { if ahead.isEmpty, !(hasOldEnd && hasEnd && log.length > 0) { try commit() } }
+
+  /// Takes back what the unfinished order has added; false if that is not possible.
+  func undo() throws -> Bool {
+    guard let earlier else { return false }
+    guard try AppliedState.all(of: log).last ?? earlier != earlier, !isBroken else { return true }
+    (state, newStart) = (earlier, nil)
+    try change(removeOldEnd)
+    return true
+  }
 
   func head() throws -> (key: Fixed32, head: Head) { (log.key, try log.head()) }
 
@@ -153,7 +194,11 @@ final class ViewBuilder {
   /// before it.
   private func start(at index: UInt64) throws {
     position = index
-    guard index > 0 else { return }
+    guard index > 0 else {
+      // The log began with a signed state.
+      if ahead.first?.nodes == 0 { (ahead, hasOldEnd) = ([], true) }
+      return
+    }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
       let held =
         isBroken
@@ -178,11 +223,17 @@ final class ViewBuilder {
 
   /// From this position on, the order differs from the log: truncates the log and applies the new nodes.
   private func leave() throws {
-    if state.nodes == 0, let founder = waiting.first?.core, ahead.last?.membership.known.contains(founder) == false {
-      Messages.warning("\(logName) was made from the order of another base, and is replaced")
+    if state == AppliedState(), let founder = waiting.first?.core,
+      ahead.last?.membership.known.contains(founder) == false
+    {
+      warnOfOtherBase()
     }
     (ahead, hasOldEnd) = ([], true)
-    try commit()
+    try pause()
+  }
+
+  private func warnOfOtherBase() {
+    Messages.warning("\(logName) was made from the order of another base, and is replaced")
   }
 
   /// Changes the log and the state together, or neither.
@@ -207,10 +258,15 @@ final class ViewBuilder {
 
   private func removeOldEnd() throws {
     for old in try AppliedState.all(of: log, in: state.nodes + 1..<1 << 56) { try log.setLocal(old.key, nil) }
-    try AppliedWriters(log: log).truncate(to: state.viewLength)
-    if log.length > state.viewLength { try log.truncate(to: state.viewLength) }
+    if state.nodes == 0 { try log.setLocal(state.key, state == AppliedState() ? nil : state.encoded()) }
+    let length = try isBroken || newStart?.isPart(of: log) == false ? 0 : state.viewLength
+    try AppliedWriters(log: log).truncate(to: length)
+    if log.length > length { try log.truncate(to: length) }
+    guard length == 0 else { return }
+    if try log.cut() != .none { try log.setCut(.none) }
+    if state.viewLength > 0 { try newStart?.write(to: log) }
     // The new order may be that of another database.
-    if log.length == 0 { view = RegistryView(log) }
+    view = RegistryView(log)
   }
 
   // MARK: Applying
@@ -218,12 +274,14 @@ final class ViewBuilder {
   private func commit() throws {
     let count = try waiting.lastIndex { try message(of: $0).batch <= 1 }.map { $0 + 1 } ?? 0
     guard count > 0 || hasOldEnd else { return }
+    let replaces = hasOldEnd && log.length > 0
     try change {
       if hasOldEnd { try removeOldEnd() }
       try apply(waiting[..<count])
       for (writer, name) in names { try AppliedWriters(log: log).note(name, of: writer) }
     }
-    (isBroken, hasOldEnd, names) = (false, false, [:])
+    if replaces { earlier = nil } else if hasOldEnd, hasEnd { earlier = AppliedState() }
+    (isBroken, hasOldEnd, names, newStart) = (false, false, [:], nil)
     applied += UInt64(count)
     waiting.removeFirst(count)
     waitingBytes = waiting.reduce(0) { $0 + $1.block.count }
@@ -236,10 +294,11 @@ final class ViewBuilder {
     var batch: [(value: [UInt8], origin: DatabaseRule.Origin)] = []
     for (node, next) in zip(nodes, nodes.dropFirst().map(\.indexed) + [false]) {
       let message = try message(of: node)
+      let isFirst = host.membership.known.isEmpty && node.seq == 0
       state.add(node)
       if host.membership.link(node.core), let value = message.value {
         let ticket = Ticket(writer: node.core, length: node.seq + 1)
-        batch.append((value, DatabaseRule.Origin(ticket, isFirst: state.nodes == 1 && node.seq == 0)))
+        batch.append((value, DatabaseRule.Origin(ticket, isFirst: isFirst)))
       }
       if message.batch > 1 { continue }
       let start = log.length

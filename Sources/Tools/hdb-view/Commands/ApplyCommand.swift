@@ -1,8 +1,10 @@
 import ArgumentParser
+import Autobase
 import CompactEncoding
 import Corestore
 import Hypercore
 import HypercoreCrypto
+import JSON
 import RecordStream
 import Registry
 import RegistryToolKit
@@ -43,6 +45,7 @@ struct ApplyCommand: ParsableCommand {
     do {
       try apply(&reader, in: store, &builder)
     } catch let error as any ToolErrorConvertible {
+      if error is CannotApply, try builder?.undo() == true { throw error }
       guard let builder, builder.applied > 0 else { throw error }
       throw PartlyDone(
         error, done: "\(log) has the view of the first \(counted(builder.state.nodes, "log entry", "log entries"))",
@@ -58,22 +61,31 @@ struct ApplyCommand: ParsableCommand {
     var progress = Progress("applied")
     var names: [Fixed32: String] = [:]
     var last: (core: Fixed32, seq: UInt64)?
+    var startReader = StartReader()
+    func opened() throws -> ViewBuilder {
+      let opened = try builder ?? open(in: store)
+      builder = opened
+      return opened
+    }
     while true {
       if let builder, !reader.isReady { try builder.pause() }
       guard let record = try reader.next() else { break }
       switch record {
+      case _ where startReader.wants(record):
+        if let start = try startReader.take(record) { try opened().begin(at: start) }
       case .node(let node):
+        guard node.extra["indexersKnown"]?.bool != false else {
+          throw ToolError(
+            .integrity, "the indexers of this base are unknown, so its members may have another order",
+            hint: "`ab-linearize order` knows them from a store with the base, from its system core, or from --indexer")
+        }
         if node.index == nil { try Self.requireOrder(node, after: last) }
         last = (node.core, node.seq)
-        let opened = try builder ?? open(in: store)
-        builder = opened
-        if !names.isEmpty { opened.name(exchange(&names, with: [:])) }
-        try opened.add(node)
+        if !names.isEmpty { try opened().name(exchange(&names, with: [:])) }
+        try opened().add(node)
         progress.advance()
       case .truncate(let truncation) where truncation.core == nil && truncation.view == nil:
-        let opened = try builder ?? open(in: store)
-        builder = opened
-        try opened.truncate(to: truncation.length)
+        try opened().truncate(to: truncation.length)
       case .core(let core): names[core.core] = core.nodeName
       case .other: if let order = StreamOrder(record) { try builder?.settle(indexedLength: order.indexedLength) }
       case .block:

@@ -1,23 +1,30 @@
-import CompactEncoding
-import HypercoreCrypto
-import Registry
+package import Autobase
+package import ByteCoding
 
 /// The writers of the base at a position in its order, as far as the view depends on them: operations of removed and
 /// unknown writers have no effect, and the last indexer cannot be removed.
 ///
 /// The writer of the first node founds the base. An added indexer counts as an indexer from its first node on.
-struct AppliedMembers: Hashable {
-  private(set) var members: Set<Fixed32> = []
+package struct AppliedMembers: Hashable {
+  package private(set) var members: Set<Fixed32> = []
   private var indexers: Set<Fixed32> = []
   /// Members that become indexers with their next node.
   private var pending: Set<Fixed32> = []
   /// Writers with at least one applied node.
-  private(set) var known: Set<Fixed32> = []
+  package private(set) var known: Set<Fixed32> = []
+
+  package init() {}
+
+  package init(_ start: SignedStart) {
+    members = Set(start.members.filter { !$0.value.isRemoved }.keys)
+    known = Set(start.members.filter { $0.value.length > 0 }.keys)
+    (indexers, pending) = (Set(start.info.indexers.map(\.key)), Set(start.info.pendingIndexers))
+  }
 
   /// Records the writer of the next node.
   ///
   /// - Returns: whether the writer is a member.
-  mutating func link(_ writer: Fixed32) -> Bool {
+  package mutating func link(_ writer: Fixed32) -> Bool {
     if known.isEmpty { members.insert(writer) }
     guard members.contains(writer) else { return false }
     if known.isEmpty || pending.remove(writer) != nil { indexers.insert(writer) }
@@ -47,7 +54,7 @@ struct AppliedMembers: Hashable {
     return true
   }
 
-  func isRemovable(_ key: Fixed32) -> Bool { indexers != [key] }
+  package func isRemovable(_ key: Fixed32) -> Bool { indexers != [key] }
 }
 
 extension AppliedMembers: CompactEncodable, CompactDecodable {
@@ -55,14 +62,14 @@ extension AppliedMembers: CompactEncodable, CompactDecodable {
     \.members, \.indexers, \.pending, \.known,
   ]
 
-  func encode(into writer: inout Writer) {
+  package func encode(into writer: inout Writer) {
     for part in Self.parts {
       writer.uint(UInt64(self[keyPath: part].count))
       for key in self[keyPath: part].sorted() { writer.fixed32(key) }
     }
   }
 
-  init(from reader: inout Reader) throws(DecodingError) {
+  package init(from reader: inout Reader) throws(DecodingError) {
     for part in Self.parts {
       for _ in 0..<(try reader.count(minimumSize: 32)) { self[keyPath: part].insert(try reader.fixed32()) }
     }
@@ -70,14 +77,16 @@ extension AppliedMembers: CompactEncodable, CompactDecodable {
 }
 
 /// Applies membership changes of the registry's rule to a ``AppliedMembers``.
-final class MembershipHost: RegistryHost {
-  var membership: AppliedMembers
+package final class MembershipHost: RegistryHost {
+  package var membership: AppliedMembers
 
-  init(_ membership: AppliedMembers) { self.membership = membership }
+  package init(_ membership: AppliedMembers) { self.membership = membership }
 
-  func addIndexer(_ key: Fixed32) { membership.addIndexer(key) }
-  func addPlainWriter(_ key: Fixed32) { membership.addPlainWriter(key) }
-  func replaceIndexers(by keys: [Fixed32], from system: Checkout) -> Bool { membership.replaceIndexers(by: keys) }
-  func removeWriter(_ key: Fixed32) { membership.remove(key) }
-  func isRemovable(_ key: Fixed32) -> Bool { membership.isRemovable(key) }
+  package func addIndexer(_ key: Fixed32) { membership.addIndexer(key) }
+  package func addPlainWriter(_ key: Fixed32) { membership.addPlainWriter(key) }
+  package func replaceIndexers(by keys: [Fixed32], from system: Checkout) -> Bool {
+    membership.replaceIndexers(by: keys)
+  }
+  package func removeWriter(_ key: Fixed32) { membership.remove(key) }
+  package func isRemovable(_ key: Fixed32) -> Bool { membership.isRemovable(key) }
 }
