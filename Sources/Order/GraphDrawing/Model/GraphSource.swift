@@ -47,7 +47,22 @@ extension OrderGraph {
     fold(source, selection, places)
   }
 
-  private mutating func enterLanes(_ source: some GraphSource, _ range: Range<Int>) -> [Fixed32: Int] {
+  /// Makes the graph of some positions as if there were no others, and without votes.
+  package init(_ source: some GraphSource, only places: [Int], hasSeen: (_ later: Int, _ earlier: Int) -> Bool) {
+    self.init(lanes: [], rows: [], folds: [], knowsFinal: source.finalCount != nil)
+    let lanes = enterLanes(source, places)
+    for place in places {
+      var (row, heads) = (source.row(place), [Int]())
+      for other in rows.indices.reversed() where hasSeen(place, places[other]) {
+        if !heads.contains(where: { hasSeen(places[$0], places[other]) }) { heads.append(other) }
+      }
+      (row.lane, row.yields, row.isMerge) = (lanes[row.node.key] ?? 0, nil, false)
+      row.edges = heads.map { Edge(node: rows[$0].node, lane: rows[$0].lane, row: $0, isImplied: false) }
+      rows.append(row)
+    }
+  }
+
+  private mutating func enterLanes(_ source: some GraphSource, _ range: some Sequence<Int>) -> [Fixed32: Int] {
     var isWritten: Set<Fixed32> = []
     var writers: [Fixed32] = []
     for index in range {

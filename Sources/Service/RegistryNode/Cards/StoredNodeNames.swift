@@ -2,6 +2,7 @@ import Autobase
 package import ByteCoding
 package import Corestore
 import Hypercore
+import HypercoreCrypto
 
 /// The names of a registry's nodes as a store knows them, whether its node runs or not.
 package enum StoredNodeNames {
@@ -30,5 +31,17 @@ package enum StoredNodeNames {
     let removed = Set(((try? node.members()) ?? []).filter(\.member.isRemoved).map(\.key))
     let taken = Set(names.filter { !removed.contains($0.key) }.values)
     return names.filter { !removed.contains($0.key) || !taken.contains($0.value) }
+  }
+
+  /// The names for people: one that several nodes have is followed by `~` and the beginning of the key.
+  package static func distinct(_ names: [Fixed32: String]) -> [Fixed32: String] {
+    var distinct = names
+    for (name, nodes) in Dictionary(grouping: names, by: \.value) where nodes.count > 1 {
+      let keys = nodes.map { KeyIdentifier.encode($0.key) }
+      var count = 4
+      while Set(keys.map { $0.prefix(count) }).count < keys.count { count += 1 }
+      for (node, key) in zip(nodes, keys) { distinct[node.key] = "\(name)~\(key.prefix(count))" }
+    }
+    return distinct
   }
 }

@@ -7,32 +7,48 @@ import ToolKit
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "Explain the place of a log entry, and what it waits for.")
+    commandName: "explain", abstract: "Explain the place of a log entry, or which write to a record has won.")
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions
+  @OptionGroup var record: RecordOptions
+
+  @Option(
+    name: .customLong("limit"), help: ArgumentHelp("With --record: this many writes (default: 10).", valueName: "n"))
+  var limit: Int?
 
   @Argument(
     help: ArgumentHelp(
       "The log entries, as drawn: the writer's name or key, a colon, the 1-based length in its log.", valueName: "entry"
     )
   )
-  var node: [String]
+  var node: [String] = []
+
+  func validate() throws {
+    if node.isEmpty != record.isGiven { throw ValidationError("either log entries or --record must be given") }
+    if let limit, limit < 1 || !record.isGiven {
+      throw ValidationError("--limit needs --record, and must be at least 1")
+    }
+  }
 
   func run() throws {
-    switch try input.order(keptBytes: 0) {
+    let order = try input.order(keptBytes: 0)
+    let writes = try record.writes(in: order, limit: limit)
+    switch order {
     case .history(let history, let isKnown, let labels):
       let writers = labels.names
       let names = writers.drawn(Array(history.writers), hex: options.hex)
+      if let writes { return try RecordExplanation(writes, labels, names, options).write(to: .standard()) }
       let nodes = try node.map { try writers.entry($0, among: Array(history.writers)) }
+      let outcomes = try labels.outcomes(of: nodes, in: history)
       try write(nodes) { node, output in
         guard let explanation = history.explain(node) else { throw history.noPlace(node, names) }
         guard !options.json else {
-          return try output.line(
-            labelled(ExplanationRecord(options: options, isKnown: isKnown).json(explanation), node, labels))
+          let json = ExplanationRecord(options: options, isKnown: isKnown).json(explanation)
+          return try output.line(labelled(json, node, labels, outcomes[node]))
         }
         try ExplanationText(names: names, options: options, isKnown: isKnown)
-          .write(explanation, try labels.operation(node), to: output)
+          .write(explanation, try labels.operation(node), outcomes[node], to: output)
       }
     case .causal(let logs, let base, let clock):
       let names = logs.names.drawn(base.inputs.map(\.key), hex: options.hex)
@@ -54,9 +70,12 @@ struct ExplainCommand: ParsableCommand {
     }
   }
 
-  private func labelled(_ record: JSON, _ node: Checkout, _ labels: EntryLabels) throws -> JSON {
+  private func labelled(
+    _ record: JSON, _ node: Checkout, _ labels: EntryLabels, _ outcome: WriteOutcome? = nil
+  ) throws -> JSON {
     var object = record.object ?? JSONObject()
     try labels.add(to: &object, of: node)
+    outcome?.add(to: &object)
     return .object(object)
   }
 

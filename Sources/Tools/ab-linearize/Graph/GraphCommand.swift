@@ -15,6 +15,7 @@ struct GraphCommand: ParsableCommand {
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions
+  @OptionGroup var record: RecordOptions
 
   @Option(name: .customLong("format"), help: "text, svg, dot (for graphviz) or ndjson (default: text).")
   var format: Format?
@@ -48,6 +49,9 @@ struct GraphCommand: ParsableCommand {
 
   func validate() throws {
     if around != nil, since != nil { throw ValidationError("only one of --around and --since can be given") }
+    if record.isGiven, around != nil || since != nil || fold {
+      throw ValidationError("--record cannot be given with --around, --since or --fold")
+    }
     if let limit, limit < 1 { throw ValidationError("--limit must be at least 1") }
     if let since, since < 0 { throw ValidationError("--since must be at least 0") }
     if let width, width < 20 { throw ValidationError("--width must be at least 20") }
@@ -58,10 +62,13 @@ struct GraphCommand: ParsableCommand {
     let format = options.json ? .ndjson : format ?? .text
     // For people, the beginning of a value is enough; programs get the whole value.
     let keptBytes = values ? (format == .ndjson ? .max : 256) : 0
-    switch try input.order(keptBytes: keptBytes) {
+    let order = try input.order(keptBytes: keptBytes)
+    let writes = try record.writes(in: order, limit: limit)
+    switch order {
     case .history(let history, let isKnown, let labels):
       let writers = labels.names
       let names = writers.drawn(Array(history.writers), hex: options.hex)
+      if let writes { return try draw(OrderGraph(writes), names, labels, format, isKnown: isKnown, writes.outcomes) }
       let window = try window(writers, Array(history.writers), format)
       if let node = window.around, history.position(node) == nil { throw history.noPlace(node, names) }
       try draw(OrderGraph(history, window.selection(history, names)), names, labels, format, isKnown: isKnown)
@@ -88,12 +95,14 @@ struct GraphCommand: ParsableCommand {
   }
 
   private func draw(
-    _ graph: OrderGraph, _ names: NodeNames, _ labels: EntryLabels, _ format: Format, isKnown: Bool = true
+    _ graph: OrderGraph, _ names: NodeNames, _ labels: EntryLabels, _ format: Format, isKnown: Bool = true,
+    _ outcomes: [Checkout: WriteOutcome] = [:]
   ) throws {
     var graph = graph
-    for row in graph.rows.indices where values && format != .ndjson {
+    for row in graph.rows.indices where self.values && format != .ndjson && !record.isGiven {
       graph.rows[row].meaning = try labels.operation(graph.rows[row].node)?.text
     }
+    let values = self.values || record.isGiven && format != .ndjson
     let output = Output.standard()
     let write = { (line: String) in try output.line(line) }
     switch format {
@@ -105,7 +114,9 @@ struct GraphCommand: ParsableCommand {
     case .dot: try GraphDot(graph, names, showsValues: values).write(write)
     case .svg: try GraphVector(graph, names, title: "Order of nodes", showsValues: values).write(write)
     case .ndjson:
-      try GraphRecords(graph: graph, labels: labels, options: options, showsValues: values, isKnown: isKnown).write(
+      try GraphRecords(
+        graph: graph, labels: labels, outcomes: outcomes, options: options, showsValues: values, isKnown: isKnown
+      ).write(
         to: output)
     }
     try output.flush()

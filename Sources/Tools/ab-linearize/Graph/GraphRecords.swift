@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 import GraphDrawing
 import JSON
@@ -7,6 +8,7 @@ import ToolKit
 struct GraphRecords {
   let graph: OrderGraph
   let labels: EntryLabels
+  let outcomes: [Checkout: WriteOutcome]
   let options: OutputOptions
   let showsValues: Bool
   let isKnown: Bool
@@ -37,6 +39,7 @@ struct GraphRecords {
     if !isKnown { object["indexersKnown"] = false }
     if showsValues { object["value"] = row.value.map { .string(Hex.encode($0)) } ?? .null }
     try labels.add(to: &object, of: row.node, withOperation: showsValues)
+    outcomes[row.node]?.add(to: &object)
     return object
   }
 

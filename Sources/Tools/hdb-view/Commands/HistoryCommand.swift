@@ -84,6 +84,10 @@ struct HistoryCommand: ParsableCommand {
     }
     try writer.flush()
     reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
+    if let name, reading.state.writers is SystemWriters, !options.json, Output.standard().isTerminal {
+      let words = [collection, name].compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
+      Messages.note("`ab-linearize explain --record \(words)` shows the log entries, and the writes that lost")
+    }
     opened.end()
   }
 }

@@ -8,8 +8,8 @@ import HypercoreCrypto
 protocol ChangeWriters {
   /// The key of the writer's log; nil when it is not known here.
   func writer(ofBlock index: UInt64) throws -> Fixed32?
-  /// The name of the writer's node.
-  func name(of writer: Fixed32) throws -> String?
+  /// The names of the writers' nodes.
+  func names() throws -> [Fixed32: String]
 }
 
 /// Reads the writers from the system view of a base. After each atomic batch, that notes the length of the view, and the
@@ -24,7 +24,7 @@ final class SystemWriters: ChangeWriters {
 
   private let system: Hyperbee
   private let readNames: () -> [Fixed32: String]
-  private lazy var names = readNames()
+  private lazy var knownNames = readNames()
   /// The length of the system view at which the last search ended. Changes are read one after the other.
   private var place: UInt64 = 1
 
@@ -33,7 +33,7 @@ final class SystemWriters: ChangeWriters {
     readNames = names
   }
 
-  func name(of writer: Fixed32) -> String? { names[writer] }
+  func names() -> [Fixed32: String] { knownNames }
 
   func writer(ofBlock index: UInt64) throws -> Fixed32? {
     let end = system.log.length

@@ -2,19 +2,22 @@ import CompactEncoding
 import HyperDB
 import JSON
 import Registry
+import RegistryNode
 import ToolKit
 
 /// A change, with its writer as far as that is known.
 struct AuthoredChange {
   let change: ChangeIterator.Change
   let writer: Fixed32?
-  let nodeName: String?
+  private let names: [Fixed32: String]
+
+  var nodeName: String? { writer.flatMap { names[$0] } }
+  var distinctName: String? { writer.flatMap { StoredNodeNames.distinct(names)[$0] } }
 
   init(_ change: ChangeIterator.Change, in state: ViewState) throws {
     self.change = change
-    let writer = try state.writers?.writer(ofBlock: change.sequence)
-    self.writer = writer
-    nodeName = try writer.flatMap { try state.writers?.name(of: $0) }
+    writer = try state.writers?.writer(ofBlock: change.sequence)
+    names = try state.writers?.names() ?? [:]
   }
 }
 
@@ -48,7 +51,7 @@ final class ChangeWriter {
       if let name = authored.nodeName { object["nodeName"] = .string(name) }
       return try output.line(.object(object))
     }
-    let by = authored.writer.map { " (by \(authored.nodeName.map(SafeText.line) ?? options.text($0)))" } ?? ""
+    let by = authored.writer.map { " (by \(authored.distinctName.map(SafeText.line) ?? options.text($0)))" } ?? ""
     let name = entry == nil ? change.collection + " " : prefix(change.collection)
     try output.line("\(change.sequence) \(kind) \(name)\(text(value, entry))\(by)", hangingBy: 4)
   }

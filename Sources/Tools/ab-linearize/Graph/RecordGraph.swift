@@ -1,0 +1,27 @@
+import Autobase
+import GraphDrawing
+import ToolKit
+
+extension OrderGraph {
+  /// The writes to a record. Each refers to the newest of them that it had seen, also through other log entries.
+  init(_ found: RecordWrites) throws {
+    let (history, outcomes) = (found.history, found.outcomes)
+    let places = Set(found.writes.map(\.place)).sorted()
+    guard !places.isEmpty else {
+      throw ToolError(.negative, "the record was written before these logs begin", hint: RecordWrites.lateStart)
+    }
+    let causality = Causality(history, places: Set(places))
+    self.init(history, only: places, hasSeen: causality.has)
+    for (row, place) in places.enumerated() {
+      guard let write = found.writes.last(where: { $0.place == place }) else { continue }
+      let outcome = place == found.winner?.place ? "winner" : outcomes[write.node]?.kind.rawValue
+      rows[row].meaning = [outcome, write.operation?.text].compactMap { $0 }.joined(separator: ": ")
+    }
+  }
+}
+
+extension RecordWrites {
+  var outcomes: [Checkout: WriteOutcome] {
+    Dictionary(grouping: writes, by: \.node).compactMapValues { WriteOutcome($0.map(\.outcome)) }
+  }
+}
