@@ -30,6 +30,7 @@ final class ContentCopy {
   private let means: CopyJob.Means
   private var state = State.undecided
   private var staysInDatabase: Bool
+  private var isHashed = false
   private var mayHaveTwin = true
   private(set) var isLacking = false
 
@@ -114,7 +115,10 @@ final class ContentCopy {
           state = .hashing(reader, hash)
           if work <= 0 { return .wants([], isBusy: true) }
         }
+        // A hash can be finalized only once, so after a failure of the store it must begin again.
+        end()
         try content.note(hash: hash.finalize())
+        isHashed = true
       } catch LogError.blockNotAvailable(let index, _) {
         try store.write(durability: .relaxed) { try log.clear(index..<index + 1) }
       }
@@ -155,7 +159,8 @@ final class ContentCopy {
       return .wants((try? content.blocks().joiningNeighbours()) ?? [content.blob.blocks], isBusy: false)
     }
     guard let expected else { return .complete }
-    guard let hash = try content.knownHash(in: store) else {
+    // Earlier releases could note a wrong hash.
+    guard let hash = try content.knownHash(in: store), hash == expected.hash || isHashed else {
       var reader = try content.reader()
       reader.checksBlocks = true
       state = .hashing(reader, SHA256())
