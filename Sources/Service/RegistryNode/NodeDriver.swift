@@ -154,6 +154,7 @@ public final class NodeDriver {
     replicator.withholds = { [unowned self] in
       cards.restores?.withholds($0, from: $1.remotePublicKey, isAsked: $2, settings.sharedLogs) == true
     }
+    cards.restores?.onAdoption = { [unowned self] in for stream in replicator.streams { stream.closeWithheld() } }
     cards.onNotice = { [unowned self] in onNotice($0, $1) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }

@@ -31,6 +31,7 @@ struct StatusCommand: ParsableCommand {
     let store = try open(directory)
     let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
     var patience = Patience(directory: directory, milliseconds: time)
+    var last: NodeReport?
     while true {
       // The node's answer counts towards the time limit for waiting.
       let limit = waitSynced || waitIndexed ? patience.rest : .max
@@ -46,9 +47,14 @@ struct StatusCommand: ParsableCommand {
       }
       if isAwaited, patience.wait() {
         try store.checkFiles()
+        if live.status != nil || limit >= 1_000 { last = report }
         continue
       }
-      if isAwaited { throw timedOut(report, DurationArgument(milliseconds: time)) }
+      // The last question may have left the node no time to answer.
+      if isAwaited {
+        throw timedOut(
+          live.status == nil && limit < 1_000 ? last ?? report : report, DurationArgument(milliseconds: time))
+      }
       let output = Output.standard()
       if options.json {
         try output.line(report.object(options))

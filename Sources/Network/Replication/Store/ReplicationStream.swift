@@ -246,6 +246,18 @@ public final class ReplicationStream {
     return cores.values.reduce(0) { $0 + $1.peer.queue.count } > store.settings.maximumQueuedRequests
   }
 
+  /// Closes the logs that ``StoreReplicator/withholds`` has come to name.
+  package func closeWithheld() {
+    for channel in channelsInOrder {
+      guard let core = cores[channel]?.core ?? frozen[channel]?.core, store.withholds(core.log, self, false) else {
+        continue
+      }
+      carrier.mux.close(channel)
+      channelClosed(channel, isRemote: false, now: store.now)
+    }
+    carrier.setNeedsFlush()
+  }
+
   /// Closes all channels of this object. The connection stays open.
   public func close() {
     guard !isClosed else { return }

@@ -11,6 +11,9 @@ import HypercoreCrypto
 /// or if its operator has named a checkpoint in that cluster.
 final class RestoreCheck {
   private(set) var mark: RestoreMark?
+  var onAdoption: () -> Void = {}
+  /// Since when members have had no card.
+  private var unknownSince: [Fixed32: UInt64] = [:]
   private var hasToldOfWithholding = false
   private let node: RegistryNode
   private unowned let exchange: CardExchange
@@ -45,7 +48,18 @@ final class RestoreCheck {
 
   /// Whether the operator has added a JavaScript node, or one of an earlier release. A drill needs none.
   private var expectsUnmarkedPeers: Bool {
-    exchange.members().contains { $0 != node.localKey && exchange.table[$0]?.card.habits?.place == nil }
+    // A node that catches up passes through the members from before the restore.
+    guard let mark, node.base.length >= mark.core.start, case let members = exchange.members(),
+      mark.source.map(members.contains) != true
+    else { return false }
+    let now = exchange.clock()
+    return members.contains { member in
+      if let card = exchange.table[member]?.card { return card.habits?.place == nil }
+      // The card of a new member may be on its way.
+      let since = min(unknownSince[member] ?? now, now)
+      unknownSince[member] = since
+      return member != node.localKey && now >= since + exchange.settings.lossMilliseconds
+    }
   }
 
   /// Joins the cluster of an isolated peer, or reports it.
@@ -74,6 +88,7 @@ final class RestoreCheck {
     if joins {
       guard !node.store.isWrittenByOthers, (try? node.adopt(theirs)) != nil else { return }
       mark = theirs
+      onAdoption()
       exchange.onNotice("I join the cluster of \(name), which was restored from a backup", "restored-cluster")
       for peer in exchange.peers + exchange.isolated { peer.disconnect() }
     } else if isProven {

@@ -3,16 +3,20 @@ import ByteCoding
 import Corestore
 import Hypercore
 
-/// Keeps a node from voting in a new ``NodeRun/place`` until a peer has said how long its log is. The disk may be an older copy, and
+/// Keeps a node from voting in a new ``NodeRun/place`` until its peers have said how long its log is. The disk may be an older copy, and
 /// a vote would then give the log a second history. Without peers, nobody needs the vote.
 final class VoteHold {
   private static let placeKey = "hypertools/last-run"
+
+  /// How long the first answer waits for those of the other indexers: that peer may be behind, too.
+  private static let patienceMilliseconds: UInt64 = 10_000
 
   private let node: RegistryNode
   private let run: NodeRun
   private var isOver = false
   /// The blocks in the logs of the indexers at the first look.
   private var blockCount: UInt64?
+  private var end: UInt64?
 
   init(_ run: NodeRun, _ node: RegistryNode) { (self.run, self.node) = (run, node) }
 
@@ -25,15 +29,19 @@ final class VoteHold {
   }
 
   /// Ends the hold if that is safe.
-  func review(_ peers: [Autobase.LocalPeer]) throws {
+  func review(_ peers: [Autobase.LocalPeer], at now: UInt64) throws {
     let (base, length) = (node.base, node.base.local?.length ?? 0)
     guard peers.allSatisfy({ $0.length <= length }) else { return }
     let count = try base.activeIndexers.reduce(0) { try $0 + node.store.get(key: $1, isReadOnly: true).length }
     blockCount = blockCount ?? count
-    // Logs can also travel by other programs. A node writes its first card when it meets a peer.
-    let isAlone = try base.activeIndexers == [node.localKey] || node.localKey.flatMap(node.card) == nil
-    guard lastRun == nil || isAlone || count != blockCount || peers.contains(where: { $0.length > 0 }) || length == 0
-    else { return }
+    let answerCount = peers.count { $0.length > 0 }
+    // Logs can also travel by other programs.
+    if answerCount > 0 || count != blockCount { end = end ?? now + Self.patienceMilliseconds }
+    // A node writes its first card when it meets a peer.
+    let isNew = try lastRun == nil || length == 0 || node.localKey.flatMap(node.card) == nil
+    guard isNew || answerCount >= base.activeIndexers.count(where: { $0 != node.localKey }) || now >= end ?? .max else {
+      return
+    }
     isOver = true
     // A node must start on a full disk, too. The next run then waits again.
     try? node.store.write(durability: .relaxed) { try node.keep(run, as: Self.placeKey) }

@@ -96,7 +96,12 @@ public struct NodeStatus: Sendable {
   /// Whether all known blocks of the writers' logs are here.
   public var isSynced: Bool {
     base.info.members > 0 && base.writers.allSatisfy { $0.missing == nil && $0.announcedLength <= $0.length }
-      && logs.allSatisfy { $0.isFrozen || $0.isSynced }
+      && logs.allSatisfy { $0.isFrozen || $0.isSynced || isFinished($0) }
+  }
+
+  /// Whether a log is whole and needs no peer, since its writer was removed.
+  func isFinished(_ log: Log) -> Bool {
+    log.reachedLength >= log.knownLength && base.writers.contains { $0.key == log.key && $0.member?.isRemoved == true }
   }
 
   /// Whether everything that is stored here is final and signed.
