@@ -15,10 +15,10 @@ package struct AppliedMembers: Hashable {
 
   package init() {}
 
-  package init(_ start: SignedStart) {
-    members = Set(start.members.filter { !$0.value.isRemoved }.keys)
-    known = Set(start.members.filter { $0.value.length > 0 }.keys)
-    (indexers, pending) = (Set(start.info.indexers.map(\.key)), Set(start.info.pendingIndexers))
+  package init(_ state: SignedStart.State) {
+    members = Set(state.members.filter { !$0.value.isRemoved }.keys)
+    known = Set(state.members.filter { $0.value.length > 0 }.keys)
+    (indexers, pending) = (Set(state.info.indexers.map(\.key)), Set(state.info.pendingIndexers))
   }
 
   /// Records the writer of the next node.

@@ -8,45 +8,59 @@ import HypercoreCrypto
 ///
 /// It is never before the last forced replacement of the indexers, so the operations on members decide all later indexers.
 package final class SignedStart {
-  package let system: PartialLog
+  /// The system core at one length.
+  package struct State {
+    package let system: PartialLog
+    package let info: SystemInfo
+    /// All current and former members.
+    package let members: [Fixed32: Member]
+
+    fileprivate init(_ system: PartialLog) throws {
+      guard let info = try SignedStart.info(of: system), !info.indexers.isEmpty else {
+        throw AutobaseError.corrupt("no state of the system core ends at length \(system.length)")
+      }
+      (self.system, self.info) = (system, info)
+      members = Dictionary(try SystemView.members(in: Hyperbee(system)).map { ($0.key, $0.member) }) { $1 }
+    }
+
+    /// Whether the state has the effect of a node.
+    package func includes(_ node: Checkout) -> Bool { node.length <= members[node.key]?.length ?? 0 }
+  }
+
+  /// The state after which the logs and their order go on.
+  package let ordered: State
+  /// That of the view. It can be later: a compaction keeps more log entries than whole states of the view.
+  package let applied: State
   package let view: PartialLog
-  package let info: SystemInfo
-  /// All current and former members.
-  package let members: [Fixed32: Member]
 
   /// - Throws: `LogError.blockNotAvailable` if a record of the state is missing.
-  package init(system: PartialLog, view: PartialLog) throws {
-    guard let info = try Self.info(of: system), info.viewLength == view.length, !info.indexers.isEmpty else {
-      throw AutobaseError.corrupt("the view and the system core are not of one state")
-    }
-    try view.walkTree()
-    (self.system, self.view, self.info) = (system, view, info)
-    members = Dictionary(try SystemView.members(in: Hyperbee(system)).map { ($0.key, $0.member) }) { $1 }
+  package init(system: PartialLog, orderedFrom length: UInt64, view: PartialLog) throws {
+    (ordered, applied) = (try State(system.prefix(min(length, system.length))), try State(system))
+    self.view = view.prefix(applied.info.viewLength)
+    try self.view.walkTree()
   }
 
   private static func info(of system: PartialLog) throws -> SystemInfo? {
     try system.length > 1 ? SystemView.info(at: system.length, Hyperbee(system)) : nil
   }
 
-  /// How many nodes of a log the state includes.
-  package func length(of writer: Fixed32) -> UInt64 { members[writer]?.length ?? 0 }
+  /// How many nodes of a log come before the order.
+  package func length(of writer: Fixed32) -> UInt64 { ordered.members[writer]?.length ?? 0 }
 
   // MARK: Finding
 
   /// The oldest suitable state, or else the newest.
   fileprivate static func find(_ search: OrderStart, system: PartialLog, view: PartialLog) throws -> SignedStart {
-    func state(at length: UInt64) throws -> SignedStart {
-      try SignedStart(
-        system: system.prefix(length), view: view.prefix(info(of: system.prefix(length))?.viewLength ?? 0))
+    let lowest = try system.firstStored(below: search.end)
+    let first =
+      try search.signedLength { $0 > lowest && $1.encryptionLength == search.endInfo.encryptionLength } ?? search.end
+    func start(withViewAt length: UInt64) throws -> SignedStart {
+      try SignedStart(system: system.prefix(length), orderedFrom: first, view: view)
     }
-    let lowest = try (system: system.firstStored(below: search.end), view: view.firstStored(below: view.length))
-    let oldest = try search.signedLength { length, info in
-      length > lowest.system && info.viewLength >= lowest.view
-        && info.encryptionLength == search.endInfo.encryptionLength
-    }
-    do { return try state(at: oldest ?? search.end) } catch LogError.blockNotAvailable {
-      return try state(at: search.end)
-    }
+    if let start = try? start(withViewAt: first) { return start }
+    return try start(
+      withViewAt: search.signedLength { length, _ in length > first && (try? start(withViewAt: length)) != nil }
+        ?? search.end)
   }
 
   /// The members by the newest system core among copies of logs, and the start if their logs need one. Nil without such a core.
@@ -77,17 +91,18 @@ package final class SignedStart {
     of logs: [(key: Fixed32, log: any ReadableLog)], epochs: [IndexerEpoch], keptBytes: Int
   ) throws -> OrderHistory {
     let input = OrderWalk.Input(
-      logs.map(\.key), epochs, from: try GraphStart(Hyperbee(system), at: system.length, info), length: length,
+      logs.map(\.key), epochs, from: try GraphStart(Hyperbee(ordered.system), at: ordered.system.length, ordered.info),
+      length: length,
       source: { key in PlainMessages(log: logs.first { $0.key == key }?.log ?? MemoryLog()) })
     return try OrderHistory(input, keptBytes: keptBytes)
   }
 
   /// Gives a new base in memory the members and heads of this state, but no views, and a system view of its own.
   package func seed(_ base: Autobase, in storage: MemoryBaseStorage) throws {
-    var own = info
+    var own = ordered.info
     (own.version, own.views, own.encryptionLength, own.entropy) = (1, [], 0, nil)
     try base.writing {
-      for (key, member) in members {
+      for (key, member) in ordered.members {
         try base.system.bee.put(SystemView.memberKey(key), member.encoded())
         // Nothing is signed here, so any manifest will do.
         (storage.writerLog(key).offset, storage.writerLog(key).manifest) = (member.length, Manifest(publicKey: key))
@@ -132,7 +147,7 @@ extension Autobase {
   ///
   /// - Parameter reached: how far it has read each log.
   package func needsStart(after start: SignedStart?, reached: (Fixed32) -> UInt64?) throws -> Bool {
-    if let start, start.info.encryptionLength != indexedInfo.encryptionLength { return true }
+    if let start, start.ordered.info.encryptionLength != indexedInfo.encryptionLength { return true }
     return try system.allMembers(at: min(signedLength, indexedLength)).contains { key, member in
       let next = reached(key) ?? start?.length(of: key) ?? 0
       return try next < member.length && messages(of: key).log.firstStored(below: member.length) > next

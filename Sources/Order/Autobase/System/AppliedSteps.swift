@@ -1,6 +1,7 @@
 import AutobaseOrder
 import ByteCoding
 import Hyperbee
+import Hypercore
 
 /// Reads the system view beside the order of a base, and tells what the engine has done with each atomic batch.
 package struct AppliedSteps {
@@ -11,24 +12,30 @@ package struct AppliedSteps {
     case applied(Range<UInt64>)
   }
 
-  private let system: SystemView
+  private let system: Hyperbee
   private var length: UInt64
   private var viewLength: UInt64
   private var isMember: [Fixed32: Bool] = [:]
 
   /// - Parameter length: that of the system view where the order begins.
   package init(_ base: Autobase, from length: UInt64) throws {
-    (system, self.length) = (base.system, length)
-    viewLength = try system.info(at: length).views.first?.length ?? 0
+    (system, self.length) = (base.system.bee, length)
+    viewLength = try base.system.info(at: length).views.first?.length ?? 0
     if length == 0 { isMember[base.key] = true }
+  }
+
+  /// For the log entries that the view of a start includes.
+  package init(_ start: SignedStart) {
+    (system, length) = (Hyperbee(start.applied.system), start.ordered.system.length)
+    viewLength = start.ordered.info.views.first?.length ?? 0
   }
 
   /// Takes the last node of the next batch. Nil if the engine has not come so far, or had another order.
   package mutating func next(_ node: Checkout) throws -> Step? {
-    let counts = try isMember[node.key] ?? (system.member(node.key, at: length)?.isRemoved == false)
+    let counts = try isMember[node.key] ?? (SystemView.member(node.key, at: length, system)?.isRemoved == false)
     var changed: [Fixed32: Bool] = [:]
-    for sequence in stride(from: max(length, 1), to: system.length, by: 1) {
-      let entry = try system.bee.get(sequence: sequence)
+    for sequence in stride(from: max(length, 1), to: system.log.length, by: 1) {
+      let entry = try system.get(sequence: sequence)
       if let key = Fixed32(entry.key.dropFirst(2)) {
         changed[key] = try !Member(decoding: entry.value ?? []).isRemoved
         continue

@@ -12,12 +12,18 @@ extension StreamWriter {
     func json(_ log: PartialLog) -> JSON {
       ["core": .string(KeyIdentifier.encode(log.key)), "length": .integer(Int64(log.length))]
     }
-    let (system, view) = (start.system, start.view)
-    try write(.other(JSONObject([("type", "start"), ("system", json(system)), ("view", json(view))])))
+    let (system, view, first) = (start.applied.system, start.view, start.ordered.system.length)
+    try write(
+      .other(
+        JSONObject([
+          ("type", "start"), ("system", json(system)), ("view", json(view)), ("orderedFrom", .integer(Int64(first))),
+        ])))
     // These never include block 0, so readers that skip the record `start` fail here.
     var needed: Set<UInt64> = []
-    try system.walkTree { needed.insert($0) }
-    for index in needed.sorted() { try write(block: system.block(at: index), at: index, of: system.key, fork: 0) }
+    try start.ordered.system.walkTree { needed.insert($0) }
+    for index in needed.sorted() + (first..<system.length) {
+      try write(block: system.block(at: index), at: index, of: system.key, fork: 0)
+    }
     try view.forEachRun { pieces in
       for piece in pieces {
         switch piece {
@@ -62,7 +68,7 @@ package struct StartReader {
     .integrity, "the signed state with which the stream begins is incomplete",
     hint: "did a filter drop records, or was the source compacted meanwhile?")
 
-  private var open: (system: Received, view: Received)?
+  private var open: (system: Received, view: Received, first: UInt64?)?
 
   package init() {}
 
@@ -73,8 +79,8 @@ package struct StartReader {
 
   /// Takes such a record, and returns the state after its last one.
   package mutating func take(_ record: StreamRecord) throws -> SignedStart? {
-    guard let (system, view) = open else {
-      open = try (Received(record.json["system"]), Received(record.json["view"]))
+    guard let (system, view, first) = open else {
+      open = try (Received(record.json["system"]), Received(record.json["view"]), record.json["orderedFrom"]?.unsigned)
       return nil
     }
     switch record {
@@ -91,7 +97,9 @@ package struct StartReader {
     }
     guard system.end == system.length, view.end == view.length else { return nil }
     open = nil
-    do { return try SignedStart(system: system.log, view: view.log) } catch { throw Self.broken }
+    do { return try SignedStart(system: system.log, orderedFrom: first ?? system.length, view: view.log) } catch {
+      throw Self.broken
+    }
   }
 }
 

@@ -55,6 +55,7 @@ struct RecordWrites {
 
   static let lateStart =
     "the logs lack their beginning here, as after a compaction or a long absence; another node may have it"
+  private static let unchanged = "it left the record as it was"
   private static let unlogged = "a write that the called node refuses at once is in no log"
 
   /// Takes the writes of an atomic batch that may concern the record. The view shows only what they have done together,
@@ -65,6 +66,7 @@ struct RecordWrites {
       states = try? (record.value(in: view, at: blocks.lowerBound), record.value(in: view, at: blocks.upperBound))
     }
     let named = batch.filter(record.isNamed)
+    var last: [UInt8]?
     // A program can change a record that its request does not name.
     for write in named.isEmpty ? batch : named {
       if named.isEmpty, let states, states.before == states.after { return }
@@ -75,11 +77,14 @@ struct RecordWrites {
         let isSpared = write.seen != nil && record.change(in: write)?.kind == .delete && !states.after.isNull
         outcome.reason =
           isSpared
-          ? "the entry stays, since the model has work that this node had not seen" : "it left the record as it was"
+          ? "the entry stays, since the model has work that this node had not seen" : Self.unchanged
         changes = false
+      } else if changes, case .change(let change) = write.operation, change.kind != .patch, write.message == last {
+        (outcome.reason, changes) = (Self.unchanged, false)
       } else if changes, states == nil, write.changes == nil || write.seen != nil {
         (changes, doubt) = (false, "the records at place \(write.place) are not known here")
       }
+      if changes { last = write.message }
       if changes || !named.isEmpty { add(write, outcome, changes: changes) }
     }
   }

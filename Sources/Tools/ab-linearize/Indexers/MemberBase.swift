@@ -21,7 +21,7 @@ final class MemberBase {
   private(set) var initialLength: UInt64 = 0
 
   convenience init(_ start: SignedStart) throws {
-    try self.init(bootstrap: start.info.indexers[0].key)
+    try self.init(bootstrap: start.ordered.info.indexers[0].key)
     try start.seed(base, in: storage)
     // Replacements of the indexers that still follow in the logs have had their effect before that state.
     (initialLength, rule.base) = (base.length, nil)

@@ -47,13 +47,10 @@ struct LogSources: ParsableArguments {
   /// Says which store is read if something is piped in. Cron gives its jobs a pipe, too, but closes it.
   func warnOfUnreadPipe() throws {
     var (status, input) = (stat(), pollfd(fd: 0, events: Int16(POLLIN), revents: 0))
-    guard !isPiped, !location.isNamed, fstat(0, &status) == 0 else { return }
+    guard !isPiped, !location.isNamed, try Settings().value(.store) == nil, fstat(0, &status) == 0 else { return }
     let kind = status.st_mode & S_IFMT
     guard kind == S_IFIFO || kind == S_IFREG && status.st_size > 0 else { return }
-    // A pipe that stays silent may only be inherited.
-    guard try poll(&input, 1, 100) == 0 ? Settings().value(.store) == nil : input.revents & Int16(POLLIN) != 0 else {
-      return
-    }
+    guard poll(&input, 1, 100) == 0 || input.revents & Int16(POLLIN) != 0 else { return }
     Messages.warning(
       "reading the store \(SafeText.word(try location.resolve().path)); --stdin reads standard input instead")
   }

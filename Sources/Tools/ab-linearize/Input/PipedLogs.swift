@@ -80,10 +80,18 @@ final class PipedLogs {
     return places[key]
   }
 
-  /// Forgets all blocks: the logs go on after this state.
-  func begin(at start: SignedStart) {
-    self.start = start
-    logs = logs.map { newLog($0.key) }
+  /// Forgets the blocks before this state. Of the streams of several nodes, the latest state counts.
+  func begin(at new: SignedStart) throws {
+    func age(_ start: SignedStart) -> (UInt64, UInt64) {
+      (start.ordered.info.encryptionLength, start.ordered.system.length)
+    }
+    if let start, age(new) <= age(start) { return }
+    logs = try logs.map { log in
+      let (old, offset) = (start?.length(of: log.key) ?? 0, new.length(of: log.key))
+      return LogEnd(
+        key: log.key, after: offset, try offset < old ? [] : (offset..<max(offset, log.length)).map(log.block))
+    }
+    start = new
   }
 
   private func newLog(_ key: Fixed32) -> any CausalLog & AppendableLog {

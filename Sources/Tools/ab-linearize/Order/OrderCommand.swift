@@ -87,6 +87,10 @@ extension OrderOutput.Form {
   /// Records carry the state after which their places count. People are only told of it.
   func begin(at start: SignedStart?) throws {
     guard let start else { return }
-    if case .records(let stream, _) = self { try stream.write(start) } else { warnOfLateStart(at: start.system.length) }
+    if case .records(let stream, _) = self {
+      try stream.write(start)
+    } else {
+      warnOfLateStart(at: start.ordered.system.length)
+    }
   }
 }

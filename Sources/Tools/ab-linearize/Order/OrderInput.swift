@@ -93,7 +93,7 @@ struct OrderInput {
 
   private mutating func readArchives(_ sources: LogSources) throws {
     let archived = try ArchivedLogs(sources.archive, findsBase: !isPicking)
-    archived.start.map(received.begin)
+    try archived.start.map(received.begin)
     for log in archived.logs {
       var core = StreamCore(core: log.key, length: log.length, fork: log.fork)
       core.name = log.head.name
@@ -141,7 +141,14 @@ struct OrderInput {
     if received.startReader.wants(record) {
       let before = received.start
       try received.add(record)
-      if received.start !== before { entries = entries.map { newLog($0.key) } }
+      guard received.start !== before else { return }
+      entries = zip(entries, received.logs).map { old, kept in
+        var log = newLog(old.key)
+        let dropped = old.nodes.count - Int(kept.length - log.offset)
+        (log.nodes, log.messages) = (Array(old.nodes.dropFirst(dropped)), Array(old.messages.dropFirst(dropped)))
+        log.problem = old.problem
+        return log
+      }
       return
     }
     switch record {

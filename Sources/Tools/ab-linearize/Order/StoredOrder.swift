@@ -43,11 +43,12 @@ struct StoredOrder: OrderedRecords {
       var (start, outline) = (SignedStart?.none, try base.orderOutline())
       if withState, outline.systemLength > 0 {
         do { start = try base.signedStart(view: RegistryView.name) } catch LogError.blockNotAvailable {
-          // The order is still of use to people, and `hdb-view apply` refuses it.
+          // The order is still of use to people, and `hdb-view apply` refuses it by its first entry.
+          if outline.count == 0 { throw ToolError.startIsMissing }
           Messages.warning(ToolError.startIsMissing.message)
         }
       }
-      if let length = start?.system.length, length != outline.systemLength {
+      if let length = start?.ordered.system.length, length < outline.systemLength {
         outline = try base.orderOutline(of: base.writers(), after: length)
       }
       warnOfLateStart(at: outline.systemLength)

@@ -15,6 +15,8 @@ final class RecordedEffects: OrderEffects {
     steps = try? AppliedSteps(base, from: systemLength)
   }
 
+  init(_ start: SignedStart, view: DatabaseView) { (self.view, steps) = (view, AppliedSteps(start)) }
+
   func next(_ batch: [OrderPlace]) -> BatchEffect {
     switch try? steps?.next(batch[batch.count - 1].node) {
     case .applied(let blocks): return .applied(blocks: blocks, doubt: nil)

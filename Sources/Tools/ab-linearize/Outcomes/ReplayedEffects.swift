@@ -11,6 +11,8 @@ final class ReplayedEffects: OrderEffects {
   private let log: OverlaidLog
   private let rule: DatabaseRule
   private let host: MembershipHost
+  /// For the log entries that the view has from the start.
+  private let early: (state: SignedStart.State, effects: RecordedEffects)?
   private var doubt: String?
   /// The states before the batches whose places can change.
   private var marks: [(place: UInt64, length: UInt64, members: AppliedMembers, doubt: String?)] = []
@@ -20,7 +22,8 @@ final class ReplayedEffects: OrderEffects {
     log = OverlaidLog(logs.start?.view ?? MemoryLog())
     view = DatabaseView(log, initial: .registry)
     rule = DatabaseRule(programs: (try? logs.sources.location.resolve()).map { StorePrograms(ofStore: $0.path) })
-    host = MembershipHost(logs.start.map { AppliedMembers($0) } ?? AppliedMembers())
+    host = MembershipHost(logs.start.map { AppliedMembers($0.applied) } ?? AppliedMembers())
+    early = logs.start.map { [view] in ($0.applied, RecordedEffects($0, view: view)) }
     doubt = isKnown ? nil : "these logs do not name the indexers, so the nodes may have another order"
   }
 
@@ -36,6 +39,7 @@ final class ReplayedEffects: OrderEffects {
   }
 
   func next(_ batch: [OrderPlace]) -> BatchEffect {
+    if let early, early.state.includes(batch[0].node) { return early.effects.next(batch) }
     let (start, isFounding) = (log.length, host.membership.known.isEmpty)
     if !batch[0].isIndexed { marks.append((batch[0].index, start, host.membership, doubt)) }
     guard host.membership.link(batch[0].node.key) else { return .skipped }

@@ -83,7 +83,8 @@ final class BlockSource: BlockOrigin {
       if let fetchCommand {
         throw ToolError(
           .negative,
-          "block \(index) of \(text) is not stored here, nor is a signed state of a database after it",
+          "block \(index) of \(text) is not stored here: a node that has joined later, or has compacted, lacks the "
+            + "beginning of the logs",
           hint: "`\(fetchCommand)`, with the address of a node that has the block, fetches the rest")
       }
       throw ToolError(

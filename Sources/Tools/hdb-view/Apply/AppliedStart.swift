@@ -13,8 +13,8 @@ struct AppliedStart {
 
   init(_ start: SignedStart) throws {
     (view, treeHash) = (start.view, try Self.tree(of: start.view, fork: 0) { _, _ in }.hash)
-    state.digest = Blake2b.hash([treeHash.bytes, start.info.encoded()])
-    (state.viewLength, state.membership) = (view.length, AppliedMembers(start))
+    state.digest = Blake2b.hash([treeHash.bytes, start.applied.info.encoded()])
+    (state.viewLength, state.membership) = (view.length, AppliedMembers(start.applied))
   }
 
   /// Whether the log has been in this state, and so can keep its history.

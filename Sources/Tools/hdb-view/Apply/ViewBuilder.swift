@@ -48,6 +48,8 @@ final class ViewBuilder {
   private var lastKept: UInt64 = 0
   /// A signed state that the next commit stores.
   private var newStart: AppliedStart?
+  /// The state with which the order began. Its first nodes may be part of that.
+  private(set) var signed: SignedStart.State?
   /// The state before this order, or this update of a live one, while the log has only grown since.
   private var earlier: AppliedState?
   /// Whether the input will say when the order is complete. The log of a single writer is followed without that.
@@ -101,6 +103,7 @@ final class ViewBuilder {
     try finish()
     let (start, stored) = (try AppliedStart(signed), try isBroken ? [] : AppliedState.all(of: log))
     (state, position, lastKept, ahead) = (start.state, 0, 0, stored.dropFirst())
+    self.signed = signed.applied
     guard stored.first != state else { return }
     if stored.last?.membership.known.isDisjoint(with: state.membership.known) == true { warnOfOtherBase() }
     (ahead, hasOldEnd, newStart) = ([], true, start)
@@ -296,7 +299,8 @@ final class ViewBuilder {
       let message = try message(of: node)
       let isFirst = host.membership.known.isEmpty && node.seq == 0
       state.add(node)
-      if host.membership.link(node.core), let value = message.value {
+      let isIncluded = signed?.includes(Checkout(key: node.core, length: node.seq + 1)) == true
+      if !isIncluded, host.membership.link(node.core), let value = message.value {
         let ticket = Ticket(writer: node.core, length: node.seq + 1)
         batch.append((value, DatabaseRule.Origin(ticket, isFirst: isFirst)))
       }

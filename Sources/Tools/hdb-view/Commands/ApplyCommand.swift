@@ -77,9 +77,9 @@ struct ApplyCommand: ParsableCommand {
         guard node.extra["indexersKnown"]?.bool != false else {
           throw ToolError(
             .integrity, "the indexers of this base are unknown, so its members may have another order",
-            hint: "`ab-linearize order` knows them from a store with the base, from its system core, or from --indexer")
+            hint: "pipe its system core along with the logs, or use `ab-linearize order --store DIR` at a node")
         }
-        if node.index == nil { try Self.requireOrder(node, after: last) }
+        if node.index == nil { try Self.requireOrder(node, after: last, builder?.signed) }
         last = (node.core, node.seq)
         if !names.isEmpty { try opened().name(exchange(&names, with: [:])) }
         try opened().add(node)
@@ -99,13 +99,15 @@ struct ApplyCommand: ParsableCommand {
 
   /// Only the log of a single writer is in order by itself, from its beginning on. Acknowledgements may be left out, and its
   /// first entry may be one.
-  private static func requireOrder(_ node: StreamNode, after last: (core: Fixed32, seq: UInt64)?) throws {
+  private static func requireOrder(
+    _ node: StreamNode, after last: (core: Fixed32, seq: UInt64)?, _ signed: SignedStart.State?
+  ) throws {
     guard node.core == last?.core ?? node.core, node.heads.allSatisfy({ $0.key == node.core }) else {
       throw ToolError(
         .usage, "the log entries are of several writers, and not ordered",
         hint: "`ab-linearize order --stdin` orders them: put it before this command")
     }
-    guard last.map({ node.seq > $0.seq }) ?? (node.seq <= 1) else {
+    guard last.map({ node.seq > $0.seq }) ?? (node.seq <= signed?.members[node.core]?.length ?? 1) else {
       throw ToolError(
         .usage, "the log entries do not begin with the first one, or are not in their order",
         hint: "`ab-linearize order` writes all of them in order")

@@ -1,4 +1,5 @@
 import CompactEncoding
+import Hypercore
 
 /// The lengths of the view whose changes were printed, with their tree hashes. When the view changes, they show how
 /// much of the output is still valid.
@@ -19,6 +20,8 @@ struct KnownLengths {
   /// - Returns: where the changes to print begin, and whether changes that were already printed are no longer valid.
   mutating func take(_ state: ViewState) throws -> (start: UInt64, isTruncation: Bool) {
     let told = known.last?.length ?? 0
+    // A copy of `hdb-view apply` lacks the hashes within what it has skipped.
+    if told > 1, told < state.cut.start { throw state.givenUp(told) }
     while let last = known.last, last.length > 0 {
       if last.length <= state.length, try state.treeHash(at: last.length) == last.hash { break }
       known.removeLast()
