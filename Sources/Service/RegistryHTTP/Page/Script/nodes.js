@@ -41,7 +41,8 @@ function memberCard(state, node, waits) {
   const owed = state.waiting.filter((wait) => (wait.from || []).includes(node.key)).map((wait) => wait.reason)
   const className = 'state ' + (isOwn ? 'up' : node.presence)
   return make('li', { className: 'card' },
-    bar(make('h2', {}, nodeName(node)), make('span', { className }, isOwn ? 'this node' : node.presence + silence)),
+    bar(make('h2', {}, nodeName(state, node)),
+      make('span', { className }, isOwn ? 'this node' : node.presence + silence)),
     facts([
       ['Log', log && counted(log.length, 'block') + (log.percent < 100 ? ', ' + log.percent + ' % are here' : '')],
       ['Waits for', waits ? waits.map((wait) => named(state, wait.text)).join('; ') || 'nothing' : 'not known here'],

@@ -57,8 +57,14 @@ const recordCount = (collection) =>
 const ownNode = ({ nodes, logs }) =>
   nodes.find((node) => logs.some((log) => log.key === node.key && log.role === 'local'))
 
-/** @param {Member} node */
-const nodeName = (node) => node.name || abridged(node.key)
+/**
+ * @param {NodeState} state
+ * @param {Member} node
+ */
+const nodeName = (state, { name, key }) => {
+  if (!name) return abridged(key)
+  return state.nodes.some((other) => other.name === name && other.key !== key) ? `${name}~${key.slice(0, 4)}` : name
+}
 
 /**
  * A text of the node, with names for the keys in it.
@@ -67,7 +73,7 @@ const nodeName = (node) => node.name || abridged(node.key)
  */
 const named = (state, words) => words.replace(/[a-z0-9]{52}/g, (key) => {
   const node = state.nodes.find((node) => node.key === key || node.rpcKey === key)
-  return node ? nodeName(node) : abridged(key)
+  return node ? nodeName(state, node) : abridged(key)
 })
 
 /**
@@ -75,7 +81,7 @@ const named = (state, words) => words.replace(/[a-z0-9]{52}/g, (key) => {
  * @param {NodeState} state
  */
 function troubles(state) {
-  const silent = state.nodes.filter((node) => node.presence === 'silent').map(nodeName)
+  const silent = state.nodes.filter((node) => node.presence === 'silent').map((node) => nodeName(state, node))
   const names = listed(silent.length > 3 ? [...silent.slice(0, 2), silent.length - 2 + ' others'] : silent)
   const others = state.problems.filter(({ reason }) => reason !== 'silent' || !silent.length)
   /** @type {Record<string, string>} */
