@@ -29,17 +29,19 @@ final class VoteHold {
   }
 
   /// Ends the hold if that is safe.
-  func review(_ peers: [Autobase.LocalPeer], at now: UInt64) throws {
+  func review(_ news: PeerNews, at now: UInt64) throws {
     let (base, length) = (node.base, node.base.local?.length ?? 0)
-    guard peers.allSatisfy({ $0.length <= length }) else { return }
+    guard news.ownLog.allSatisfy({ $0.length <= length }) else { return }
     let count = try base.activeIndexers.reduce(0) { try $0 + node.store.get(key: $1, isReadOnly: true).length }
     blockCount = blockCount ?? count
-    let answerCount = peers.count { $0.length > 0 }
+    let haveAllAnswered = try base.activeIndexers.allSatisfy {
+      try $0 == node.localKey || node.card(of: $0).map { news.ownLogHolders.contains($0.server) } == true
+    }
     // Logs can also travel by other programs.
-    if answerCount > 0 || count != blockCount { end = end ?? now + Self.patienceMilliseconds }
+    if !news.ownLogHolders.isEmpty || count != blockCount { end = end ?? now + Self.patienceMilliseconds }
     // A node writes its first card when it meets a peer.
     let isNew = try lastRun == nil || length == 0 || node.localKey.flatMap(node.card) == nil
-    guard isNew || answerCount >= base.activeIndexers.count(where: { $0 != node.localKey }) || now >= end ?? .max else {
+    guard isNew || haveAllAnswered || now >= end ?? .max else {
       return
     }
     isOver = true

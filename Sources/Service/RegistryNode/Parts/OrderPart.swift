@@ -110,7 +110,7 @@ final class OrderPart {
 
   /// Draws the consequences of a step, or of a commit that calls have made.
   func settle(at now: UInt64) throws {
-    if let hold = voter.hold, hold.isOn { try hold.review(news().ownLog, at: now) }
+    if let hold = voter.hold, hold.isOn { try hold.review(news(), at: now) }
     reviewTime = voter.hold?.isOn == true ? now + 250 : nil
     try watch.follow(at: now)
     try voter.update(at: now)

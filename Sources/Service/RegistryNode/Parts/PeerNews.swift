@@ -8,6 +8,8 @@ struct PeerNews: Equatable {
   var system: Checkout?
   /// What the peers have of the node's own log, while the node is not sure where it ends.
   var ownLog: [Autobase.LocalPeer] = []
+  /// The server keys of those that have any of it.
+  var ownLogHolders: [Fixed32] = []
   /// The writers that peers have announced, in the order of their keys.
   var hints: [Autobase.Hint] = []
   /// Increases with each announcement, since the base may have dropped an equal one.
@@ -39,6 +41,7 @@ extension PeerNews: CompactCodable {
       writer.fixed32(key)
       writer.buffer(message)
     }
+    writer.array(ownLogHolders)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -57,5 +60,6 @@ extension PeerNews: CompactCodable {
       let key = try reader.fixed32()
       signatures[key] = try reader.buffer()
     }
+    ownLogHolders = (try? reader.array(minimumSize: 32)) ?? []
   }
 }

@@ -97,6 +97,9 @@ final class PeerPart {
     }
     if withOwnLog, let key = node.localKey, let core = replicator.core(discoveryKey(of: key)) {
       news.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
+      let holders = core.status.peers.filter { $0.isOpen && $0.length > 0 }.map(\.number)
+      news.ownLogHolders = replicator.streams.filter { ($0.peer(of: core)?.number).map(holders.contains) == true }
+        .compactMap(\.remotePublicKey)
     }
     return news
   }

@@ -1,5 +1,6 @@
 import Autobase
 import ByteCoding
+import CompactEncoding
 import Hyperbee
 import Hypercore
 import JSON
@@ -66,7 +67,7 @@ struct RecordWrites {
       states = try? (record.value(in: view, at: blocks.lowerBound), record.value(in: view, at: blocks.upperBound))
     }
     let named = batch.filter(record.isNamed)
-    var last: [UInt8]?
+    var last: Change?
     // A program can change a record that its request does not name.
     for write in named.isEmpty ? batch : named {
       if named.isEmpty, let states, states.before == states.after { return }
@@ -79,12 +80,14 @@ struct RecordWrites {
           isSpared
           ? "the entry stays, since the model has work that this node had not seen" : Self.unchanged
         changes = false
-      } else if changes, case .change(let change) = write.operation, change.kind != .patch, write.message == last {
+      } else if changes, let change = record.change(in: write), change.kind != .patch, change.kind == last?.kind,
+        change.value == last?.value
+      {
         (outcome.reason, changes) = (Self.unchanged, false)
       } else if changes, states == nil, write.changes == nil || write.seen != nil {
         (changes, doubt) = (false, "the records at place \(write.place) are not known here")
       }
-      if changes { last = write.message }
+      if changes { last = record.change(in: write) }
       if changes || !named.isEmpty { add(write, outcome, changes: changes) }
     }
   }

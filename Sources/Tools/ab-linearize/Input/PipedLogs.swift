@@ -85,6 +85,9 @@ final class PipedLogs {
     func age(_ start: SignedStart) -> (UInt64, UInt64) {
       (start.ordered.info.encryptionLength, start.ordered.system.length)
     }
+    if start?.ordered.members.keys.contains(where: { new.ordered.members[$0] != nil }) == false {
+      throw ToolError(.usage, "the input has the logs of two different bases")
+    }
     if let start, age(new) <= age(start) { return }
     logs = try logs.map { log in
       let (old, offset) = (start?.length(of: log.key) ?? 0, new.length(of: log.key))

@@ -202,6 +202,12 @@ final class ViewBuilder {
       if ahead.first?.nodes == 0 { (ahead, hasOldEnd) = ([], true) }
       return
     }
+    // Only that state tells which log entries the view has had from the start.
+    guard ahead.first?.nodes != 0 else {
+      throw ToolError(
+        .usage, "the order begins with log entry \(index), and lacks the signed state from which \(logName) was made",
+        hint: "apply the whole order")
+    }
     guard let found = ahead.last(where: { $0.nodes == index }) else {
       let held =
         isBroken
