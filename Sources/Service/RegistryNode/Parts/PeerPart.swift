@@ -165,7 +165,8 @@ final class PeerPart {
 
   /// A new JavaScript node begins with the founder's first block. A fast-forward skips that, or the founder's whole log.
   private func addingFirstBlock(to cores: [WantedCore]) -> [WantedCore] {
-    guard !hasFirstBlock else { return cores }
+    // A node that has no state yet would apply the block, and take the founder for the only member.
+    guard !hasFirstBlock, (try? node.base.reading { node.base.info.members > 0 }) == true else { return cores }
     let key = node.base.key
     let known = replicator.core(discoveryKey(of: key))?.log
     let log = known ?? (try? node.store.get(key: key, isReadOnly: true))
