@@ -242,7 +242,7 @@ class Others(Case):
         self.fails("readiness", ready("ok", "killed order"))
 
     def test_waits_end(self) -> None:
-        for kind in ("signing", "alarm", "recovery"):
+        for kind in ("signing", "alarm", "recovery", "followers"):
             self.passes(entry(kind, 1, 0, 40, patience=180))
             self.fails(kind, entry(kind, 1, 0, 180, "unknown", patience=180))
         self.fails("signing", entry("signing", 1, 0, 60, patience=180))

@@ -32,7 +32,9 @@ final class HTTPFeeds {
   private let host: NodeHost
   private let turns: Turns
   private var clients: [ObjectIdentifier: Client] = [:]
-  private var seen: Fixed32?
+  /// The clients that wait for their first portion.
+  private var startingCount = 0
+  private var seen: (hash: Fixed32?, signedLength: UInt64) = (nil, 0)
   private var alarm: Alarm?
 
   init(_ host: NodeHost, on loop: TransportLoop) {
@@ -42,23 +44,34 @@ final class HTTPFeeds {
   }
 
   /// Starts to send changes as the answer of an exchange; false when there are too many clients.
+  ///
+  /// The head of the answer waits for the first portion, so that a failure gets its status.
   func add(_ feed: ChangeFeed, _ exchange: HTTPExchange) -> Bool {
-    guard clients.count < Self.maximumCount else { return false }
-    let client = Client(feed, exchange.stream(Router.complete(Router.eventStream)))
-    let id = ObjectIdentifier(client)
-    clients[id] = client
-    client.stream.onWritable = { [unowned self, unowned client] in advance(client) }
-    client.stream.onEnd = { [weak self] in self?.clients[id] = nil }
-    if clients.count == 1 { alarm?.set(TransportLoop.now + Self.heartbeatMilliseconds) }
-    advance(client)
+    guard clients.count + startingCount < Self.maximumCount else { return false }
+    startingCount += 1
+    ask?(feed.question) { [weak self] result in
+      guard let self else { return }
+      startingCount -= 1
+      guard exchange.isOpen else { return }
+      // An error status ends an `EventSource` for good, which a restart must not.
+      if case .failure(let failure) = result, FailureCode(failure.code) != .stopping {
+        return exchange.answer(ChangeFeed.response(to: failure))
+      }
+      let client = Client(feed, exchange.stream(Router.complete(Router.eventStream)))
+      let id = ObjectIdentifier(client)
+      clients[id] = client
+      client.stream.onWritable = { [unowned self, unowned client] in advance(client) }
+      client.stream.onEnd = { [weak self] in self?.clients[id] = nil }
+      if clients.count == 1 { alarm?.set(TransportLoop.now + Self.heartbeatMilliseconds) }
+      send(result, to: client)
+    }
     return true
   }
 
   func wake() {
-    guard !clients.isEmpty else { return }
-    let hash = try? host.node.base.view(RegistryView.name).treeHash
-    guard hash != seen else { return }
-    seen = hash
+    guard !clients.isEmpty, let view = try? host.node.base.view(RegistryView.name) else { return seen = (nil, 0) }
+    guard (view.treeHash, view.signedLength) != seen else { return }
+    seen = (view.treeHash, view.signedLength)
     for client in clients.values {
       client.isBehind = true
       advance(client)
@@ -69,32 +82,30 @@ final class HTTPFeeds {
     guard client.isBehind, !client.isAsking, client.stream.isWritable else { return }
     client.isAsking = true
     client.isBehind = false
-    ask?(client.feed.question) { [weak self] result in
-      client.isAsking = false
-      guard let self else { return }
-      switch result {
-      case .success(let events):
-        // A fast client that begins far back would have the node to itself.
-        let takesTurn = events.count >= ChangeCursor.portionByteCount || events.suffix(3) == ChangeFeed.heartbeat[...]
-        client.isAsking = takesTurn
-        if !events.isEmpty {
-          client.isBehind = true
-          client.stream.write(events)
-        }
-        guard takesTurn else { return advance(client) }
-        turns.add { [weak self] in
-          client.isAsking = false
-          self?.advance(client)
-        }
-      // The client comes back with its position, perhaps to another node.
-      case .failure: client.stream.end()
-      }
+    ask?(client.feed.question) { [weak self] in self?.send($0, to: client) }
+  }
+
+  private func send(_ result: Result<[UInt8], RegistryFailure>, to client: Client) {
+    // The client comes back with its position, perhaps to another node.
+    guard case .success(let events) = result else { return client.stream.end() }
+    // A fast client that begins far back would have the node to itself.
+    let takesTurn = client.feed.hasMore
+    client.isAsking = takesTurn
+    if !events.isEmpty { client.stream.write(events) }
+    guard takesTurn else { return advance(client) }
+    turns.add { [weak self] in
+      (client.isAsking, client.isBehind) = (false, true)
+      self?.advance(client)
     }
   }
 
   private func beat(_ now: UInt64) {
     guard !clients.isEmpty else { return }
-    for client in clients.values where client.stream.isWritable { client.stream.write(ChangeFeed.heartbeat) }
+    for client in clients.values where client.stream.isWritable {
+      client.stream.write(ChangeFeed.heartbeat)
+      if client.feed.isAhead { client.isBehind = true }
+      advance(client)
+    }
     alarm?.set(now + Self.heartbeatMilliseconds)
   }
 }

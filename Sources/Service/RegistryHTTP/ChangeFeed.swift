@@ -1,7 +1,9 @@
+package import HTTP
 import JSON
+import Registry
 public import RegistryNode
 
-/// The changes of all collections as server-sent events, for one client.
+/// Changes as server-sent events, for one client.
 ///
 /// Each event holds a change in its `data`, as a line of `hdb-view watch --json`, and in its `id` the position after it.
 /// A client that comes back with the last `id` misses nothing, since the changes are read from the view. The next events
@@ -9,32 +11,60 @@ public import RegistryNode
 ///
 /// Use it on the thread of the node.
 public final class ChangeFeed: @unchecked Sendable {
-  private var cursor: ChangeCursor
+  static let parameters = ["since", "collection", "prefix", "versions", Resource.consistency]
 
-  /// - Parameter position: where to begin; nil for the current end.
-  init(after position: ChangePosition?, withVersions: Bool = false) {
-    cursor = ChangeCursor(after: position)
-    cursor.withVersions = withVersions
+  /// Of the last answer; see ``ChangeCursor/Portion``.
+  package private(set) var (hasMore, isAhead) = (false, false)
+  private var cursor: ChangeCursor
+  /// Whether the next question waits for a fresh state. Only the first one does.
+  private var needsFresh: Bool
+
+  init(
+    _ request: HTTPRequest, _ query: Parameters, _ consistency: Consistency, _ definition: () throws -> Definition
+  ) throws {
+    // A browser that connects again repeats the first address, so the newer position is in the field.
+    let text = request.fields["Last-Event-ID"].flatMap { $0.isEmpty ? nil : $0 } ?? query["since"] ?? "now"
+    var collection = try query["collection"].map { try definition().collection(named: .string($0)) }
+    if collection == nil, query["prefix"] != nil, case let all = try definition().collections {
+      collection = all.first { $0.isEntries || all.count == 1 }
+    }
+    cursor = ChangeCursor(
+      after: text == "now" ? nil : try ChangePosition(EntityTag.bare(text)),
+      try ChangeFilter(collection, prefix: query["prefix"], withVersions: query.flag("versions")),
+      isOnlySigned: consistency != .local)
+    needsFresh = consistency == .fresh
   }
 
   /// Asks the node for the next events. The reply is their text, which is empty when there are none yet.
   public var question: RegistryService.Call {
-    RegistryService.Call(named: "http-changes") { [self] service in try next(service.node) }
+    let progress = CallProgress()
+    var call = RegistryService.Call(named: "http-changes") { [self] service in try next(service, progress) }
+    (call.progress, call.terms) = (progress, CallTerms(needsFresh ? .fresh : .local))
+    return call
   }
 
   /// A comment, which clients ignore. It shows both sides that the connection works.
   public static let heartbeat = Array(":\n\n".utf8)
 
-  private func next(_ node: RegistryNode) throws -> [UInt8] {
-    let isFirst = cursor.position == nil
-    var events: [UInt8] = []
-    let hasMore = try cursor.read(node) { json, position in
-      let event = Array("id: \(position)\ndata: ".utf8) + json.utf8() + [0x0a, 0x0a]
-      events += event
-      return event.count
+  /// The answer to a client whose first question has failed.
+  package static func response(to failure: RegistryFailure) -> HTTPResponse {
+    Router.complete(Refusal(failure).response)
+  }
+
+  private func next(_ service: RegistryService, _ progress: CallProgress) throws -> [UInt8] {
+    // A call that fails is made again, from the same position.
+    var moved = cursor
+    let portion = try service.read(&moved, for: progress)
+    var text = cursor.position == nil ? Array("retry: 2000\n".utf8) : []
+    for event in portion.events {
+      let json = JSON.object(try event.json(in: service.node.records.definition()))
+      text += Array("id: \(event.position)\ndata: ".utf8) + json.utf8() + [0x0a, 0x0a]
     }
-    // An event without data only tells where to continue.
-    if isFirst, let now = cursor.position { return Array("retry: 2000\nid: \(now)\n\n".utf8) }
-    return hasMore ? events + Self.heartbeat : events
+    // An event without data only moves the position, so that a compaction does not overtake a client with few changes.
+    if let end = moved.position, end.length != (portion.events.last?.position ?? cursor.position)?.length {
+      text += "id: \(end)\n\n".utf8
+    }
+    (cursor, hasMore, isAhead, needsFresh) = (moved, portion.hasMore, portion.isAhead, false)
+    return text
   }
 }

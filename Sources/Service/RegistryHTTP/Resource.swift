@@ -108,7 +108,7 @@ enum Resource {
         fields: form.collection.fields.map(\.path))
     case .history: try Parameters(given, known: ["limit", "before", "versions", Self.consistency])
     case .drive: try Parameters(given, known: ["limit", "after", Self.consistency])
-    case .changes: try Parameters(given, known: ["since", "versions"])
+    case .changes: try Parameters(given, known: ChangeFeed.parameters)
     case .record, .call: try Parameters(given, known: ["wait", Self.consistency])
     default: try Parameters([], known: [])
     }

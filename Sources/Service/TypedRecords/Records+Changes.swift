@@ -16,21 +16,33 @@ extension Records {
     public enum Kind: Sendable {
       case put(Record)
       case delete(key: JSON)
-      /// The history before the position is gone, or of another database. Forget all records: each one that exists follows.
+      /// The history before the position is compacted, or was replaced by a restore. Forget all records: each one that exists follows.
       case reset
     }
 
     public let kind: Kind
     /// Where to go on after this change.
     public let position: String
+    /// Whether a new index or a compaction has put the record again, with the value that it had.
+    public let isUnchanged: Bool
   }
 
   public struct Changes: AsyncSequence, Sendable {
     let records: Records
     /// Where the sequence begins.
     public let position: String
+    var keyPrefix: String?
 
-    public func makeAsyncIterator() -> Iterator { Iterator(records: records, request: ["since": .string(position)]) }
+    /// Only the changes of records whose key begins with this text, in its first field.
+    public func keys(startingWith prefix: String) -> Changes {
+      Changes(records: records, position: position, keyPrefix: prefix)
+    }
+
+    public func makeAsyncIterator() -> Iterator {
+      var request = JSONObject([("since", .string(position))])
+      request["prefix"] = keyPrefix.map { .string($0) }
+      return Iterator(records: records, request: .object(request))
+    }
 
     public struct Iterator: AsyncIteratorProtocol {
       let records: Records
@@ -51,7 +63,7 @@ extension Records {
           case "del": .delete(key: value)
           default: .reset
           }
-        return Change(kind: kind, position: change["position"]?.string ?? "")
+        return Change(kind: kind, position: change["position"]?.string ?? "", isUnchanged: change["unchanged"] == true)
       }
     }
   }

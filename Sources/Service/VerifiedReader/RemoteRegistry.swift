@@ -39,6 +39,8 @@ package final class RemoteRegistry {
     package let servers: [PeerAddress]
     /// Those that have proved to be indexers, and those that make no proofs.
     package let (indexers, unproven): ([PeerAddress], [PeerAddress])
+    /// The least that a node says it has compacted of the view. Nothing proves it.
+    package let cut: Cut
     /// Whether a node has changes that were not signed in time.
     package fileprivate(set) var isBehind = false
     fileprivate let links: [Link]
@@ -181,6 +183,7 @@ package final class RemoteRegistry {
     if isUnsure, !exchange(&hasWarned, with: true) { options.nodes.surroundings.report(.logsOfIndexersMissing) }
     guard state.info.views.count <= 1 else { throw ReadFailure.severalViews(state.info.views.map(\.key)) }
     let peers = zip(answers, offered).filter { $1 == nil || $1?.head.key == state.head.key }.map(\.0)
+    let cuts = peers.compactMap { $0.reply?.offer.isWhole == false ? $0.reply?.offer.cuts.first : Cut.none }
     return Found(
       state: state,
       view: state.info.views.first ?? Checkout(key: state.keyOfEmptyView(RegistryView.name, in: key), length: 0),
@@ -188,7 +191,9 @@ package final class RemoteRegistry {
       indexers: answers.filter { $0.reply?.isOfSigner(of: state.head.manifest, server: $0.server.publicKey) == true }
         .map(
           \.server),
-      unproven: answers.filter { $0.reply == nil }.map(\.server), links: links,
+      unproven: answers.filter { $0.reply == nil }.map(\.server),
+      cut: cuts.filter { $0.state <= state.info.views.first?.length ?? 0 }.min { $0.start < $1.start } ?? .none,
+      links: links,
       leader: peers.map { ($0.server, $0.reply?.viewLength ?? 0) }.max { $0.1 < $1.1 })
   }
 

@@ -253,8 +253,9 @@ package final class SparseView: @unchecked Sendable {
   }
 
   package func treeHash(at length: UInt64) throws -> Fixed32 {
-    // The proof of the last block brings the roots.
-    if length > 0 { _ = try block(at: length - 1) }
+    if let hash = connections.perform({ [core] in try? core.log.treeHash(at: length) }) { return hash }
+    // The proof of either block beside that length brings the roots. A compaction may have deleted the earlier one.
+    _ = try block(at: connections.perform { [core] in core.peers.contains { $0.has(length) } } ? length : length - 1)
     return try connections.perform { [core] in try core.log.treeHash(at: length) }
   }
 

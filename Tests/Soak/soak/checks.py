@@ -208,6 +208,7 @@ CHECKS: dict[str, Callable[[Entries], Iterator[str]]] = {
     "signing": signing,
     "alarm": in_time("alarm"),
     "recovery": in_time("setup", "recovery"),
+    "followers": in_time("followers"),
     "nothing-broken": nothing_broken,
     "levels-off": levels_off,
 }

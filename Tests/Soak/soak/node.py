@@ -4,6 +4,7 @@ import json
 import shlex
 import signal
 import socket
+from contextlib import closing
 from dataclasses import dataclass, field
 from http.client import HTTPConnection, HTTPException
 from threading import Thread
@@ -82,16 +83,22 @@ class Node:
             if self.running.get(part) is process:
                 self._history.note("exit", self.name, part, "broken", status=process.returncode)
 
-    def http(self, method: str, path: str, body: bytes | None, headers: dict[str, str], timeout: float) -> Response:
+    def connect(self, timeout: float) -> HTTPConnection:
         connection = HTTPConnection("localhost")
         connection.sock = socket.socket(socket.AF_UNIX)
         try:
             connection.sock.settimeout(timeout)
             connection.sock.connect(f"{self.name}.http")
-            connection.request(method, path, body, headers)
-            response = connection.getresponse()
-            return Response(response.status, response.read(), {k.lower(): v for k, v in response.getheaders()})
+        except OSError:
+            connection.close()
+            raise
+        return connection
+
+    def http(self, method: str, path: str, body: bytes | None, headers: dict[str, str], timeout: float) -> Response:
+        try:
+            with closing(self.connect(timeout)) as connection:
+                connection.request(method, path, body, headers)
+                response = connection.getresponse()
+                return Response(response.status, response.read(), {k.lower(): v for k, v in response.getheaders()})
         except (OSError, HTTPException) as error:
             return Response(0, repr(error).encode())
-        finally:
-            connection.close()

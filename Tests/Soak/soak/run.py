@@ -18,6 +18,7 @@ from .changes import Changes
 from .cluster import Cluster, Stuck
 from .episode import Episode
 from .events import EVENTS, end_gently, old_nodes
+from .followers import Followers
 from .history import Entry
 from .node import Node
 from .processes import Tools
@@ -38,6 +39,7 @@ class Run:
         self.random = Random(f"events {cluster.scenario.seed}")
         self.known = Knowledge()
         self.changes = Changes(cluster)
+        self.followers = Followers(cluster)
         self.operations = [
             operation for operation in OPERATIONS if operation.database in ("", cluster.scenario.database)
             and cluster.tools.knows(operation.needs) and (not only or operation.name in only)]
@@ -46,13 +48,13 @@ class Run:
     def play(self, old: Tools | None, duration: float, script: list[list[str]] | None) -> None:
         """Plays the episodes of the script, or else those of the seed for the duration."""
         cluster = self.cluster
-        with ThreadPoolExecutor(2 * cluster.scenario.nodes + 1) as pool:
+        with ThreadPoolExecutor(2 * cluster.scenario.nodes + 2) as pool:
             try:
                 cluster.form(old)
                 self._recover()
                 self._make_models()
                 self._try_each_operation()
-                threads = [pool.submit(self._sample)]
+                threads = [pool.submit(self._sample), pool.submit(self._follow)]
                 threads += [pool.submit(self._load, number) for number in range(2 * cluster.scenario.nodes)]
                 end = self.history.now() + duration
                 for names in self._choose_episodes(end) if script is None else script:
@@ -88,6 +90,10 @@ class Run:
             node = self.cluster.nodes[number % scenario.nodes]
             # With the short time, callers give up while their calls are under way.
             operation.run(Caller(f"caller-{number}", self.cluster, self.known, random, node, random.choice([0.5, 2, 2, 8])))
+
+    def _follow(self) -> None:
+        while not self._unloaded.wait(0.2):
+            self.followers.step()
 
     def _sample(self) -> None:
         while not self._unloaded.wait(2):
@@ -207,6 +213,7 @@ class Run:
         length = cluster.must(node.tools, "hdb-view", "info", "--json", "--store", node.store).lines()[0]["signedLength"]
         cluster.wait("recovery", None, "all changes are known", lambda: self.changes.collect(length))
         self.history.note("order", node.name, values=self.changes.values, patched=self.changes.patched)
+        self.followers.compare()
         self._get_each_version()
         if cluster.scenario.lose_all:
             self._lose_all()
@@ -237,17 +244,23 @@ class Run:
             Path("all.backup").unlink(missing_ok=True)
             return not cluster.admin(node, "backup", "all.backup", *secrets).errors.count("lacks")
 
+        def put(node: Node, name: str) -> None:
+            caller = self._caller(node)
+            request = ["--wait-signed", f"put-{caller.collection}", json.dumps(records.record(caller, name, node.name))]
+            cluster.must(cluster.tools, "rpc-call", *caller.access(), *request, node=node)
+
         cluster = self.cluster
         node = self.random.choice([node for node in cluster.nodes if node.tools is cluster.tools])
         secrets, expected = ["--with-secrets"] * self.random.randrange(2), descriptions(node)
         print(f"{self.history.now():7.1f} s  lose-all {secrets}", flush=True)
         cluster.wait("recovery", node, "its backup lacks nothing", is_saved)
+        put(node, "past-the-backup")
+        self.followers.compare()
         self._end_nodes()
         cluster.refound("all.backup")
         for node in cluster.nodes:
             cluster.wait("recovery", node, "it has the records of the backup", lambda: descriptions(node) == expected)
         for node in cluster.nodes:
-            caller = self._caller(node)
-            put = ["--wait-signed", f"put-{caller.collection}", json.dumps(records.record(caller, "afterwards", node.name))]
-            cluster.must(cluster.tools, "rpc-call", *caller.access(), *put, node=node)
+            put(node, "afterwards")
+        self.followers.compare()
         self._get_each_version()

@@ -17,7 +17,7 @@ public struct HistoryIterator {
   /// The past of a log that was compacted.
   package struct Past {
     package let cut: Cut
-    let has: (UInt64) throws -> Bool
+    package let has: (UInt64) throws -> Bool
 
     /// - Parameter has: whether a block is stored. Unlike reading, it must make nobody fetch one.
     package init(_ cut: Cut, has: @escaping (UInt64) throws -> Bool) { (self.cut, self.has) = (cut, has) }

@@ -1,5 +1,5 @@
 package import ByteCoding
-import Hypercore
+package import Hypercore
 
 /// Where a node is, with the proof of it (docs/formats/chain.md).
 package struct Offer: Hashable, Sendable {
@@ -13,7 +13,7 @@ package struct Offer: Hashable, Sendable {
   /// Whether it has all blocks of that state.
   package var isWhole = false
   /// For a node that has all blocks but those that it has given up: the cuts of its views, the system view last.
-  var cuts: [Cut] = []
+  package var cuts: [Cut] = []
 
   package init() {}
 

@@ -302,9 +302,10 @@ package final class NodeCalls {
     let prospect = majority.prospect
     var confirmed: [LateCall] = []
     for (late, since) in take(&confirming) {
+      let mayGiveUp = prospect == .poor || late.call.progress?.outlastsNoMajority == true
       if late.call.progress.map(majority.hasConfirmed) == true {
         confirmed.append(late)
-      } else if prospect == .hopeless || prospect == .poor && since + Self.majorityMilliseconds / 2 <= now() {
+      } else if prospect == .hopeless || mayGiveUp && since + Self.majorityMilliseconds / 2 <= now() {
         late.call.progress?.hasGivenUpAsking = true
         confirmed.append(late)
       } else if since + Self.majorityMilliseconds > now() {

@@ -37,9 +37,13 @@ extension RegistryService {
   /// The same for a request of `list-C`: a query, or one in `count` or `explain`.
   func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> [UInt8] {
     let (kind, json) = Query.unwrapping(request)
+    let (records, collection) =
+      if let position = json["at"], !position.isNull {
+        try self.records(at: position, of: collection, for: call)
+      } else { (try self.records(call.terms.consistency), collection) }
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
-    let (records, plans) = (try records(call.terms.consistency), query.plans)
+    let plans = query.plans
     guard let plan = try plans.first(where: { try !records.isIncomplete(for: $0.range) }) else {
       try plans.first.map { try requireComplete($0.range, in: records) }
       throw FormError("after: it takes next of the last count")
@@ -59,14 +63,15 @@ extension RegistryService {
     return try share(of: call.caller) { try answer(progress, &$0) }
   }
 
-  /// The next signed changes of a collection. If there are none, a call that can be made again waits for them once.
-  func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
-    var cursor = try ChangeCursor(request)
-    let before = cursor.position
-    let reply = try cursor.portion(of: collection, at: node)
-    guard cursor.position == before, let progress = call.progress, progress.knownLength == nil else { return reply }
-    progress.knownLength = try node.base.view(RegistryView.name).signedLength
-    throw RegistryFailure.noNews
+  /// Whether a majority has confirmed, since a call came, that the node has all that is signed; false if it cannot.
+  ///
+  /// - Throws: ``RegistryFailure/unconfirmed``, which lets the call wait for the answers.
+  func isConfirmed(_ progress: CallProgress?) throws(RegistryFailure) -> Bool {
+    guard let majority, let progress else { return false }
+    if majority.hasConfirmed(progress) { return true }
+    guard !progress.hasGivenUpAsking, majority.prospect != .hopeless else { return false }
+    progress.question = progress.question ?? majority.join()
+    throw .unconfirmed
   }
 
   /// Refuses a query whose answer would lack records.

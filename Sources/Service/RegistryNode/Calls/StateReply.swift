@@ -35,10 +35,12 @@ extension StateReply: CompactCodable {
     writer.uint(viewLength)
     writer.fixed32(publicKey)
     writer.buffer(signature)
+    if !offer.cuts.isEmpty { writer.array(offer.cuts) }
   }
 
   package init(from reader: inout Reader) throws(DecodingError) {
     (offer, viewLength) = (try reader.value(), try reader.uint())
     (publicKey, signature) = (try reader.fixed32(), try reader.buffer())
+    if reader.remaining > 0 { offer.cuts = try reader.array(minimumSize: 2) }
   }
 }

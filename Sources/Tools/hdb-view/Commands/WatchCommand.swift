@@ -2,7 +2,8 @@ import ArgumentParser
 import Corestore
 import HyperDB
 import Hypercore
-import IndexEncoder
+import Registry
+import RegistryNode
 import ToolKit
 
 struct WatchCommand: ParsableCommand {
@@ -16,6 +17,17 @@ struct WatchCommand: ParsableCommand {
   @OptionGroup var versions: VersionChanges
   @OptionGroup var options: OutputOptions
 
+  @Option(
+    help: ArgumentHelp(
+      "Begin after this position, at 0, or now; and print the position of each change.", valueName: "position"))
+  var since: String?
+
+  @Option(help: ArgumentHelp("Only changes of this collection.", valueName: "name"))
+  var collection: String?
+
+  @Option(help: ArgumentHelp("Only changes of records whose key begins like this.", valueName: "text"))
+  var prefix: String?
+
   @Option(name: .customLong("count"), help: ArgumentHelp("End after this many changes.", valueName: "n"))
   var count: Int?
 
@@ -24,6 +36,9 @@ struct WatchCommand: ParsableCommand {
 
   func validate() throws {
     if let count, count < 1 { throw ValidationError("--count must be at least 1") }
+    if since != nil, version.at != nil, version.consistency == nil {
+      throw ValidationError("--since says where to begin, so leave out --at")
+    }
   }
 
   func run() throws {
@@ -32,55 +47,44 @@ struct WatchCommand: ParsableCommand {
     let opened = try OpenView(location, view, Fetching(nodes: nodes), version, follows: true)
     // Made before the first read, so that no commit in between is missed.
     let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
-    // A compaction can keep changes whose states it gives up.
-    var start: UInt64?
-    if case .number(let length)? = version.at, case let cut = try opened.current().cut,
-      (cut.start..<cut.state).contains(length)
-    {
-      start = length
-    }
-    let first = try opened.reading(at: start == nil ? version.at : nil)
-    var known = try opened.read { try KnownLengths(first.state, from: start ?? first.length) }
-    first.state.warnOfCut(from: start ?? first.length)
+    var (cursor, specification) = try begin(opened)
     var left = count ?? Int.max
-    // How far the changes are printed, for another attempt after a connection has ended among them.
-    var printed: (start: UInt64, count: Int)?
-    func report() throws {
-      var next = known
-      // Read the first changes together with the state: a moment later, the order may have replaced them.
-      let (state, change, specification, changes, head) = try opened.read {
+    // Whether the view has all that was signed before the cursor's position was.
+    var isCurrent = version.consistency == .fresh
+    // The timeout does not cut off the changes before this length, which the view had in time.
+    var dueLength: UInt64?
+    func report() throws -> ChangeCursor.Portion {
+      var moved = cursor
+      // One transaction for the state and its changes: a moment later, the order may have replaced them.
+      let (portion, changes) = try opened.read {
         let state = try opened.current()
-        let change = try next.take(state)
-        // Any new block may hold another definition.
-        let specification = change.start < state.length ? try opened.specification(of: state) : first.specification
-        if change.start > 1, change.start < state.cut.start { throw state.givenUp(change.start) }
-        var changes = try state.changes(
-          in: state.database(specification, at: state.length), Bounds(gte: Int64(change.start)),
-          withVersions: versions.areShown)
-        let head = Portion(limit: 500) { try changes.next().map { try AuthoredChange($0, in: state) } }
-        return (state, change, specification, changes, head)
+        if dueLength == nil || deadline.map({ clock.now < $0 }) != false { dueLength = state.length }
+        let source = opened.changeSource(state) {
+          // Any new block may hold another definition.
+          specification = try opened.specification(of: state)
+          return state.database(specification, at: state.length)
+        }
+        let portion = try moved.read(source, limit: left) { isCurrent }
+        return (portion, try portion.events.map { try $0.change.map { try AuthoredChange($0, in: state) } })
       }
       let writer = ChangeWriter(specification, options)
-      defer { try? writer.flush() }
-      if printed?.start != change.start {
-        if change.isTruncation || printed != nil { try writer.truncate(to: change.start) }
-        printed = (change.start, 0)
-      }
-      var (later, skipped) = (changes, printed?.count ?? 0)
-      let rest = { left > 0 ? try later.next().map { try AuthoredChange($0, in: state) } : nil }
-      try opened.forEach(after: head, rest) { change in
-        guard skipped == 0 else { return skipped -= 1 }
-        guard left > 0 else { return }
-        left -= 1
-        printed?.count += 1
-        try writer.write(change)
+      for (event, change) in zip(portion.events, changes) {
+        try writer.write(event, change, withPosition: since != nil)
       }
       try writer.flush()
-      (known, printed) = (next, nil)
+      (cursor, left) = (moved, left - changes.count { $0 != nil })
+      // A store never lags behind a position that it has given itself. The next peer may.
+      if !portion.isAhead { isCurrent = opened.remote == nil }
+      return portion
     }
     while true {
-      if let remote = opened.remote { try remote.persisting(report) } else { try report() }
+      let portion = try opened.remote?.persisting(report) ?? report()
       if left == 0 { return }
+      if portion.isAhead {
+        try catchUp(opened)
+        isCurrent = true
+      }
+      if portion.isAhead || portion.hasMore && cursor.position?.length ?? 0 < dueLength ?? 0 { continue }
       let rest = deadline.map { clock.now.duration(to: $0).milliseconds }
       if let rest, rest <= 0 { break }
       _ = watcher?.wait(timeoutMilliseconds: min(rest ?? 60_000, 60_000))
@@ -89,6 +93,39 @@ struct WatchCommand: ParsableCommand {
     }
     // Reaching the timeout is a failure only if --count asked for more changes.
     if count != nil { throw ToolError(.temporary, "timed out with \(counted(left, "change")) missing") }
+  }
+
+  private func begin(_ opened: OpenView) throws -> (ChangeCursor, Specification) {
+    let newest = try opened.reading(at: nil)
+    let (state, specification) = (newest.state, newest.specification)
+    do {
+      var start = try since.flatMap { $0 == "now" ? nil : try ChangePosition($0) }
+      if since == nil, let at = version.at {
+        // A compaction can keep changes whose states it gives up.
+        let length =
+          if case .number(let length) = at, (state.cut.start..<state.cut.state).contains(length) { length } else {
+            try opened.read { try state.length(at, specification) }
+          }
+        state.warnOfCut(from: length)
+        start = ChangePosition(length: length)
+      }
+      let records = try (collection ?? prefix).map { _ in
+        try specification.records(of: specification.collection(named: collection))
+      }
+      let filter = try ChangeFilter(records, prefix: prefix, withVersions: versions.areShown)
+      return (ChangeCursor(after: start, filter, isOnlySigned: version.consistency ?? .local != .local), specification)
+    } catch let error as FormError {
+      throw ToolError(.usage, "\(error)")
+    }
+  }
+
+  /// Finds out whether a view that ends before the position only lags.
+  private func catchUp(_ opened: OpenView) throws {
+    do { try opened.catchUp(location, Fetching(nodes: nodes)) } catch let error as any ToolErrorConvertible {
+      throw ToolError(
+        .temporary, "the signed view ends before the position: it lags, or comes from an older backup",
+        hints: [error.toolError.message, "try again later; or discard your copy of the records, and use --since 0"])
+    }
   }
 }
 

@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import HyperDB
 import Hyperbee
 import Hypercore
 import HypercoreCrypto
@@ -92,15 +93,22 @@ final class OpenView {
     case (.local?, .peers), (.local?, .proof):
       throw ToolError(
         .usage, "only a node's own store has its local state", hint: "`rpc-call` reads that of other nodes")
-    case (.fresh?, .registry(let node)):
+    case (.fresh?, _): try catchUp(location, peers)
+    default: break
+    }
+  }
+
+  /// Makes a fresh read, so that the next state has all that was signed before.
+  func catchUp(_ location: StoreLocation, _ peers: Fetching) throws {
+    switch source {
+    case .registry(let node):
       let member = try StoreMember(node.store, directory: location.resolve().path)
       guard member.isRunning else {
         throw ToolError(.temporary, "a fresh read needs the store's node, which is not running")
       }
       _ = try member.client(timeoutMilliseconds: peers.timeoutMilliseconds()).freshStatus()
-    case (.fresh?, .peers(let view)): try view.catchUp()
-    case (.fresh?, _): throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
-    default: break
+    case .peers(let view): try view.catchUp()
+    case .log, .proof: throw ToolError(.usage, "a fresh read needs the store of a node without --view, or other nodes")
     }
   }
 
@@ -246,9 +254,18 @@ final class OpenView {
     }
   }
 
+  /// The state that ``current()`` has just returned, for a follower. Call it while reading.
+  func changeSource(_ state: ViewState, database: @escaping () throws -> HyperDB) -> ChangeSource {
+    var changes = ChangeSource(
+      state.log, signedLength: state.signedLength, past: state.past ?? remote?.past(of: state.log),
+      treeHash: state.treeHash, database: database)
+    if case .registry(let node) = source { changes.add(node) }
+    return changes
+  }
+
   private func writers(of node: RegistryNode) throws -> SystemWriters? {
     guard node.base.encryptionKey == nil, try node.store.has(key: node.base.systemKey) else { return nil }
-    return SystemWriters(system: try node.store.get(key: node.base.systemKey, isReadOnly: true).tip()) {
+    return try SystemWriters(system: node.store.get(key: node.base.systemKey, isReadOnly: true)) {
       (try? StoredNodeNames.all(of: node)) ?? [:]
     }
   }

@@ -16,7 +16,7 @@ struct ViewState {
   /// Nil where nothing tells who has made the changes.
   var writers: (any ChangeWriters)?
   /// Nil for a view that is not in the store.
-  private var past: HistoryIterator.Past?
+  private(set) var past: HistoryIterator.Past?
   private let hash: (UInt64) throws -> Fixed32
   /// The number of records of a collection that a node has stored with the view.
   private let counted: (String) throws -> EntryCount?

@@ -11,6 +11,7 @@ struct AuthoredChange {
   let writer: Fixed32?
   private let names: [Fixed32: String]
 
+  var operation: String { change.kind == .insert ? "put" : "del" }
   var nodeName: String? { writer.flatMap { names[$0] } }
   var distinctName: String? { writer.flatMap { StoredNodeNames.distinct(names)[$0] } }
 
@@ -35,35 +36,18 @@ final class ChangeWriter {
   }
 
   func write(_ authored: AuthoredChange) throws {
-    let change = authored.change
-    let kind = change.kind == .insert ? "put" : "del"
-    let entry = entries[change.collection]
-    guard
-      let value = entry.map({ specification.types.json(change.value, $0.structure, options) })
-        ?? ModelChanges.json(of: change)
-    else { return }
-    if options.json {
-      var object = JSONObject([
-        ("seq", .integer(Int64(change.sequence))), ("op", .string(kind)), ("collection", .string(change.collection)),
-        ("value", value),
-      ])
-      if let writer = authored.writer { object["writer"] = .string(options.text(writer)) }
-      if let name = authored.nodeName { object["nodeName"] = .string(name) }
-      return try output.line(.object(object))
-    }
-    let by = authored.writer.map { " (by \(authored.distinctName.map(SafeText.line) ?? options.text($0)))" } ?? ""
-    let name = entry == nil ? change.collection + " " : prefix(change.collection)
-    try output.line("\(change.sequence) \(kind) \(name)\(text(value, entry))\(by)", hangingBy: 4)
+    try options.json ? output.line(.object(json(authored))) : output.line(text(authored), hangingBy: 4)
   }
 
-  /// Reports that the changes after `length` are no longer valid, because the order of the newest operations has
-  /// changed.
-  func truncate(to length: UInt64) throws {
-    if options.json {
-      try output.line(["op": "truncate", "length": .integer(Int64(length))])
-    } else {
-      try output.line("\(length) truncate")
+  /// - Parameter authored: the change of the event, if it has one.
+  func write(_ event: ChangeCursor.Event, _ authored: AuthoredChange?, withPosition: Bool) throws {
+    guard options.json else {
+      let line = (authored.map(text) ?? "\(event.position.length) truncate") + (event.isUnchanged ? " (unchanged)" : "")
+      return try output.line(line + (withPosition ? " (position \(event.position))" : ""), hangingBy: 4)
     }
+    var object = event.json(change: authored.map(json))
+    if withPosition { object["position"] = .string("\(event.position)") }
+    try output.line(.object(object))
   }
 
   func write(_ difference: DifferenceIterator.Difference) throws {
@@ -77,6 +61,28 @@ final class ChangeWriter {
   }
 
   func flush() throws { try output.flush() }
+
+  private func value(of change: ChangeIterator.Change) -> JSON {
+    entries[change.collection].map { json(change.value, $0) } ?? ModelChanges.json(of: change) ?? .null
+  }
+
+  private func json(_ authored: AuthoredChange) -> JSONObject {
+    let change = authored.change
+    var object = JSONObject([
+      ("seq", .integer(Int64(change.sequence))), ("op", .string(authored.operation)),
+      ("collection", .string(change.collection)), ("value", value(of: change)),
+    ])
+    if let writer = authored.writer { object["writer"] = .string(options.text(writer)) }
+    if let name = authored.nodeName { object["nodeName"] = .string(name) }
+    return object
+  }
+
+  private func text(_ authored: AuthoredChange) -> String {
+    let (change, entry) = (authored.change, entries[authored.change.collection])
+    let by = authored.writer.map { " (by \(authored.distinctName.map(SafeText.line) ?? options.text($0)))" } ?? ""
+    let name = entry == nil ? change.collection + " " : prefix(change.collection)
+    return "\(change.sequence) \(authored.operation) \(name)\(text(value(of: change), entry))\(by)"
+  }
 
   private func json(_ value: Value?, _ entry: SpecificationEntry) -> JSON {
     value.map { specification.types.json($0, entry.structure, options) } ?? .null

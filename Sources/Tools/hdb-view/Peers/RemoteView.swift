@@ -3,8 +3,10 @@ import Autobase
 import ByteCoding
 import Corestore
 import Glibc
+import Hyperbee
 import Hypercore
 import HypercoreCrypto
+import IndexEncoder
 import RegistryCalls
 import RegistryClient
 import RegistryNode
@@ -30,6 +32,9 @@ final class RemoteView {
   private var length: UInt64 = 0
   /// What a fresh read must show.
   private var leastLength: UInt64 = 0
+  private var cut = Cut.none { didSet { if cut != oldValue { keptBlocks = nil } } }
+  /// The blocks with the entries of the first state after the cut.
+  private var keptBlocks: Set<UInt64>?
 
   /// Nil when the view is read from the store.
   init?(_ location: StoreLocation, _ named: ViewOptions, _ fetching: Fetching, isPast: Bool) throws {
@@ -125,6 +130,7 @@ final class RemoteView {
     case .proven(let registry):
       let found = try registry.find()
       (view, key, length) = (try registry.view(of: found), found.view.key, found.view.length)
+      cut = found.cut
     }
     guard length >= exchange(&leastLength, with: 0) else {
       throw ToolError(.temporary, "the nodes give an older state of the view than one of them has confirmed")
@@ -133,6 +139,22 @@ final class RemoteView {
     let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
     return try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
       try view?.treeHash(at: $0) ?? MerkleTree().hash
+    }
+  }
+
+  /// What the nodes have compacted. The signed tree says which blocks are kept, so a node cannot leave out a record.
+  func past(of log: any ReadableLog) -> HistoryIterator.Past {
+    .init(cut) { [self] block in
+      if keptBlocks == nil {
+        let bee = Hyperbee(log)
+        guard try bee.endsBatch(at: cut.state) else {
+          throw ToolError(.incompatible, "a node says that it was compacted inside a transaction")
+        }
+        var (entries, found) = (try bee.at(cut.state).range(KeyRange()), Set<UInt64>())
+        while let entry = try entries.next() { found.insert(entry.sequence) }
+        keptBlocks = found
+      }
+      return keptBlocks?.contains(block) == true
     }
   }
 

@@ -16,3 +16,16 @@ extension ChangeIterator.Change {
     ]
   }
 }
+
+extension ChangeCursor.Event {
+  package func json(in definition: Definition) throws -> JSONObject {
+    json(change: try change?.json(in: definition).object)
+  }
+
+  /// - Parameter change: the members that describe the change, if the event has one.
+  package func json(change: JSONObject?) -> JSONObject {
+    var object = change ?? JSONObject([("op", "truncate"), ("length", .integer(Int64(position.length)))])
+    if isUnchanged { object["unchanged"] = .bool(true) }
+    return object
+  }
+}

@@ -1,0 +1,131 @@
+import CompactEncoding
+package import HyperDB
+import Hyperbee
+import Hypercore
+import IndexEncoder
+import Registry
+
+/// Reads the changes of a view in portions, for one follower: by HTTP, by calls, or in `hdb-view watch`.
+///
+/// A follower whose position the view does not have is sent back to one that it has, at worst to the beginning. Of a
+/// compacted history it then gets the records that still held after the compaction.
+package struct ChangeCursor {
+  package struct Event {
+    /// Nil for `truncate`: the changes after the position are no longer valid.
+    package var change: ChangeIterator.Change?
+    /// Whether the follower has this record already, with this value.
+    package var isUnchanged = false
+    /// Where to go on after this event.
+    package let position: ChangePosition
+  }
+
+  package struct Portion {
+    package var events: [Event] = []
+    /// Whether the next portion can be read at once.
+    package var hasMore = false
+    /// Whether the position lies beyond the view, which may lag. Ask again later, even if the view has not changed.
+    package var isAhead = false
+  }
+
+  /// Where to go on; nil for the current end.
+  package private(set) var position: ChangePosition?
+  private let filter: ChangeFilter
+  /// Such a follower keeps nothing to undo changes with, so it is only ever sent back to the beginning.
+  private let isOnlySigned: Bool
+  /// Where the last portions began, so that a change of the order takes back few changes.
+  private var earlier: [ChangePosition] = []
+
+  private static let maximumEarlierCount = 256
+  /// The limits of a portion. Many blocks give no event: those of indexes, of other collections, and before a cut.
+  private static let (blockCount, byteCount): (UInt64, Int) = (4_096, 64 << 10)
+
+  package init(after position: ChangePosition?, _ filter: ChangeFilter, isOnlySigned: Bool) {
+    (self.position, self.filter, self.isOnlySigned) = (
+      isOnlySigned ? position?.asSigned : position, filter, isOnlySigned
+    )
+  }
+
+  /// If it throws, the cursor stays where it was.
+  ///
+  /// - Parameters:
+  ///   - limit: the most changes to return.
+  ///   - isCurrent: whether the source has all that any node had signed before. Is asked only for a position beyond it.
+  package mutating func read(_ source: ChangeSource, limit: Int = .max, isCurrent: () throws -> Bool) throws -> Portion
+  {
+    let length = isOnlySigned ? source.signedLength : source.log.length
+    guard var start = position else {
+      position = try source.position(at: length)
+      return Portion()
+    }
+    if start.signed == nil { start = ChangePosition(length: min(start.length, source.log.length)) }
+    let match = try source.match(start)
+    if match == .ahead, try !isCurrent() { return Portion(isAhead: true) }
+    if match == .ahead || match == .lost { start = try fallback(from: start, in: source) }
+    guard match != .unsigned, start.length <= length else { return Portion() }
+
+    let snapshot = source.snapshot(for: start)
+    let snapshotState = try snapshot == .none ? nil : source.state(at: snapshot.state)
+    func place(at length: UInt64) throws -> ChangePosition {
+      guard length < snapshot.state else { return try source.position(at: length) }
+      var position = ChangePosition(length: length)
+      (position.key, position.signed, position.snapshotEnd) = (source.key, snapshotState, snapshot.start)
+      return position
+    }
+    var portion = Portion()
+    let first = try place(at: start.length)
+    if match != .found { portion.events.append(Event(position: first)) }
+    let blocks = start.length..<min(start.length + Self.blockCount, length)
+    let end = try forEachChange(in: blocks, of: source, skipping: snapshot, limit: limit) { change in
+      // A follower that is starting over has skipped the earlier put.
+      let isUnchanged = change.sequence >= snapshot.state && source.isRepeat(change.sequence)
+      portion.events.append(
+        Event(change: change, isUnchanged: isUnchanged, position: try place(at: change.sequence + 1)))
+    }
+    position = try end == start.length ? first : place(at: end)
+    portion.hasMore = end < length
+    if !isOnlySigned {
+      earlier.removeAll { $0.length >= first.length }
+      if earlier.count == Self.maximumEarlierCount { earlier.removeFirst() }
+      earlier.append(first)
+    }
+    return portion
+  }
+
+  /// The latest place before a lost position that the source has.
+  private func fallback(from lost: ChangePosition, in source: ChangeSource) throws -> ChangePosition {
+    let signed = lost.unsignedHash == nil ? nil : lost.signed.map { ChangePosition($0, key: lost.key) }
+    return try (earlier + [signed].compactMap(\.self)).sorted { $0.length > $1.length }
+      .first { try $0.length > 1 && source.match($0) == .found } ?? ChangePosition(length: 0)
+  }
+
+  /// - Returns: the block at which the portion ends.
+  private func forEachChange(
+    in blocks: Range<UInt64>, of source: ChangeSource, skipping snapshot: Cut, limit: Int,
+    _ take: (ChangeIterator.Change) throws -> Void
+  ) throws -> UInt64 {
+    guard !blocks.isEmpty else { return blocks.upperBound }
+    let database = try source.database()
+    var changes = try database.changes(Bounds(gte: Int64(blocks.lowerBound), lt: Int64(blocks.upperBound)))
+    // While the follower starts over, a version counts as new even if an earlier state has it.
+    let unseen = Cut(start: source.cut.start, state: max(source.cut.state, snapshot.state))
+    changes.extras = .init(past: .init(unseen) { _ in true })
+    if filter.withVersions { changes.extras.addVersions(in: database.bee) }
+    changes.extras.past = .init(snapshot) { try $0 >= source.cut.start || source.past?.has($0) == true }
+    var (end, count, size) = (blocks.lowerBound, 0, 0)
+    do {
+      while count < limit, size < Self.byteCount {
+        guard let change = try changes.next() else { return blocks.upperBound }
+        if filter.wants(change) {
+          try take(change)
+          (count, size) = (count + 1, size + 128 + change.value.roughSize)
+        } else {
+          size += change.value.roughSize / 16
+        }
+        end = change.sequence + 1
+      }
+    } catch LogError.blockNotAvailable where end > blocks.lowerBound {
+      // The next portion begins before the missing block, and reports it.
+    }
+    return end
+  }
+}

@@ -1,0 +1,32 @@
+import CompactEncoding
+package import Definitions
+import HyperDB
+import Registry
+package import SchemaJSON
+
+/// The changes that a follower wants.
+package struct ChangeFilter: Sendable {
+  let withVersions: Bool
+  private let collection: RecordCollection?
+  private let prefix: String
+
+  /// - Parameters:
+  ///   - collection: nil for all.
+  ///   - prefix: what the first field of the collection's key begins with, and the name of a model whose versions change.
+  package init(_ collection: RecordCollection?, prefix: String?, withVersions: Bool = false) throws(FormError) {
+    (self.collection, self.prefix, self.withVersions) = (collection, prefix ?? "", withVersions)
+    guard !self.prefix.isEmpty else { return }
+    guard let collection else { throw FormError("a prefix needs a collection") }
+    guard collection.key.first?.holdsStrings == true else {
+      throw FormError("a prefix needs a key that begins with a text, and that of \(collection.name) does not")
+    }
+  }
+
+  func wants(_ change: ChangeIterator.Change) -> Bool {
+    guard let collection else { return true }
+    let isRecord = change.collection.isExactly(collection.fullName)
+    guard isRecord || withVersions && ModelChanges.json(of: change) != nil else { return false }
+    let key = isRecord ? collection.key.first?.value(in: change.value) : change.value["name"]
+    return (key?.string ?? "").utf8.starts(with: prefix.utf8)
+  }
+}

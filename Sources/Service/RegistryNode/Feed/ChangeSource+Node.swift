@@ -1,0 +1,48 @@
+import Autobase
+import ByteCoding
+import Hyperbee
+import Registry
+
+extension ChangeSource {
+  /// The view of a node, as it is now.
+  init(_ node: RegistryNode) throws {
+    let view = try node.base.view(RegistryView.name)
+    self.init(
+      view, signedLength: view.signedLength, past: view.past, treeHash: view.treeHash(at:),
+      database: node.records.database)
+    add(node)
+  }
+
+  /// Adds what a node's store knows beside the view.
+  package mutating func add(_ node: RegistryNode) {
+    key = String("\(node.base.key)".prefix(ChangePosition.keyDigits))
+    hasOneHistory = { try node.restoreMark() == nil }
+    isRepeat = Repeats(node).contains
+  }
+}
+
+/// Finds the blocks that the operations `reindex` and `rewrite` have made.
+///
+/// Comparing a record with its earlier value would not do: a compaction deletes that value right after its `rewrite`.
+private final class Repeats {
+  private let node: RegistryNode
+  private lazy var search = BatchSearch(node.base)
+  /// Most databases have neither operation after this block, which saves the search.
+  private lazy var end = (try? node.records.endOfRepeats()) ?? .max
+  private var last: (blocks: Range<UInt64>, repeats: Bool)?
+
+  init(_ node: RegistryNode) { self.node = node }
+
+  /// False also when the log entry is not stored: an unmarked record does no harm.
+  func contains(_ block: UInt64) -> Bool {
+    if let last, last.blocks.contains(block) { return last.repeats }
+    guard block < end, let batch = try? search.batch(ofBlock: block) else { return false }
+    let repeats =
+      switch try? node.base.onlyValue(of: batch).map({ try node.records.definition().operation($0) }) {
+      case .reindex, .rewrite: true
+      default: false
+      }
+    last = (batch.blocks, repeats)
+    return repeats
+  }
+}
