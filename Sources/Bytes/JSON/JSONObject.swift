@@ -19,7 +19,7 @@ public struct JSONObject: Sendable {
     init(_ text: String) { self.text = text }
   }
 
-  private static let few = 8
+  private static let few = 24
 
   /// Creates an object without members.
   public init() {}
@@ -55,7 +55,9 @@ public struct JSONObject: Sendable {
   }
 
   private func position(of key: String) -> Int? {
-    if case .many(let places) = content { places[key] } else { members.firstIndex { $0.key.isExactly(key) } }
+    if case .many(let places) = content { return places[key] }
+    let size = key.utf8.count
+    return members.indices.first { members[$0].key.utf8.count == size && members[$0].key.isExactly(key) }
   }
 
   private mutating func append(_ key: String, _ value: JSON) {

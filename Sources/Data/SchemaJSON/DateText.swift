@@ -2,9 +2,9 @@
 package enum DateText {
   private static let day: Int64 = 86_400_000
 
-  /// The milliseconds since 1970.
+  /// The milliseconds since 1970. Further digits of a second are cut off.
   package static func parse(_ text: String) throws(FormError) -> Int64 {
-    var rest = text.utf8[...]
+    var rest = Array(text.utf8)[...]
     func take(_ marks: String) -> UInt8? { rest.first.map(marks.utf8.contains) == true ? rest.removeFirst() : nil }
     func digits(_ counts: ClosedRange<Int>, in range: ClosedRange<Int64>) -> Int64? {
       let found = rest.prefix(counts.upperBound).prefix { 48...57 ~= $0 }
@@ -12,7 +12,9 @@ package enum DateText {
       let number = found.reduce(Int64(0)) { $0 * 10 + Int64($1 - 48) }
       return counts ~= found.count && range ~= number ? number : nil
     }
-    let wrong = FormError("expected a date like 2012-01-31 or 2012-01-31T08:00:00+01:00, found \(text.prefix(100))")
+    var wrong: FormError {
+      FormError("expected a date like 2012-01-31 or 2012-01-31T08:00:00+01:00, found \(text.prefix(100))")
+    }
     guard let year = digits(4...4, in: 0...9_999) else {
       guard !rest.isEmpty, text.first?.isNumber == true, text.split(whereSeparator: "/.-".contains).count == 3 else {
         throw wrong
@@ -33,8 +35,7 @@ package enum DateText {
       time += second * 1_000
       if take(".") != nil {
         for scale: Int64 in [100, 10, 1] { time += scale * (digits(1...1, in: 0...9) ?? 0) }
-        while take("0") != nil {}
-        if digits(1...1, in: 0...9) != nil { throw FormError("a date keeps only milliseconds, and \(text) has more") }
+        while take("0123456789") != nil {}
       }
     }
     _ = take(" ")
@@ -44,7 +45,7 @@ package enum DateText {
       else { throw wrong }
       return time + (sign == UInt8(ascii: "+") ? -60_000 : 60_000) * (hours * 60 + minutes)
     }
-    guard ["", "Z", "z", "UTC"].contains(String(rest)) else { throw wrong }
+    guard ["", "Z", "z", "UTC"].contains(String(decoding: rest, as: UTF8.self)) else { throw wrong }
     return time
   }
 

@@ -12,6 +12,7 @@ package import JSON
 package struct SchemaTypes: Sendable {
   package let schema: Schema
   private let definitions: [ExactText: TypeDefinition]
+  private let forms: [ExactText: StructForm]
   /// Whether the schema represents values of type `json` as text.
   private let hasJSONText: Bool
 
@@ -32,7 +33,12 @@ package struct SchemaTypes: Sendable {
       ? nil : try? Schema(schema.definition.withJSONAsText, dialect: schema.dialect, options: schema.options)
     hasJSONText = other != nil
     self.schema = other ?? schema
-    definitions = Dictionary(schema.definition.types.map { (ExactText($0.fullName), $0) }) { first, _ in first }
+    let definitions = Dictionary(schema.definition.types.map { (ExactText($0.fullName), $0) }) { first, _ in first }
+    self.definitions = definitions
+    forms = definitions.compactMapValues {
+      guard isStored, case .structure(let structure) = $0.kind else { return nil }
+      return StructForm(structure) { definitions[$0] != nil }
+    }
   }
 
   package func encoding(_ type: String) throws(SchemaError) -> Encoding {
@@ -73,7 +79,7 @@ package struct SchemaTypes: Sendable {
   ///
   /// - Parameter isStrict: whether to refuse members that the type does not have, instead of ignoring them.
   package func value(_ json: JSON, _ type: String, isStrict: Bool) throws(FormError) -> Value {
-    guard let definition = definitions[type] else { return try primitive(json, type) }
+    guard let definition = definitions[type] else { return try primitive(json, type, Primitive(rawValue: type)) }
     switch definition.kind {
     case .alias(let target, _): return try value(json, target, isStrict: isStrict)
     case .enumeration:
@@ -110,6 +116,36 @@ package struct SchemaTypes: Sendable {
     }
   }
 
+  /// A value that is encoded like the strict one, and made faster: all records of a struct share one layout.
+  package func valueToEncode(_ json: JSON, _ type: String) throws(FormError) -> Value {
+    if let form = forms[type], let object = json.object, let record = try? record(object, form) {
+      return .object(record)
+    }
+    return try value(json, type, isStrict: true)
+  }
+
+  /// Nil for an invalid object, whose fault ``fields(_:_:_:)`` names.
+  private func record(_ object: JSONObject, _ form: StructForm) throws(FormError) -> Record? {
+    var (values, next) = ([Value](repeating: .undefined, count: form.fields.count), 0)
+    for (name, member) in object {
+      let isInOrder = next < values.count && form.layout.names[next].isExactly(name)
+      guard let place = isInOrder ? next : form.layout.position(of: name) else { return nil }
+      next = place + 1
+      if member.isNull { continue }
+      values[place] =
+        try form.primitives[place] == nil
+        ? value(member, of: form.fields[place], true)
+        : primitive(member, form.fields[place].type, form.primitives[place])
+    }
+    let isWhole = values.indices.allSatisfy { form.fields[$0].required != true || !values[$0].isAbsent }
+    return isWhole ? Record(layout: form.layout, values: values) : nil
+  }
+
+  private func value(_ json: JSON, of field: FieldDefinition, _ isStrict: Bool) throws(FormError) -> Value {
+    if field.array == true { return try array(json, field.type, isStrict) }
+    return try field.record == true ? record(json, field.type, isStrict) : value(json, field.type, isStrict: isStrict)
+  }
+
   private func fields(_ json: JSON, _ structure: StructDefinition, _ isStrict: Bool) throws(FormError) -> Value {
     guard let object = json.object else { throw FormError("expected an object, found \(json.kind)") }
     if isStrict, let name = object.keys.first(where: { name in !structure.fields.contains { $0.name.isExactly(name) } })
@@ -126,12 +162,7 @@ package struct SchemaTypes: Sendable {
       // Like the reference implementation, leave out values that count as false in JavaScript.
       if isText(ofJSON: field.type), field.hasFlag, !Value(member).isTruthy { continue }
       do throws(FormError) {
-        let value =
-          field.array == true
-          ? try array(member, field.type, isStrict)
-          : field.record == true
-            ? try record(member, field.type, isStrict) : try value(member, field.type, isStrict: isStrict)
-        members.append((field.name, value))
+        members.append((field.name, try value(member, of: field, isStrict)))
       } catch {
         throw error.inside(field.name)
       }
@@ -165,8 +196,8 @@ package struct SchemaTypes: Sendable {
     return .object(members)
   }
 
-  private func primitive(_ json: JSON, _ type: String) throws(FormError) -> Value {
-    switch Primitive(rawValue: type) {
+  private func primitive(_ json: JSON, _ type: String, _ primitive: Primitive?) throws(FormError) -> Value {
+    switch primitive {
     case .none?: return .null
     case .fixed32:
       guard let key = json.string.flatMap({ try? KeyIdentifier.decode($0) }) else {
@@ -195,7 +226,7 @@ package struct SchemaTypes: Sendable {
       return .bool(value)
     case .string, .utf8, .ascii, .hex, .base64, .ucs2, .utf16le, .ip, .ipv4, .ipv6:
       guard let text = json.string else { throw FormError("expected text, found \(json.kind)") }
-      if isStored, type == "ascii", !text.utf8.allSatisfy({ $0 < 128 }) {
+      if isStored, primitive == .ascii, !text.utf8.allSatisfy({ $0 < 128 }) {
         throw FormError("expected ASCII, found \(text)")
       }
       return .string(text)
@@ -211,6 +242,7 @@ package struct SchemaTypes: Sendable {
       }
       // It would become NaN, which an optional field takes for no value.
       if json.exactNumber != nil, json.double?.isFinite != true { throw FormError("the number is too large") }
+      if primitive == .int || primitive == .uint || primitive == .float64 { return Value(json) }
       if isStored, let number = (json.array ?? [json]).first(where: { !Self.fits($0, type) }) {
         throw FormError("\(number) does not fit into \(type)")
       }
@@ -236,7 +268,7 @@ package struct SchemaTypes: Sendable {
   /// - Throws: `DecodingError` when text that should be JSON is not.
   package func json(_ value: Value, _ type: String, keyText: (Fixed32) -> String) throws(DecodingError) -> JSON {
     guard let definition = definitions[type] else {
-      if Primitive(rawValue: type) == .fixed32, let key = value.fixed32 { return .string(keyText(key)) }
+      if type == Primitive.fixed32.rawValue, let key = value.fixed32 { return .string(keyText(key)) }
       if isText(ofJSON: type), let text = value.string {
         do { return try JSON(parsingExactly: Array(text.utf8)) } catch { throw DecodingError.invalid("\(error)") }
       }

@@ -66,7 +66,8 @@ package final class Definition: Sendable {
     }
     (self.text, hash, self.name, isRegistry) = (text, Blake2b.hash(text), name, version == 0)
     self.version = Int(version == 0 ? json["extension"]?.integer ?? 0 : version)
-    description = json["description"] ?? .null
+    let spellings = json["spellings"]?.array ?? []
+    description = Description.setting(spellings, in: json["description"] ?? .null, namespace: name)
     let schema = try Schema(SchemaDefinition(json["schema"] ?? .null))
     let database = try DatabaseSchema(
       DatabaseDefinition(json["database"] ?? .null), schema: schema, sortsNumbers: json["format"] != 1)
@@ -84,7 +85,7 @@ package final class Definition: Sendable {
     collections = try database.definition.entries.filter { $0.collection != nil }.map {
       try RecordCollection(
         $0, in: database.definition, operations: (operation("put-\($0.name)"), operation("delete-\($0.name)")),
-        fills: json["fills"]?.array ?? [], isEntries: version == 0 && $0.id == 0, types)
+        fills: json["fills"]?.array ?? [], spellings: spellings, isEntries: version == 0 && $0.id == 0, types)
     }
     programs = try (json["programs"]?.array ?? []).map { item in
       let short = item["operation"]?.string ?? ""
@@ -117,7 +118,7 @@ package final class Definition: Sendable {
 
   package static func text(
     _ files: Specification, name: String, version: Int, isExtension: Bool = false, description: JSON,
-    programs: [JSON] = [], fills: [JSON] = []
+    programs: [JSON] = [], fills: [JSON] = [], spellings: [JSON] = []
   ) -> [UInt8] {
     let types = TypeTable(files.schema.types)
     let isPlain =
@@ -132,6 +133,8 @@ package final class Definition: Sendable {
     var object = json.object ?? JSONObject()
     if isExtension { (object["version"], object["extension"]) = (.integer(0), json["version"]) }
     if !fills.isEmpty { object["fills"] = .array(fills) }
+    if !spellings.isEmpty { object["spellings"] = .array(spellings) }
+    object["description"] = Description.setting([], in: description, namespace: name)
     return JSON.object(object).utf8()
   }
 
@@ -142,6 +145,7 @@ package final class Definition: Sendable {
   package func meansTheSame(as other: Definition) -> Bool {
     specification == other.specification && Set(programs) == Set(other.programs)
       && collections.map(\.fills) == other.collections.map(\.fills)
+      && collections.map(\.spellings) == other.collections.map(\.spellings)
   }
 
   /// The collection with a name, with or without its namespace.

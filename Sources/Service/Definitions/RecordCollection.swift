@@ -37,6 +37,7 @@ package final class RecordCollection: Sendable {
   package let fields: [Field]
   /// The fields that the called node fills in.
   package let fills: [ExactText: Stamp.Kind]
+  package let spellings: [ExactText: ColumnSpelling]
   package let putID: UInt64
   package let deleteID: UInt64
   package let types: SchemaTypes
@@ -50,7 +51,7 @@ package final class RecordCollection: Sendable {
   package init(
     _ entry: DatabaseEntry, in database: DatabaseDefinition,
     operations: (put: OperationDefinition, delete: OperationDefinition)? = nil, fills: [JSON] = [],
-    isEntries: Bool = false,
+    spellings: [JSON] = [], isEntries: Bool = false,
     _ types: SchemaTypes
   ) throws {
     let (table, type) = (TypeTable(types.schema.definition.types), entry.collection?.schema ?? "")
@@ -80,6 +81,7 @@ package final class RecordCollection: Sendable {
       guard item["type"]?.string == type, let field = item["field"]?.string else { return }
       found[ExactText(field)] = item["fill"]?.string.flatMap { Stamp.Kind(rawValue: $0) }
     }
+    self.spellings = ColumnSpelling.members(in: spellings, of: type).compactMapValues { try? ColumnSpelling($0) }
     self.types = types
     (recordEncoding, keyEncoding) = (try types.encoding(type), try types.encoding(keyType))
   }
@@ -146,7 +148,7 @@ extension Value {
 extension SchemaTypes {
   /// A value in its encoding, and as all members read it from there.
   package func stored(_ json: JSON, _ type: String) throws(FormError) -> (value: Value, bytes: [UInt8]) {
-    let value = try value(json, type, isStrict: true)
+    let value = try valueToEncode(json, type)
     do {
       let encoding = try encoding(type)
       let bytes = try encoding.encode(value)

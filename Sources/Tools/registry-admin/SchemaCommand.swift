@@ -1,7 +1,6 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
-import Hypercore
 import JSON
 import Registry
 import RegistryNode
@@ -12,7 +11,8 @@ struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "schema", abstract: "Show and change the schema of a database; build and check its files.",
     subcommands: [
-      SchemaInferCommand.self, Show.self, Change.self, SchemaExportCommand.self, Build.self, Check.self, Print.self,
+      SchemaInferCommand.self, Show.self, Change.self, SchemaAddCommand.self, SchemaExportCommand.self, Build.self,
+      Check.self, Print.self,
     ])
 }
 
@@ -30,8 +30,7 @@ extension SchemaCommand {
         return (try node.newestDefinition(), try node.definition())
       }
       let output = Output.standard()
-      let empty: JSON = ["namespace": "registry", "types": [], "collections": [], "indexes": [], "operations": []]
-      try output.line(DescriptionFile.text(newest.isBuiltIn ? empty : newest.description))
+      try output.line(DescriptionFile.text(DescriptionFile.editable(newest)))
       try output.flush()
       if signed.version < newest.version {
         Messages.warning("version \(newest.version) is not signed yet, so another change may still come first")
@@ -43,34 +42,17 @@ extension SchemaCommand {
     static let configuration = CommandConfiguration(
       commandName: "set", abstract: "Change the schema of the store's database, on all its nodes.")
 
-    @OptionGroup var location: StoreLocation
-
-    @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
-    var isDryRun = false
-
-    @Flag(help: "Print stable JSON, one object per line.")
-    var json = false
-
-    @Flag(name: .customLong("force"), help: "Go on although members lack a program that the description names.")
-    var isForced = false
-
-    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
-    var showsProgress = false
-
-    @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))
-    var timeout: DurationArgument?
+    @OptionGroup var options: SchemaJob.Options
 
     @Argument(help: "The whole description, with what is new; - is standard input.")
     var file: String
 
+    var location: StoreLocation { options.location }
+    var isDryRun: Bool { options.isDryRun }
+
     func perform() throws {
-      let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
-      let change = SchemaJob(command: self, directory: try location.resolve().path, milliseconds: time)
-      do { try change.perform(DescriptionFile.read(file)) } catch LogError.blockNotAvailable {
-        throw ToolError(
-          .temporary, "the node does not have all blocks of the database yet",
-          hint: "let it fetch them and run this command again, or run it at another writer")
-      }
+      let (job, description) = (try SchemaJob(options), try DescriptionFile.read(file))
+      try job.perform { _ in description }
     }
   }
 

@@ -48,15 +48,14 @@ struct DefinitionBuilder {
     }
     return Definition.text(
       whole, name: namespace, version: (previous?.version ?? 0) + 1, isExtension: isExtension,
-      description: description.json, programs: programs, fills: fills)
+      description: description.json, programs: programs, fills: fieldMembers("fill"),
+      spellings: fieldMembers("spelling"))
   }
 
-  private var fills: [JSON] {
+  private func fieldMembers(_ name: String) -> [JSON] {
     description.whole[.types].flatMap { item in
-      (item.json["fields"]?.array ?? []).compactMap { field in
-        field["fill"]?.string.map {
-          ["type": .string(item.fullName), "field": field["name"] ?? .null, "fill": .string($0)]
-        }
+      (item.json["fields"]?.array ?? []).filter { $0[name]?.isNull == false }.map { field -> JSON in
+        ["type": .string(item.fullName), "field": field["name"] ?? .null, name: field[name] ?? .null]
       }
     }
   }

@@ -143,7 +143,8 @@ package struct Description {
         try check(object, list.members, "\(prefix)\(name): ", at: place)
         for (i, field) in (item["fields"]?.array ?? []).enumerated() {
           try check(
-            field.object ?? JSONObject(), ["name", "required", "array", "record", "inline", "type", "fill"],
+            field.object ?? JSONObject(),
+            ["name", "required", "array", "record", "inline", "type", "fill", "spelling"],
             "\(prefix)a field of \(name): ", at: place + ["fields", "\(i)"])
         }
         let namespace = item["namespace"]?.string ?? json["namespace"]?.string

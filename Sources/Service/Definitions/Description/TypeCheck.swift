@@ -1,6 +1,7 @@
 import ByteCoding
 import Hyperschema
 import JSON
+import SchemaJSON
 
 /// Checks the types of a database's description. The builder ignores what does not suit a type, and its messages have no
 /// place.
@@ -157,6 +158,9 @@ struct TypeCheck {
           || !(fill == "id" && type == "string" || fill == "time" && ["date", "date?"].contains(type))
       {
         throw description.wrong("field \(name): fill is \"id\" for a string, or \"time\" for a date", item, at: place)
+      }
+      do throws(FormError) { _ = try field.read("spelling", ColumnSpelling.init(_:)) } catch {
+        throw description.wrong("field \(name): \(error)", item, at: place)
       }
       if type.hasSuffix("?") {
         guard Self.mayBeNullable(String(type.dropLast())),

@@ -26,12 +26,14 @@ package struct Query: Sendable {
   /// Each is checked for each record.
   private static let maximumConditionCount = 100
   package static let members = [
-    "index", "eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after", "where", "search", "sort",
+    "index", "eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after", "where", "search", "sort", "at",
   ]
+  /// Those of a request for changes.
+  package static let feedMembers = ["since", "prefix"]
 
   package init(_ collection: RecordCollection) { self.collection = collection }
 
-  /// Reads the request of `list-C`.
+  /// Reads the request of `list-C`. Its member `at` is left to the node, which chooses the state.
   package init(_ json: JSON, of collection: RecordCollection) throws(FormError) {
     _ = try json.members(Self.members)
     self.init(collection)
@@ -100,6 +102,25 @@ package struct Query: Sendable {
       "a bound with several fields names the first of these: \(keys.joined(separator: "; or ")); where compares any fields"
     )
   }
+
+  /// The text fields that it compares with a number or a date. The answer is by bytes, which is seldom what was meant.
+  package var textsComparedWithNumbers: [String] {
+    var limits: FieldValues = conditions.filter(\.comparison.isRange).map { ($0.field, $0.value) }
+    for bound in [bounds.gt, bounds.gte, bounds.lt, bounds.lte] { limits += bound ?? [] }
+    var paths: [String] = []
+    for (field, value) in limits where [.string, .utf8, .ascii].contains(field.primitive) {
+      guard let text = value.string, text.contains(where: \.isNumber), !paths.contains(field.path) else { continue }
+      let isNumeric = text.allSatisfy { $0.isNumber || $0.isCurrencySymbol || "+-.,/:% ".contains($0) }
+      if isNumeric || Double(text) != nil || (try? DateText.parse(text)) != nil { paths.append(field.path) }
+    }
+    return paths
+  }
+
+  package static func warning(ofText path: String) -> String {
+    "\(path) is text, so the range compares characters, not numbers or dates: 9 comes after 10"
+  }
+
+  package var warnings: [String] { textsComparedWithNumbers.map(Self.warning) }
 
   package func wants(_ record: Value) -> Bool { passesConditions(record) && search?.matches(record) != false }
 

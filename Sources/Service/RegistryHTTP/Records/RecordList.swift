@@ -83,6 +83,9 @@ struct RecordList: Sendable {
 
   private func response(_ body: [UInt8], next: JSON?, _ state: ViewState, _ tag: HTTPFields) -> HTTPResponse {
     var response = HTTPResponse.json(body, .ok, tag)
+    if let path = selection.query.textsComparedWithNumbers.first {
+      response.fields["Warning"] = "299 - \"\(Query.warning(ofText: RequestTarget.encode(path)))\""
+    }
     if let next {
       let all = parameters + [(name: "after", value: next.string ?? next.text()), (name: "at", value: "\(state)")]
       let query = all.map { "\(RequestTarget.encode($0.name))=\(RequestTarget.encode($0.value))" }

@@ -82,6 +82,8 @@ package indirect enum CellType: Sendable {
 
   /// A number as in JSON, also with a plus sign, with zeros in front, or with a decimal comma.
   private static func number(_ cell: String, isWhole: Bool) throws(FormError) -> JSON {
+    if cell.utf8.count < 16, let number = Int64(cell), number != 0 { return .integer(number) }
+    if !isWhole || cell == "0", let number = parsed(cell), number.double != nil { return number }
     let sign = cell.hasPrefix("-") ? "-" : ""
     let digits = cell.dropFirst(cell.hasPrefix("-") || cell.hasPrefix("+") ? 1 : 0)
     let whole = digits.prefix(while: \.isNumber)

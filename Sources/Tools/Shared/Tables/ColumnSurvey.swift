@@ -3,89 +3,128 @@ import Definitions
 import JSON
 import SchemaJSON
 
-/// What the values of one column have shown so far.
+/// What the values of one column have shown so far. A ``ColumnChoice`` draws the conclusions.
 struct ColumnSurvey {
-  private enum Kind: String { case bool, int, bigint, float64, date, string, json }
+  enum Kind: String { case bool, int, bigint, float64, date, string, json }
 
   let name: String
+  let choice: SurveyOptions.Choice?
+  /// What the header has, if the column needed another name.
+  var header: String?
   private(set) var count = 0
   /// The cells that only text keeps apart from none: two quotation marks, and `NA` and its like.
-  private var emptyTextCount = 0
+  private(set) var emptyTextCount = 0
+  /// The further words for no value that it has, and how many cells they are.
+  private(set) var missing: (words: [String], count: Int) = ([], 0)
   /// Whether JSON has had values that a field of text would refuse.
-  private var hasOtherThanText = false
-  private var kinds: Set<Kind> = []
-  private var hasNegative = false
-  /// The first value that makes it text, and its line.
-  private var firstText: (line: Int, text: String)?
-  /// The hashes of its values, as long as it may be the key. Equal ones of different values only cost it that place.
-  private var seen: Set<Int>?
+  private(set) var hasOtherThanText = false
+  /// In a table, all numbers count as `int`.
+  private(set) var kinds: [Kind] = []
+  private(set) var hasNegative = false
+  /// The first few different values that make it text, and the number of all such.
+  private(set) var texts: (samples: [SampleCell], count: Int) = ([], 0)
+  /// The first value of a second kind.
+  private(set) var firstOther: SampleCell?
+  private(set) var numbers = ColumnSpelling.Number.allCases.map { NumberSurvey($0) }
+  private(set) var dates: DateSurvey
+  /// The hashes of its cells and of their values, as long as it may be in the key. Equal ones of different cells only cost it
+  /// that place.
+  private(set) var seen: (cells: Set<Int>, values: Set<Int>)?
+  let isInKey: Bool
+  private let givenWords: [String]
 
-  init(_ name: String, mayBeKey: Bool) { (self.name, seen) = (name, mayBeKey ? [] : nil) }
+  static let sampleCount = 4
+  /// What spreadsheets, statistics programs and offices write for no value.
+  private static let wordsForNone: Set = [
+    "-", "--", "---", "–", "—", ".", "..", "...", "…", "?", "*", "**", "n/a", "n.a.", "N.A.", "na", "None", "Null",
+    "NaT",
+    "<NA>", "#DIV/0!", "#VALUE!", "#NULL!",
+  ]
 
-  /// - Parameter separator: that of a table, whose cells are all text; nil for JSON.
-  mutating func add(_ value: JSON, line: Int, separator: UInt8?) {
+  init(_ name: String, mayBeKey: Bool, _ options: SurveyOptions) {
+    let choice = options.choice(for: name)
+    (self.name, self.choice, givenWords) = (name, choice, options.missing)
+    isInKey = options.key.map(TableHeader.fieldName).containsExactly(name)
+    dates = DateSurvey(chosen: choice?.date, firstYear: options.firstYear)
+    if mayBeKey || isInKey { seen = ([], []) }
+  }
+
+  /// Takes a member of a record in JSON.
+  mutating func add(_ value: JSON, line: Int) {
     guard !value.isNull else { return }
-    guard separator == nil || value != "" && !TableReader.wordsForNone.contains(value.string ?? "") else {
-      return emptyTextCount += 1
+    let time = value.string.flatMap(Self.time)
+    let kind = time == nil ? Self.kind(of: value) : .date
+    if kind != .string, kind != .date { hasOtherThanText = true }
+    if value.double ?? 0 < 0 { hasNegative = true }
+    note(kind, SampleCell(line: line, text: value.string ?? (seen == nil ? "" : value.text())), value: time)
+  }
+
+  mutating func add(_ cell: SampleCell) {
+    let (text, size) = (cell.text, cell.text.utf8.count)
+    let mayBeWord = size <= 7 && text.utf8.last?.isDigit != true
+    if size == 0 || mayBeWord && TableReader.wordsForNone.contains(text) { return emptyTextCount += 1 }
+    if givenWords.contains(text) || mayBeWord && Self.wordsForNone.contains(text) {
+      if !missing.words.contains(text) { missing.words.append(text) }
+      missing.count += 1
+      return noteKey(text, value: Int?.none)
     }
-    let kind = value.string.map { Self.kind(of: $0, separator: separator) } ?? Self.kind(of: value)
+    // No further cell can change the type, and among so many texts a number would be no surprise.
+    if texts.samples.count == Self.sampleCount, kinds.count > 1 || texts.count > 1_000 {
+      return note(.string, cell, value: Int?.none)
+    }
+    if size < 16, size == 1 || text.utf8.first != 48, text.utf8.allSatisfy(\.isDigit) {
+      for place in numbers.indices { numbers[place].add(digits: cell) }
+      return note(.int, cell, value: Int(text).map { Double($0) })
+    }
+    if let time = Self.time(text) { return note(.date, cell, value: time) }
+    if mayBeWord, 4...5 ~= size, Bool(text.lowercased()) != nil { return note(.bool, cell, value: Int?.none) }
+    if !(97...122).contains((text.utf8.first ?? 0) | 32), let number = NumberCell(text, units: NumberCell.commonUnits) {
+      var value: Double?
+      for place in numbers.indices where value == nil || numbers[place].misfit == nil {
+        // A key is a whole number, which is the larger one of two readings.
+        if let found = numbers[place].add(number, cell), abs(found) >= abs(value ?? 0) { value = found }
+      }
+      if value != nil { return note(.int, cell, value: value) }
+    }
+    if let date = DateCell(text), dates.add(date, cell) { return note(.date, cell, value: date) }
+    note(.string, cell, value: Int?.none)
+  }
+
+  private mutating func note(_ kind: Kind, _ cell: SampleCell, value: (some Hashable)?) {
     count += 1
-    kinds.insert(kind)
-    if kind == .string, firstText == nil { firstText = (line, value.string ?? "") }
-    if separator == nil, kind != .string, kind != .date { hasOtherThanText = true }
-    guard seen != nil else { return }
-    let text = value.string ?? value.text()
-    hasNegative = hasNegative || text.hasPrefix("-")
-    let hash = kind == .date ? (try? DateText.parse(text)).hashValue : ExactText(text).hashValue
-    if !(1...RecordCollection.maximumKeySize).contains(text.utf8.count) || seen?.insert(hash).inserted != true {
-      seen = nil
+    if !kinds.contains(kind) {
+      kinds.append(kind)
+      if kinds.count == 2 { firstOther = cell }
     }
+    if kind == .string {
+      texts.count += 1
+      if texts.samples.count < Self.sampleCount, !texts.samples.contains(where: { $0.text == cell.text }) {
+        texts.samples.append(cell)
+      }
+    }
+    noteKey(cell.text, value: value)
   }
 
-  private var kind: Kind {
-    if kinds.count == 1, let only = kinds.first { return only == .bigint && !hasOtherThanText ? .string : only }
-    if kinds == [.int, .float64] { return .float64 }
-    if kinds == [.int, .bigint], hasOtherThanText { return .bigint }
-    return hasOtherThanText ? .json : .string
+  private mutating func noteKey(_ text: String, value: (some Hashable)?) {
+    guard seen != nil else { return }
+    let hash = ExactText(text).hashValue
+    seen?.values.insert(value?.hashValue ?? hash)
+    let isNew = seen?.cells.insert(hash).inserted == true
+    if !isInKey, !isNew || !(1...RecordCollection.maximumKeySize).contains(text.utf8.count) { seen = nil }
   }
 
-  var type: String { kind.rawValue }
-  var keyType: String { kind == .int && !hasNegative ? "uint" : type }
-  var mayBeInKey: Bool { [.int, .date, .string].contains(kind) }
-  var valueCount: Int { count + (kind == .string ? emptyTextCount : 0) }
-  var isUnique: Bool { seen != nil }
-
-  /// Why it is text, where that may surprise.
-  var reason: String? {
-    guard kind == .string, let (line, text) = firstText,
-      kinds.count > 1 || text.first?.isNumber == true && !text.contains(where: \.isLetter)
+  private static func time(_ text: String) -> Int64? {
+    guard text.utf8.count >= 8, text.utf8.first?.isDigit == true, let mark = text.utf8.dropFirst(4).first,
+      mark == UInt8(ascii: "-") || mark == UInt8(ascii: "/"), text.utf8.prefix(4).allSatisfy(\.isDigit)
     else { return nil }
-    return "line \(line) has \(text.prefix(40))"
+    return try? DateText.parse(text)
   }
 
   private static func kind(of value: JSON) -> Kind {
+    if value.string != nil { return .string }
     if value.bool != nil { return .bool }
     if let number = value.integer { return number.magnitude < 1 << 52 ? .int : .bigint }
     if let digits = value.exactNumber { return digits.dropFirst().allSatisfy(\.isNumber) ? .bigint : .float64 }
     return value.double == nil ? .json : .float64
-  }
-
-  /// A text is a number only if nothing but its spelling is lost: not 00501, +4930, or more digits than a number keeps.
-  private static func kind(of text: String, separator: UInt8?) -> Kind {
-    if text.utf8.count >= 8, (try? DateText.parse(text)) != nil { return .date }
-    guard let separator else { return .string }
-    if text.utf8.count <= 5, ["true", "false"].contains(text.lowercased()) { return .bool }
-    let digits = text.utf8.dropFirst(text.hasPrefix("-") ? 1 : 0)
-    let whole = digits.prefix { 48...57 ~= $0 }
-    guard whole.count < 2 || whole.first != 48, !whole.isEmpty || digits.first == 46 else { return .string }
-    if whole.count == digits.count { return text == "-0" ? .float64 : whole.count < 16 ? .int : .bigint }
-    let figures = digits.prefix { $0 | 32 != 101 }.filter { 48...57 ~= $0 }.drop { $0 == 48 }.reversed().drop {
-      $0 == 48
-    }
-    guard figures.count <= 17, whole.count < 16, separator != 44 || !digits.contains(44),
-      let number = (try? CellType.number(isWhole: false).value(text))?.double, number.isFinite,
-      number != 0 || figures.isEmpty
-    else { return .string }
-    return .float64
   }
 }

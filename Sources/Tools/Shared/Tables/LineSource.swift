@@ -30,9 +30,20 @@ package struct LineSource: ~Copyable {
   /// All lines so far, as long as they may be needed again.
   private var kept: [Line]? = []
   private var failure: ToolError?
+  let dialect: TableDialect
+  /// The UTF-8 of the bytes from 128 on; empty for a text in Unicode.
+  private let upperHalf: [[UInt8]]
+  /// Whether a line has shown that the text is not in UTF-8.
+  private var isLegacy = false
+  /// What the user should know about the encoding.
+  private(set) var warning: String?
 
   /// - Parameter reader: reads lines of text.
-  package init(_ reader: consuming RecordReader, name: String) {
+  package init(
+    _ reader: consuming RecordReader, name: String, dialect: TableDialect = TableDialect()
+  ) {
+    self.dialect = dialect
+    upperHalf = dialect.encoding.upperHalf.unicodeScalars.map { Array(String($0).utf8) }
     self.reader = reader
     self.name = name
   }
@@ -46,13 +57,45 @@ package struct LineSource: ~Copyable {
     do throws(ToolError) {
       guard let bytes = try reader.next() else { return nil }
       number += 1
-      let line = Line(number: number, bytes: bytes, lacksEnd: reader.lacksTerminator)
+      let line = Line(number: number, bytes: decoded(bytes), lacksEnd: reader.lacksTerminator)
       kept?.append(line)
       return line
     } catch {
       failure = error
       throw error
     }
+  }
+
+  /// A script names the same encoding when a later file is in Unicode, whose letters must not be converted again.
+  private mutating func decoded(_ bytes: [UInt8]) -> [UInt8] {
+    guard !upperHalf.isEmpty, bytes.contains(where: { $0 > 127 }) else { return bytes }
+    guard isLegacy || TextDecoder.invalidByte(in: bytes) != nil else {
+      warning = warning ?? "line \(number) is in Unicode, so --encoding counts only from the first line that is not"
+      return bytes
+    }
+    isLegacy = true
+    var text: [UInt8] = []
+    for byte in bytes { if byte < 128 { text.append(byte) } else { text += upperHalf[Int(byte) - 128] } }
+    return text
+  }
+
+  /// Reads the row that begins with a line, and returns the further lines that it took. If the row is not well formed,
+  /// the caller puts those back.
+  ///
+  /// - Parameter width: no cell after so many goes on in the next line. Otherwise each of many wrong rows could read to the end.
+  mutating func row(
+    from first: Line, separator: UInt8, width: Int = .max, lineLimit: Int = .max
+  ) throws(ToolError) -> (row: TableRow, others: [Line]) {
+    var (row, others, size) = (TableRow(separator: separator, hasExactCells: dialect.hasExactCells), [Line](), 0)
+    row.take(first.bytes)
+    while row.isOpen, !row.hasStrayText, row.cells.count <= width, others.count < lineLimit,
+      size <= RequestReader.maximumSize, let line = try next()
+    {
+      others.append(line)
+      size += line.bytes.count + 1
+      row.take(line.bytes)
+    }
+    return (row, others)
   }
 
   /// Goes back to the first line. Not possible after ``settle()``.

@@ -23,6 +23,9 @@ package struct ListOptions: ParsableArguments {
   @Flag(name: .customLong("csv"), help: "Print records as CSV.")
   package var csv = false
 
+  @Flag(name: .customLong("exact"), help: "CSV for programs: no apostrophe before a text like a formula.")
+  package var isExact = false
+
   package init() {}
 
   /// Commas can stand between several.

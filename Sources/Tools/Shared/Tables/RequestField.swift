@@ -1,4 +1,7 @@
+import ByteCoding
+package import Definitions
 import Hyperschema
+import JSON
 package import SchemaJSON
 
 /// What readers must know about a member of a request.
@@ -11,6 +14,7 @@ package struct RequestField: Sendable {
   var isNullable = false
   /// What it is stored as when it has no value, if that looks like one.
   package var standIn: String?
+  var spelling: ColumnSpelling?
 
   package init(name: String, isRequired: Bool = false, cell: CellType = .json, otherName: String? = nil) {
     (self.name, self.isRequired, self.cell, self.otherName) = (name, isRequired, cell, otherName)
@@ -21,6 +25,18 @@ package struct RequestField: Sendable {
 
   func takesForNone(_ cell: String) -> Bool {
     isNullable && !isText && cell.utf8.count <= 4 && TableReader.wordsForNone.contains(cell)
+  }
+
+  func value(_ text: String, isForeign: inout Bool) throws(FormError) -> JSON {
+    guard let spelling else { return try cell.value(text) }
+    return try spelling.value(text, cell, isForeign: &isForeign)
+  }
+
+  /// The same member, read and written as tables of a collection spell it.
+  package func spelled(in collection: RecordCollection) -> RequestField {
+    var field = self
+    field.spelling = collection.spellings[name]
+    return field
   }
 
   /// The members of a type; nil when it is not a struct.

@@ -51,7 +51,7 @@ package struct RequestReader: ~Copyable {
   /// What the user should know about lines that belong to no item.
   package mutating func takeWarnings() -> [String] {
     defer { warnings = [] }
-    return warnings
+    return source.warning.map { [$0] + warnings } ?? warnings
   }
 
   /// Whether ``next()`` will probably return without waiting.
@@ -83,7 +83,7 @@ package struct RequestReader: ~Copyable {
         form = .values(ValueSplitter(takesArrays: self.fields == nil))
         return
       }
-      if let table = try TableReader(header: line, of: source.name, fields: fields) {
+      if let table = try TableReader(header: line, in: &source, fields: fields) {
         // A program that sorts a table may move its header.
         for above in seen.dropLast() where table.resemblesRow(above) {
           warnings.append("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
@@ -97,9 +97,7 @@ package struct RequestReader: ~Copyable {
       form = .values(ValueSplitter(takesArrays: false))
       return
     }
-    if let found = TextDecoder.invalidByte(in: first.bytes) {
-      throw .notUnicode(found.byte, "line \(first.number) of \(source.name)", file: source.name)
-    }
+    try TableHeader.requireUnicode(first, of: source.name)
     let required = fields.filter(\.isRequired).map(\.name).joined(separator: ", ")
     let lack = seen.lazy.compactMap { line in
       TableReader.missing(in: line, fields: fields).map {

@@ -1,11 +1,13 @@
+import ByteCoding
+import Definitions
 import JSON
 import SchemaJSON
 import ToolKit
 
 /// Reads requests from a table, one per row. The header names the members in any order, as ``MemberName`` reads them.
 /// Other columns are ignored with a remark.
-struct TableReader {
-  private static let rowLineLimit = 200
+final class TableReader {
+  private static let headerLineLimit = 2_000
   static let separators = Array("\t;,|".utf8)
 
   /// What R, SQL and others write for no value.
@@ -13,45 +15,68 @@ struct TableReader {
 
   private let separator: UInt8
   private let columns: [MemberName]
+  /// The member of each column that has one.
+  private let fields: [RequestField?]
+  private let takesEmptyRows: Bool
   /// The remark on each column that needs one.
   private let remarks: [String?]
   /// The number of cells that a row needs. Spreadsheets may add columns without a name at the end.
   private let width: Int
 
-  /// Creates a reader for a table with this header; nil when the line does not name all required members.
+  /// Creates a reader for a table whose header begins with a line; nil when that does not name all required members.
   ///
-  /// - Throws: when two columns name the same member.
-  init?(header: LineSource.Line, of source: String, fields: [RequestField]) throws(ToolError) {
-    for separator in Self.separators {
-      let columns = Self.columns(header, separator, fields)
+  /// - Throws: when two columns name the same member, or a name is in another encoding.
+  init?(header: LineSource.Line, in source: inout LineSource, fields: [RequestField]) throws(ToolError) {
+    var best: (separator: UInt8, cells: [String], columns: [MemberName], count: Int, others: [LineSource.Line])?
+    for separator in Self.separators where best?.count != fields.count {
+      var (row, others) = try source.row(from: header, separator: separator, lineLimit: Self.headerLineLimit)
+      source.putBack(others)
+      if !row.isWellFormed { (row, others) = try source.row(from: header, separator: separator, lineLimit: 0) }
+      let columns = Self.columns(row.cells, fields)
       let names = columns.compactMap { $0.field?.name }
-      guard !names.isEmpty, fields.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { continue }
-      for column in columns {
-        guard case .repeats(let name) = column.meaning else { continue }
-        throw ToolError(.usage, "line \(header.number) of \(source): two columns are called \(name)")
-      }
-      self.separator = separator
-      self.columns = columns
-      remarks = columns.enumerated().map { place, column in
-        column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
-      }
-      width = (columns.lastIndex { !$0.text.isEmpty } ?? 0) + 1
-      return
+      guard names.count > best?.count ?? 0, zip(row.cells, columns).contains(where: { !$0.isEmpty && $1.field != nil }),
+        fields.allSatisfy({ !$0.isRequired || names.contains($0.name) })
+      else { continue }
+      best = (separator, row.cells, columns, names.count, others)
     }
-    return nil
+    guard let best else { return nil }
+    for _ in best.others { _ = try source.next() }
+    for column in best.columns {
+      guard case .repeats(let name) = column.meaning else { continue }
+      throw ToolError(.usage, "line \(header.number) of \(source.name): two columns are called \(name)")
+    }
+    let found = best.columns.map(\.field)
+    if fields.contains(where: { field in !field.name.allSatisfy(\.isASCII) && !found.contains { $0?.name == field.name }
+    }),
+      best.columns.contains(where: { $0.field == nil })
+    {
+      for line in [header] + best.others { try TableHeader.requireUnicode(line, of: source.name) }
+    }
+    (separator, columns, self.fields) = (best.separator, best.columns, found)
+    takesEmptyRows = !fields.contains(where: \.isRequired)
+    remarks = best.columns.enumerated().map { place, column in
+      column.text.isEmpty ? "column \(place + 1) has no name, and is ignored" : column.remark("column")
+    }
+    width = (best.cells.lastIndex { !$0.isEmpty } ?? 0) + 1
   }
 
   /// The required members that a line lacks to be the header; nil when it names no member at all.
   static func missing(in line: LineSource.Line, fields: [RequestField]) -> [String]? {
-    let readings = separators.map { columns(line, $0, fields).compactMap { $0.field?.name } }
+    let readings = separators.map { (separator) -> [String] in
+      var row = TableRow(separator: separator)
+      row.take(line.bytes)
+      return columns(row.cells, fields).compactMap { $0.field?.name }
+    }
     guard let names = readings.max(by: { $0.count < $1.count }), !names.isEmpty else { return nil }
     return fields.filter { $0.isRequired && !names.contains($0.name) }.map(\.name)
   }
 
-  private static func columns(_ header: LineSource.Line, _ separator: UInt8, _ fields: [RequestField]) -> [MemberName] {
-    var row = TableRow(separator: separator)
-    row.take(header.bytes)
-    return MemberName.match(row.cells, to: fields)
+  private static func columns(_ cells: [String], _ fields: [RequestField]) -> [MemberName] {
+    let renamed = fields.filter { $0.spelling?.header != nil }
+    let texts = zip(cells, TableHeader.substitutes(for: cells)).map { (cell, other) -> String in
+      renamed.first { $0.name == other && $0.spelling?.header == cell }?.name ?? cell
+    }
+    return MemberName.match(texts, to: fields)
   }
 
   /// Whether a line above the header has as many cells as a request needs, unlike a title.
@@ -66,14 +91,8 @@ struct TableReader {
     // Where no cell is needed, such a row may be meant. Those at the end are only left over from a spreadsheet.
     var skipped: [String] = []
     while let first = try source.next() {
-      var row = TableRow(separator: separator)
-      row.take(first.bytes)
-      var others: [LineSource.Line] = []
-      while row.isOpen, others.count < Self.rowLineLimit, let line = try source.next() {
-        others.append(line)
-        row.take(line.bytes)
-      }
-      guard !row.isOpen, !row.hasStrayText else {
+      let (row, others) = try source.row(from: first, separator: separator, width: columns.count)
+      guard row.isWellFormed else {
         source.putBack(others)
         let cause =
           row.isOpen || !others.isEmpty
@@ -81,7 +100,6 @@ struct TableReader {
           : "text follows a closing quotation mark; write one inside a cell as \"\""
         return RequestReader.Item(line: first.number, content: .failure(FormError(cause)))
       }
-      let takesEmptyRows = !columns.contains { $0.field?.isRequired == true }
       if row.cells.allSatisfy(\.isEmpty), row.emptyTexts.isEmpty || !takesEmptyRows {
         if takesEmptyRows, !first.isBlank || columns.count == 1 {
           skipped = ["rows without any value are skipped, such as the one before"]
@@ -90,9 +108,17 @@ struct TableReader {
       }
       let lines = [first] + others
       do throws(FormError) {
-        try check(row, lines)
-        return RequestReader.Item(
-          line: first.number, content: .success(try request(row)), remarks: skipped + remarks(on: row, lines))
+        try check(row, lines, mayBeShort: source.dialect.hasShortRows)
+        var said = skipped + zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
+        let request = try request(row, &said)
+        // A table may end without a line end, so a cut in its last cell cannot be refused.
+        if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count <= columns.count,
+          let field = fields[row.cells.count - 1]
+        {
+          said.append(
+            "the table has no line end after its last row: if it was cut off, \(field.name) is incomplete there")
+        }
+        return RequestReader.Item(line: first.number, content: .success(request), remarks: said)
       } catch {
         return RequestReader.Item(line: first.number, content: .failure(error))
       }
@@ -101,45 +127,32 @@ struct TableReader {
   }
 
   /// Refuses a row that is not whole, or not UTF-8.
-  private func check(_ row: TableRow, _ lines: [LineSource.Line]) throws(FormError) {
-    let bytes = lines.flatMap(\.bytes)
+  private func check(_ row: TableRow, _ lines: [LineSource.Line], mayBeShort: Bool) throws(FormError) {
+    let bytes = lines.count == 1 ? lines[0].bytes : lines.flatMap(\.bytes)
     if let found = TextDecoder.invalidByte(in: bytes) {
       let cut = lines.contains(where: \.lacksEnd) ? ", or was cut off" : ""
       throw FormError(
-        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding\(cut)")
+        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the table is in another encoding (\(TableEncoding.advice))\(cut)"
+      )
     }
     // A crash, or a download into a file of its final size, leaves zeros where the text stops.
     if bytes.last == 0 { throw FormError("the row ends with NUL bytes: the table was cut off") }
     let width = lines.contains(where: \.lacksEnd) ? columns.count : width
-    guard row.cells.count < width else { return }
+    guard row.cells.count < width, !mayBeShort else { return }
     throw FormError(
       "the row has \(counted(row.cells.count, "cell")), the header \(width): it was cut off, "
-        + "or lacks the separators of its empty cells")
+        + "or lacks its empty cells, which --short-rows allows")
   }
 
-  private func remarks(on row: TableRow, _ lines: [LineSource.Line]) -> [String] {
-    var found = zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
-    for (cell, column) in zip(row.cells, columns) where column.field?.takesForNone(cell) == true {
-      found.append("\(cell) in the column \"\(column.text.prefix(100))\" is taken for no value")
-    }
-    // A table may end without a line end, so a cut in its last cell cannot be refused.
-    if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count == columns.count,
-      let field = columns.last?.field
-    {
-      found.append("the table has no line end after its last row: if it was cut off, \(field.name) is incomplete there")
-    }
-    return found
-  }
-
-  private func request(_ row: TableRow) throws(FormError) -> JSON {
-    let cells = row.cells
+  private func request(_ row: TableRow, _ said: inout [String]) throws(FormError) -> JSON {
+    let cells = row.cells + repeatElement("", count: max(0, columns.count - row.cells.count))
     if let extra = cells.dropFirst(columns.count).first(where: { !$0.isEmpty }) {
       throw FormError("there are more cells than columns: \(extra)")
     }
     var object = JSONObject()
-    for (place, (cell, column)) in zip(cells, columns).enumerated() {
-      guard let field = column.field, !field.takesForNone(cell) else { continue }
-      if cell.isEmpty {
+    for (place, cell) in zip(fields.indices, cells) {
+      guard let field = fields[place] else { continue }
+      if cell.isEmpty || field.spelling?.missing.contains(cell) == true {
         if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
         if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {
           object[field.name] = ""
@@ -147,7 +160,18 @@ struct TableReader {
         if field.standIn != nil { object[field.name] = .some(.null) }
         continue
       }
-      do throws(FormError) { object[field.name] = try field.cell.value(cell) } catch { throw error.inside(field.name) }
+      if field.takesForNone(cell) {
+        said.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is taken for no value")
+        continue
+      }
+      var isForeign = false
+      do throws(FormError) { object[field.name] = try field.value(cell, isForeign: &isForeign) } catch {
+        throw error.inside(field.name)
+      }
+      if isForeign {
+        said.append(
+          "\(field.name) has a decimal point here, but its spelling is 1.234,5: a cell like 1.234 is read as 1234")
+      }
     }
     return .object(object)
   }

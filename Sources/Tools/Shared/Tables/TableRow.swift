@@ -1,6 +1,7 @@
 /// Splits a row of a table into cells. Inside quotation marks, a row may continue on further lines (RFC 4180).
 struct TableRow {
   private let separator: UInt8
+  private let hasExactCells: Bool
   private(set) var cells: [String] = []
   /// The places of the cells that are only two quotation marks.
   private(set) var emptyTexts: Set<Int> = []
@@ -15,7 +16,11 @@ struct TableRow {
   /// Whether the last finished cell is in quotation marks, which shows that it is whole.
   private(set) var endsQuoted = false
 
-  init(separator: UInt8) { self.separator = separator }
+  init(separator: UInt8, hasExactCells: Bool = false) {
+    (self.separator, self.hasExactCells) = (separator, hasExactCells)
+  }
+
+  var isWellFormed: Bool { !isOpen && !hasStrayText }
 
   /// Adds a line. The row is complete unless it ``isOpen`` afterwards.
   mutating func take(_ line: [UInt8]) {
@@ -37,7 +42,7 @@ struct TableRow {
         endCell()
       } else if byte == UInt8(ascii: "\""), !isQuoted, cell.allSatisfy({ $0 == 0x20 }) {
         (isQuoted, isOpen) = (true, true)
-        cell = []
+        cell.removeAll(keepingCapacity: true)
       } else if !isQuoted || byte != 0x20 {
         hasStrayText = hasStrayText || isQuoted
         cell.append(byte)
@@ -47,18 +52,20 @@ struct TableRow {
   }
 
   private mutating func endCell() {
+    if isQuoted, cell.isEmpty { emptyTexts.insert(cells.count) }
+    cells.append(text)
+    cell.removeAll(keepingCapacity: true)
+    (endsQuoted, isQuoted) = (isQuoted, false)
+  }
+
+  private var text: String {
     var text = cell[...]
     if !isQuoted {
       while text.first == 0x20 { text.removeFirst() }
       while text.last == 0x20 { text.removeLast() }
-    } else if text.isEmpty {
-      emptyTexts.insert(cells.count)
-    } else if text.first == UInt8(ascii: "'"), TableWriter.looksLikeFormula(text) {
+    } else if !hasExactCells, text.first == UInt8(ascii: "'"), TableWriter.looksLikeFormula(text) {
       text.removeFirst()
     }
-    cells.append(String(decoding: text, as: UTF8.self))
-    cell = []
-    endsQuoted = isQuoted
-    isQuoted = false
+    return String(decoding: text, as: UTF8.self)
   }
 }

@@ -1,139 +1,161 @@
 import Basics
 import ByteCoding
+import Definitions
 package import JSON
 package import ToolKit
 
 /// Reads a whole table, or records in JSON, and describes a collection that takes them.
 package struct TableSurvey {
-  private var columns: [ColumnSurvey] = []
+  private var surveys: [ColumnSurvey] = []
+  private var columns: [ColumnChoice] = []
   private var places: [ExactText: Int] = [:]
-  private let wantedKey: [String]
+  private let options: SurveyOptions
   private let source: String
   package private(set) var rowCount = 0
+  package private(set) var firstRecord = JSON.null
   /// What the user should know about how it was read.
   package private(set) var warnings: [String] = []
 
   private static let maximumColumnCount = 999
 
-  /// - Parameter key: the columns of the key; none to find one.
-  package init(_ lines: consuming LineSource, key: [String]) throws(ToolError) {
-    (wantedKey, source) = (key.map(Self.fieldName), lines.name)
-    let header = try Self.header(&lines)
-    var fields =
-      header?.names.filter { !$0.isEmpty }.map { RequestField(name: $0, isRequired: false, cell: .text) } ?? []
-    for index in fields.indices {
-      guard try place(of: fields[index].name) == index else {
-        throw ToolError(.usage, "\(source): two columns are called \(fields[index].name)", hint: "rename one of them")
+  package init(_ lines: consuming LineSource, _ options: SurveyOptions) throws(ToolError) {
+    (self.options, source) = (options, lines.name)
+    let header = try TableHeader.find(in: &lines)
+    if header?.cells.contains(where: { $0.contains("\u{fffd}") }) == true {
+      for _ in 0..<2 * RequestReader.titleLineLimit {
+        if let line = try lines.next() { try TableHeader.requireUnicode(line, of: source) }
       }
-      fields[index].isNullable = true
+      lines.restart()
     }
-    var reader = RequestReader(lines, fields: fields)
+    var reader = RequestReader(lines, fields: try fields(header?.cells ?? []))
     var keys: Set<Int> = []
+    let wantedKey = options.key.map(TableHeader.fieldName)
+    var last = JSON.null
     reader.settle()
     while let item = try reader.next() {
       let record: JSON
       do { record = try item.content.get() } catch {
-        throw ToolError(.usage, "line \(item.line) of \(source): \(error)")
+        throw ToolError(.usage, "line \(item.line) of \(source): \(error)", hints: header?.doubts ?? [])
       }
       guard let object = record.object else {
         throw ToolError(.usage, "line \(item.line) of \(source): expected an object")
       }
-      rowCount += 1
+      (rowCount, last) = (rowCount + 1, record)
+      if rowCount == 1 { firstRecord = record }
       for remark in reader.takeWarnings() + item.remarks where warnings.count < 100 && !warnings.contains(remark) {
         warnings.append(remark)
       }
+      var key: [Int: [UInt8]] = [:]
+      var place = -1
       for (name, value) in object {
-        columns[try place(of: name)].add(value, line: item.line, separator: header?.separator)
+        // Members mostly come in the order of the columns.
+        let isNext = header != nil && place + 1 < surveys.count && surveys[place + 1].name.isExactly(name)
+        place = try isNext ? place + 1 : self.place(of: name)
+        if surveys[place].isInKey { key[place] = value.utf8() }
+        if header != nil, let text = value.string {
+          surveys[place].add(SampleCell(line: item.line, text: text))
+        } else {
+          surveys[place].add(value, line: item.line)
+        }
       }
-      guard !key.isEmpty else { continue }
-      guard keys.insert(key.map { record[$0]?.utf8() }.hashValue).inserted || key.contains(where: { record[$0] == nil })
-      else {
+      guard key.isEmpty || key.count < wantedKey.count || keys.insert(key.hashValue).inserted else {
         throw ToolError(
           .usage, "line \(item.line) of \(source) has the key of an earlier one", hint: "add --key, or leave it out")
       }
     }
-    guard !columns.isEmpty else { throw ToolError(.usage, "\(source) has neither a header nor a record") }
+    if let label = header?.cells.first.flatMap({ last[$0]?.string }),
+      ["total", "totals", "grand total"].contains(label.lowercased())
+    {
+      warnings.append("the last row is called \(label), and would become a record; `sed '$d'` leaves it out")
+    }
+    try decide(header)
+  }
+
+  /// The columns that are text only because they allow two readings.
+  package var undecided: [String] { columns.filter(\.isUndecided).map(\.name) }
+
+  /// Begins a survey for each column of a header.
+  private mutating func fields(_ cells: [String]) throws(ToolError) -> [RequestField] {
+    var fields: [RequestField] = []
+    for (cell, other) in zip(cells, TableHeader.substitutes(for: cells)) {
+      // A spreadsheet may save thousands of empty columns.
+      if cell.isEmpty, surveys.count == Self.maximumColumnCount { continue }
+      var field = RequestField(name: other ?? cell, cell: .text)
+      field.isNullable = true
+      let place = try place(of: field.name)
+      if other != nil {
+        field.spelling = ColumnSpelling()
+        field.spelling?.header = cell
+        surveys[place].header = cell
+      }
+      fields.append(field)
+    }
+    return fields
   }
 
   private mutating func place(of name: String) throws(ToolError) -> Int {
     if let place = places[name] { return place }
-    let field = Self.fieldName(name)
-    guard !columns.contains(where: { $0.name.isExactly(field) }) else {
+    let field = TableHeader.fieldName(name)
+    guard !surveys.contains(where: { $0.name.isExactly(field) }) else {
       throw ToolError(.usage, "\(source): two columns would be called \(field)", hint: "rename one of them")
     }
-    guard columns.count < Self.maximumColumnCount else {
+    guard surveys.count < Self.maximumColumnCount else {
       throw ToolError(.usage, "\(source) has more than \(Self.maximumColumnCount) columns")
     }
-    places[ExactText(name)] = columns.count
-    columns.append(ColumnSurvey(field, mayBeKey: wantedKey.isEmpty && (columns.isEmpty || Self.namesKey(field))))
-    return columns.count - 1
+    places[ExactText(name)] = surveys.count
+    let mayBeKey = options.key.isEmpty && (surveys.allSatisfy { $0.header == "" } || Self.namesKey(field))
+    surveys.append(ColumnSurvey(field, mayBeKey: mayBeKey, options))
+    return surveys.count - 1
   }
 
   private static func namesKey(_ name: String) -> Bool { ["id", "_id", "key", "uuid"].contains(name.lowercased()) }
 
-  /// Loads overlook these differences.
-  private static func fieldName(_ column: String) -> String {
-    if column == "__proto__" { return "proto" }
-    let scalars = column.unicodeScalars.map {
-      $0 == "." || $0 == "\\" ? "_" : $0.properties.isWhitespace && $0.value != 0xa0 ? " " : $0
+  private mutating func decide(_ header: TableHeader?) throws(ToolError) {
+    let customs = TableCustoms(surveys, separator: header?.separator, options)
+    columns = surveys.filter { $0.header != "" || $0.count + $0.missing.count > 0 }.map { ColumnChoice($0, customs) }
+    guard !columns.isEmpty else { throw ToolError(.usage, "\(source) has neither a header nor a record") }
+    for choice in options.spelling {
+      guard let name = choice.column, case let column = try column(name), !column.followsUser else { continue }
+      throw ToolError(
+        .usage, "\(source): \(name) cannot be read as \(choice.form)" + (column.reason.map { ", since \($0)" } ?? ""),
+        hint: header == nil ? "spellings are for tables, not for JSON" : "--missing names a cell that means no value")
     }
-    return String(String.UnicodeScalarView(scalars))
+    warnings += columns.compactMap { column in column.warning.map { "\(column.name): \($0)" } }
+    guard let cells = header?.cells else { return }
+    if cells.allSatisfy({ Double($0) != nil }), cells.contains(where: { Int($0) == nil }) {
+      warnings.append("the header has only numbers: if it is a row, put a line with names above it")
+    }
+    let words = firstRecord[cells.first ?? ""]?.string?.split(separator: " ") ?? []
+    if cells.count == 1, words.count(where: { Double($0) != nil }) > 1 {
+      warnings.append(TableHeader.adviceForSpaces)
+    }
   }
 
-  /// The first row that is no title, with the separator that gives most of the first rows one width; nil for JSON.
-  private static func header(_ source: inout LineSource) throws(ToolError) -> (names: [String], separator: UInt8)? {
-    var lines: [LineSource.Line] = []
-    defer { source.restart() }
-    while lines.count < RequestReader.titleLineLimit, let line = try source.next() {
-      if !line.isBlank { lines.append(line) }
-    }
-    guard let first = lines.first, !first.beginsJSON else { return nil }
-    let readings = TableReader.separators.map { separator in
-      var (rows, row) = ([[String]](), TableRow(separator: separator))
-      for line in lines {
-        row.take(line.bytes)
-        if !row.isOpen { rows.append(exchange(&row, with: TableRow(separator: separator)).cells) }
-      }
-      let widths = Dictionary(grouping: rows, by: \.count).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }
-      let width = widths?.key ?? 0
-      // A title that a spreadsheet has saved has as many cells, but text only in the first.
-      let names = rows.first { 2 * $0.count >= width && $0.dropFirst().contains { !$0.isEmpty } }
-      return (
-        names: (width > 1 ? names : nil) ?? rows.first ?? [], separator: separator,
-        rowCount: width > 1 ? widths?.value.count ?? 0 : 0
-      )
-    }
-    guard let best = readings.max(by: { ($0.rowCount, $0.names.count) < ($1.rowCount, $1.names.count) }) else {
-      return nil
-    }
-    return (best.names, best.separator)
+  private func column(_ name: String) throws(ToolError) -> ColumnChoice {
+    if let column = columns.first(where: { $0.name.isExactly(name) }) { return column }
+    throw ToolError(
+      .usage, "\(source) has no column \(name)", hint: "there are: \(columns.map(\.name).joined(separator: ", "))")
   }
 
   /// The description of a database with one collection, and a line for people about each field.
   package func description(of name: String) throws(ToolError) -> (json: JSON, fields: [(name: String, text: String)]) {
-    func fitsKey(_ column: ColumnSurvey) -> Bool { column.count == rowCount && column.mayBeInKey }
-    let found = columns.filter { rowCount > 0 && $0.isUnique && fitsKey($0) }
-    var key =
-      wantedKey.isEmpty ? [found.first { Self.namesKey($0.name) } ?? found.first].compactMap { $0?.name } : wantedKey
-    for name in wantedKey {
-      guard let column = columns.first(where: { $0.name.isExactly(name) }) else {
-        throw ToolError(
-          .usage, "\(source) has no column \(name)", hint: "there are: \(columns.map(\.name).joined(separator: ", "))")
-      }
-      guard fitsKey(column) else {
-        throw ToolError(.usage, "a key needs a text, a whole number or a date in each row, which \(name) lacks")
-      }
+    var key = options.key.map(TableHeader.fieldName)
+    for name in key where try column(name).keyCount != rowCount {
+      throw ToolError(.usage, "a key needs a text, a whole number or a date in each row, which \(name) lacks")
+    }
+    // pandas and R number the rows of each file anew, so a later load would replace other records.
+    let found = columns.filter { $0.isUnique && $0.keyCount == rowCount && ($0.column.header != "" || $0.kind != .int) }
+    if key.isEmpty, rowCount > 0, let best = found.first(where: { Self.namesKey($0.name) }) ?? found.first {
+      key = [best.name]
     }
     var fields = columns.map { column -> (json: JSON, text: String) in
-      let (empty, reason) = (rowCount - column.valueCount, column.reason.map { ", since \($0)" } ?? "")
-      guard key.containsExactly(column.name) else {
-        let text = column.type + reason + (empty > 0 ? "; \(counted(empty, "row has", "rows have")) no value" : "")
-        return (["name": .string(column.name), "type": .string(column.type + "?")], text)
-      }
-      return (
-        ["name": .string(column.name), "type": .string(column.keyType), "required": true],
-        "\(column.keyType)\(reason); the key"
-      )
+      let (isKey, empty) = (key.containsExactly(column.name), rowCount - column.valueCount)
+      let type = isKey ? column.keyType : column.kind.rawValue
+      var field = JSONObject([("name", .string(column.name)), ("type", .string(isKey ? type : type + "?"))])
+      if isKey { field["required"] = true }
+      if column.spelling != ColumnSpelling() { field["spelling"] = column.spelling.json }
+      let end = isKey ? "; the key" : empty > 0 ? "; \(counted(empty, "row has", "rows have")) no value" : ""
+      return (.object(field), type + column.remarks + end)
     }
     if key.isEmpty {
       // A load must not take a column for it.

@@ -1,16 +1,20 @@
+package import Definitions
 package import JSON
 package import ToolKit
 
 /// Writes records as CSV, from which a ``RequestReader`` reads the same ones.
 package final class TableWriter {
   private let fields: [RequestField]
+  private let isExact: Bool
   private let output = Output.standard()
   private var warned: Set<String> = []
 
   /// Writes the header.
-  package init(_ fields: [RequestField]) throws(ToolError) {
-    self.fields = fields
-    try output.line(fields.map { Self.quoted($0.name) }.joined(separator: ","))
+  ///
+  /// - Parameter isExact: whether to leave texts as they are, although spreadsheets would take them for formulas.
+  package init(_ fields: [RequestField], of collection: RecordCollection, isExact: Bool) throws(ToolError) {
+    (self.fields, self.isExact) = (fields.map { $0.spelled(in: collection) }, isExact)
+    try output.line(fields.map { quoted($0.name) }.joined(separator: ","))
   }
 
   package func write(_ record: JSON) throws(ToolError) {
@@ -20,7 +24,7 @@ package final class TableWriter {
       if text.utf8.contains(13), warned.insert(field.name).inserted {
         Messages.warning("\(field.name) has carriage returns, which a load of CSV makes line feeds; JSON keeps them")
       }
-      return value.double == nil ? Self.quoted(text) : text
+      return value.double == nil ? quoted(text) : field.spelling?.cell(ofNumber: text) ?? text
     }
     try output.line(cells.joined(separator: ","))
   }
@@ -30,9 +34,9 @@ package final class TableWriter {
     text.first { $0 != UInt8(ascii: "'") }.map("=+-@\t\r".utf8.contains) == true
   }
 
-  private static func quoted(_ text: String) -> String {
+  private func quoted(_ text: String) -> String {
     let (bytes, quote) = (text.utf8, UInt8(ascii: "\""))
-    let isFormula = looksLikeFormula(bytes)
+    let isFormula = !isExact && Self.looksLikeFormula(bytes)
     // A first line that begins with a bracket would be taken for JSON.
     guard
       isFormula || " [{".utf8.contains(bytes.first ?? 32) || bytes.last == 32

@@ -116,7 +116,8 @@ struct ValueSplitter {
   /// Describes an error in terms of the text that the user wrote.
   private static func cause(_ error: JSONError, _ text: [UInt8]) -> String {
     if let found = TextDecoder.invalidByte(in: text) {
-      return "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the text is in another encoding"
+      return
+        "the byte 0x\(String(found.byte, radix: 16)) is not UTF-8: the text is in another encoding (\(TableEncoding.advice))"
     }
     let place = text.dropFirst(error.offset).prefix(3)
     if place.starts(with: [0xe2, 0x80]), let last = place.last, 0x98...0x9f ~= last {

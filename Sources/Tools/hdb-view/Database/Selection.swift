@@ -85,6 +85,7 @@ struct Selection {
     } catch let error as FormError {
       throw ToolError(.usage, "\(error)")
     }
+    query.warnings.forEach(Messages.warning)
     // The indexes of another program may lack records.
     let keepsToEntry = followsKey || isMapped || !reading.specification.isOfNode
     let plans = query.plans.filter { !keepsToEntry || $0.range.index?.fullName == query.index?.fullName }
@@ -155,12 +156,14 @@ extension Selection {
   /// Prints the records, and returns their number.
   func write(_ list: ListOptions, _ options: OutputOptions) throws -> UInt64 {
     guard !list.csv || !options.json else { throw ToolError(.usage, "only one of --csv and --json can be given") }
+    guard list.csv || !list.isExact else { throw ToolError(.usage, "--exact needs --csv") }
     let (specification, types) = (reading.specification, plan.query.collection.types)
     let table =
       try list.csv
       ? TableWriter(
         RequestField.all(of: entry.structure, types)
-          ?? specification.types.members(of: entry.structure).map { RequestField(name: $0) }) : nil
+          ?? specification.types.members(of: entry.structure).map { RequestField(name: $0) },
+        of: plan.query.collection, isExact: list.isExact) : nil
     let writer = RecordWriter(entry, specification, options)
     var count: UInt64 = 0
     try forEach { record in

@@ -1,3 +1,4 @@
+import ByteCoding
 import Hyperschema
 import JSON
 import Registry
@@ -36,7 +37,13 @@ struct Addition: Hashable {
         for value in values.keys { add("value", "\(name).\(value.key)", of: owner) }
       }
     }
-    for collection in definition.collections { add("collection", collection.name) }
+    for collection in definition.collections {
+      add("collection", collection.name)
+      for (field, spelling) in collection.spellings.sorted(by: { $0.key < $1.key }) {
+        let owner = Addition(kind: "collection", name: collection.name)
+        add("spelling", "\(spelling.json.text()) of \(collection.name).\(field.text)", of: owner)
+      }
+    }
     for index in definition.collections.flatMap(\.indexes) { add("index", index.name) }
     for index in definition.collections.flatMap(\.droppedIndexes) { add(drop, index.name) }
     for program in definition.programs {

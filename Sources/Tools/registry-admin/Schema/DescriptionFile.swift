@@ -10,6 +10,12 @@ enum DescriptionFile {
     return try Description(JSONFile.parse(bytes, path: name), name: name, lines: SourceLines(bytes))
   }
 
+  /// What a change begins with. For a registry, that is only what extends it.
+  static func editable(_ definition: Definition) -> JSON {
+    let empty: JSON = ["namespace": "registry", "types": [], "collections": [], "indexes": [], "operations": []]
+    return definition.isBuiltIn ? empty : definition.description
+  }
+
   /// The text of a description, in which each field, collection, index and operation has one line.
   static func text(_ json: JSON, indent: String = "") -> String {
     let inner = indent + "  "

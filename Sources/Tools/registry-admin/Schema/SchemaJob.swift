@@ -1,7 +1,9 @@
+import ArgumentParser
 import Autobase
 import ByteCoding
 import Corestore
 import Glibc
+import Hypercore
 import HypercoreCrypto
 import JSON
 import Registry
@@ -9,12 +11,33 @@ import RegistryNode
 import StoreToolKit
 import ToolKit
 
-/// Carries out `schema set` at a store, and tells the operator.
+/// Carries out `schema set` or `schema add` at a store, and tells the operator.
 struct SchemaJob {
-  let command: SchemaCommand.Change
+  struct Options: ParsableArguments {
+    @OptionGroup var location: StoreLocation
+
+    @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
+    var isDryRun = false
+
+    @Flag(help: "Print stable JSON, one object per line.")
+    var json = false
+
+    @Flag(name: .customLong("force"), help: "Go on although members lack a program that the description names.")
+    var isForced = false
+
+    @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
+    var showsProgress = false
+
+    @Option(help: ArgumentHelp("How long to wait for each signature (default: 60s).", valueName: "time"))
+    var timeout: DurationArgument?
+  }
+
+  let command: Options
   let directory: String
   /// How long the indexers may take for each step.
   let milliseconds: Int64
+
+  private static let adding = "`registry-admin schema add FILE` adds a table, or its description, to what is there"
 
   private struct Plan {
     var change: SchemaChange
@@ -27,11 +50,25 @@ struct SchemaJob {
     var isNew: Bool { change.operation != nil }
   }
 
-  func perform(_ description: Description) throws {
+  init(_ options: Options) throws {
+    milliseconds = try Settings.timeoutMilliseconds(options.timeout, default: 60_000)
+    (command, directory) = (options, try options.location.resolve().path)
+  }
+
+  /// - Parameter describe: gets the present definition, and returns the whole new description.
+  func perform(_ describe: @escaping (Definition) throws -> Description) throws {
+    do { try change(describe) } catch LogError.blockNotAvailable {
+      throw ToolError(
+        .temporary, "the node does not have all blocks of the database yet",
+        hint: "let it fetch them and run this command again, or run it at another writer")
+    }
+  }
+
+  private func change(_ describe: @escaping (Definition) throws -> Description) throws {
     let store = try command.location.openNode(isReadOnly: command.isDryRun)
     func begin() throws -> (RegistryNode, Plan) {
       let node = try RegistryNode.existing(in: store)
-      return (node, try start(description, node))
+      return (node, try start(describe(node.newestDefinition()), node))
     }
     // One transaction from the checks to the commit, so that no other process changes the schema in between.
     var (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
@@ -58,14 +95,16 @@ struct SchemaJob {
       throw ToolError(
         .refused, "the store holds a registry, and what extends that has the namespace registry",
         hints: [
-          "`registry-admin schema show` prints a description to begin with",
+          "`registry-admin schema show` prints a description to begin with; \(Self.adding)",
           "`registry-admin init --schema FILE` creates a database of your own, in another store",
         ])
     }
     var plan: Plan
     do { plan = Plan(change: try SchemaChange(description, after: present)) } catch let error as DescriptionError
-      where error.kind == .incompatible && present.isChanged
+      where error.kind == .incompatible && description.namespace != present.name
     {
+      throw DescriptionError(error.kind, error.description, hints: [Self.adding])
+    } catch let error as DescriptionError where error.kind == .incompatible && present.isChanged {
       let hint =
         "another node may have changed the schema: `registry-admin schema show` prints version \(present.version)"
       throw DescriptionError(error.kind, error.description, hints: error.hints + [hint])

@@ -17,6 +17,7 @@ struct CallFailure: Error {
 
 extension CallFailure {
   static let notFound = CallFailure(status: .negative, message: "not found", code: "NOT_FOUND")
+  static let noRecords = CallFailure(status: .integrity, message: WrittenRecords.missingText, code: "NO_RECORDS")
 
   static func unreadable(_ error: DecodingError) -> CallFailure {
     CallFailure(status: .integrity, message: "the reply cannot be read: \(error)", code: "BAD_REPLY")

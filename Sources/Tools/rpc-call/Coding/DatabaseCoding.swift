@@ -32,6 +32,7 @@ struct DatabaseCoding: MethodCoding {
     }
     requestFields = Self.fields(of: method, definition.types)
     switch method {
+    case .delete where form.returns: throw form.misuse(method.name)
     case .put(let collection), .patch(let collection), .delete(let collection):
       guard case .unchanged(let record) = form.condition else { return }
       do { _ = try collection.record(record) } catch { throw ToolError(.usage, "--if-unchanged: \(error)") }
@@ -44,7 +45,7 @@ struct DatabaseCoding: MethodCoding {
     switch method {
     case .put(let collection):
       RequestField.all(of: collection.type, types)?.map { field in
-        var field = field
+        var field = field.spelled(in: collection)
         if collection.fills[field.name] != nil { field.isRequired = false }
         return field
       }
@@ -52,17 +53,27 @@ struct DatabaseCoding: MethodCoding {
     case .patch(let collection):
       RequestField.all(of: collection.type, types)?.map { field in
         RequestField(name: field.name, isRequired: collection.key.contains { $0.path == field.name }, cell: field.cell)
+          .spelled(in: collection)
       }
-    case .get(let collection), .delete(let collection): RequestField.all(of: collection.keyType, types)
+    case .get(let collection), .delete(let collection):
+      RequestField.all(of: collection.keyType, types)?.map { $0.spelled(in: collection) }
     case .program(let program): RequestField.all(of: program.requestType, types)
     case .list:
-      (Query.members + ["count", "explain"]).map {
-        RequestField(name: $0, cell: ["index", "search"].contains($0) ? .text : .json)
+      (Query.members + Query.feedMembers + ["count", "explain"]).map {
+        RequestField(name: $0, cell: ["index", "search", "at", "since", "prefix"].contains($0) ? .text : .json)
       }
     case .write: [RequestField(name: "changes", isRequired: true)]
     case .outcome:
       [RequestField(name: "writer", isRequired: true, cell: .text), RequestField(name: "length", isRequired: true)]
     case .describe: []
+    }
+  }
+
+  var furtherMembers: [String] {
+    switch method {
+    case .patch: PatchSection.allCases.map(\.rawValue)
+    case .write where form.isPlain || form.returns: [WrittenRecords.flag]
+    default: []
     }
   }
 
@@ -93,6 +104,7 @@ struct DatabaseCoding: MethodCoding {
   func request(_ given: JSON?, isStrict: Bool) throws(FormError) -> CallRequest {
     var json = given ?? .object(JSONObject())
     var changes: [NamedChange] = []
+    var warnings: [String] = []
     var (isRepeatable, label) = (true, JSONObject())
     switch method {
     case .put(let collection):
@@ -114,13 +126,15 @@ struct DatabaseCoding: MethodCoding {
       _ = try definition.types.stored(json, program.requestType)
       isRepeatable = false
     case .get(let collection): _ = try collection.key(json)
-    case .list(let collection): _ = try Query(Query.unwrapping(json).query, of: collection)
+    case .list where json["since"] != nil: _ = try json.members(Query.feedMembers)
+    case .list(let collection): warnings = try Query(Query.unwrapping(json).query, of: collection).warnings
     case .outcome: _ = try Ticket(json)
     case .describe: return CallRequest(body: [])
     }
-    if !form.isPlain { json = ["changes": .array(changes.map(\.json))] }
+    if !form.isPlain { json = form.request(changes) }
     var request = try CallRequest(body: json.utf8(), limit: RegistryMethod.maximumWriteSize)
     (request.changes, request.label) = (changes, label)
+    request.warnings = warnings + changes.flatMap(\.warnings)
     request.isRepeatable = isRepeatable && changes.allSatisfy(\.isRepeatable)
     return request
   }
@@ -147,7 +161,8 @@ struct DatabaseCoding: MethodCoding {
 
   func answer(_ bytes: [UInt8], keyText: (Fixed32) -> String) throws(CallFailure) -> JSON? {
     switch method {
-    case .program, .outcome: return Decision(bytes)?.shown
+    case _ where form.returns: return try written(bytes, keyText)
+    case .program, .outcome, .write: return Decision(bytes)?.shown
     default: guard kind.effect == .reads else { return .none }
     }
     guard let json = try? JSON(parsingExactly: bytes) else { throw .unreadable(.invalid("The reply is not JSON")) }
@@ -160,6 +175,17 @@ struct DatabaseCoding: MethodCoding {
       page["records"] = .array(records.map { record($0, collection, keyText) })
       return .object(page)
     default: return json
+    }
+  }
+
+  /// What `--return` prints: the record of a put or a patch, or else all records of the write.
+  private func written(_ bytes: [UInt8], _ keyText: (Fixed32) -> String) throws(CallFailure) -> JSON {
+    guard let reply = Decision(bytes)?.reply, let records = reply["records"]?.array else { throw .noRecords }
+    switch method {
+    case .put(let collection), .patch(let collection):
+      let shown = records.map { record($0, collection, keyText) }
+      return form.isAtomic ? ["records": .array(shown)] : shown.first ?? .null
+    default: return reply
     }
   }
 

@@ -10,6 +10,8 @@ protocol MethodCoding: Sendable {
   var kind: CallKind { get }
   /// The members of a request; nil when it is not an object.
   var requestFields: [RequestField]? { get }
+  /// Members beside those, which count only in their exact spelling.
+  var furtherMembers: [String] { get }
 
   /// The part of an item of the input that is the request.
   func request(within item: JSON) -> JSON
@@ -30,6 +32,8 @@ protocol MethodCoding: Sendable {
 }
 
 extension MethodCoding {
+  var furtherMembers: [String] { [] }
+
   func request(within item: JSON) -> JSON { item }
 
   func certainRefusal(of json: JSON) -> String? { nil }

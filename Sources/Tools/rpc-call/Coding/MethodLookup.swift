@@ -11,7 +11,7 @@ final class MethodLookup {
   private(set) var coding: any MethodCoding
   private(set) var isPresumed: Bool
   let settings: CallSettings
-  private let form: WriteForm
+  let form: WriteForm
   private let rewritesKeys: Bool
   private let isOfRegistry: Bool
   /// What a server has described; nil when none has.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import JSON
+import RegistryCalls
 import ToolKit
 
 /// The options that make a `write` of puts or deletes.
@@ -15,14 +16,21 @@ struct WriteOptions: ParsableArguments {
     help: ArgumentHelp("Put or delete only if the record is still this one, in JSON.", valueName: "record"))
   var ifUnchanged: String?
 
-  var isGiven: Bool { isAtomic || ifAbsent || ifUnchanged != nil }
+  @Flag(name: .customLong("return"), help: "With --wait-signed: print the records as this write has stored them.")
+  var returns = false
+
+  var isGiven: Bool { isAtomic || returns || ifAbsent || ifUnchanged != nil }
 
   func form() throws(ToolError) -> WriteForm {
-    guard let ifUnchanged else { return WriteForm(isAtomic: isAtomic, condition: ifAbsent ? .absent : nil) }
+    guard let ifUnchanged else {
+      return WriteForm(isAtomic: isAtomic, condition: ifAbsent ? .absent : nil, returns: returns)
+    }
     guard !ifUnchanged.isEmpty else {
       throw ToolError(.usage, "--if-unchanged: the record is empty", hint: "if there was none to read, use --if-absent")
     }
-    do { return WriteForm(condition: .unchanged(try JSON(parsingExactly: Array(ifUnchanged.utf8)))) } catch {
+    do {
+      return WriteForm(condition: .unchanged(try JSON(parsingExactly: Array(ifUnchanged.utf8))), returns: returns)
+    } catch {
       throw ToolError(.usage, "--if-unchanged: \(error)")
     }
   }
@@ -37,10 +45,20 @@ struct WriteForm: Sendable {
 
   var isAtomic = false
   var condition: Condition?
+  var returns = false
 
-  var isPlain: Bool { !isAtomic && condition == nil }
+  var isPlain: Bool { !isAtomic && condition == nil && !returns }
+
+  /// The request of `write`.
+  func request(_ changes: [NamedChange]) -> JSON {
+    let list = JSON.array(changes.map(\.json))
+    return returns ? ["changes": list, WrittenRecords.flag: true] : ["changes": list]
+  }
 
   func misuse(_ method: String) -> ToolError {
+    if returns, condition == nil || method.hasPrefix("delete-") {
+      return ToolError(.usage, "--return is for puts, patches and write, not for \(method)")
+    }
     let what = condition == nil ? "--atomic is for puts, deletes and write" : "a condition is for a put or a delete"
     return ToolError(.usage, "\(what), not for \(method)")
   }

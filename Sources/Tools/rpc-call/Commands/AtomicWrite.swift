@@ -30,15 +30,14 @@ struct AtomicWrite {
     return nil
   }
 
-  static func run(_ lookup: MethodLookup, options: OutputOptions) throws -> ExitStatus {
-    let input = RequestInput(lookup.coding)
+  static func run(_ input: RequestInput, _ lookup: MethodLookup, options: OutputOptions) throws -> ExitStatus {
     input.settle()
     var write = AtomicWrite()
     try BatchCheck.require(input, hint: "--check lists them all") { try write.add($0) }
     input.tellAccount()
     var report = BatchReport(coding: lookup.coding, options: options)
     guard let first = write.changes.first else { return report.finish() }
-    let json: JSON = ["changes": .array(write.changes.map(\.json))]
+    let json = lookup.form.request(write.changes)
     var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))
     request.label["changes"] = .integer(Int64(write.changes.count))
     request.isRepeatable = write.changes.allSatisfy(\.isRepeatable)

@@ -14,16 +14,14 @@ struct BatchCalls {
   /// Whether to report invalid requests and continue, instead of ending the batch.
   let keepsGoing: Bool
 
-  func run() throws -> ExitStatus {
-    let input = RequestInput(lookup.coding)
+  func run(_ input: RequestInput) throws -> ExitStatus {
     while true {
       input.restart(lookup.coding)
       if lookup.coding is DatabaseCoding {
         input.settle()
-        // A file can be read twice, so that a wrong record need not leave half of it written.
+        // A file is checked first, so that a wrong record need not leave half of it written.
         if !keepsGoing, lookup.coding.kind.effect != .reads, let start = StandardInput.fileStart {
-          try BatchCheck.require(input)
-          input.reread(from: start)
+          try input.checkAll(from: start)
         }
       }
       let first = InputPart(input, count: CallRunner.maximumCallCount, keepsGoing: keepsGoing)

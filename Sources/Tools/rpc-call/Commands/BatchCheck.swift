@@ -10,8 +10,7 @@ struct BatchCheck {
   let options: OutputOptions
   let isAtomic: Bool
 
-  func run() throws -> ExitStatus {
-    let input = RequestInput(lookup.coding)
+  func run(_ input: RequestInput) throws -> ExitStatus {
     if lookup.presumesRegistry {
       _ = try lookup.reconsider(fitsNothing: false)
     }

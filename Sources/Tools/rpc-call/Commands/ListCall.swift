@@ -55,6 +55,7 @@ struct ListCall {
       if try lookup.reconsider(fitsNothing: false) { return try run(argument) }
       throw ToolError(.usage, "\(lookup.settings.method): \(error)")
     }
+    query.warnings.forEach(Messages.warning)
     let (runner, output) = (try lookup.runner(), Output.standard())
     let inRequest = Int(request["limit"]?.integer ?? 0)
     let limit: Int = asked.limit.map(Int.init(clamping:)) ?? (inRequest > 0 ? inRequest : Int.max)
@@ -69,7 +70,11 @@ struct ListCall {
       sum = min(sum, Int64(limit))
       try options.json ? output.line(["count": .integer(sum)]) : output.line("\(sum)")
     } else {
-      let table = try asked.list.csv ? TableWriter(RequestField.all(of: collection.type, collection.types) ?? []) : nil
+      let table =
+        try asked.list.csv
+        ? TableWriter(
+          RequestField.all(of: collection.type, collection.types) ?? [], of: collection, isExact: asked.list.isExact)
+        : nil
       func write(_ record: JSON) throws { try table?.write(record) ?? output.line(record) }
       if limit > Query.maximumLimit, query.plans.first?.sortsInMemory == true, query.after == nil {
         // The node would read all records again for each page.

@@ -74,6 +74,8 @@ struct RPCCallTool: ToolCommand {
   @Flag(name: .customLong("check"), help: "With --batch: check all requests, and send none.")
   var check = false
 
+  @OptionGroup var dialect: TableDialect.Options
+
   @OptionGroup var write: WriteOptions
   @OptionGroup var list: ListCallOptions
 
@@ -131,12 +133,18 @@ struct RPCCallTool: ToolCommand {
       throw ValidationError("--raw takes no types")
     }
     if keepGoing || check, !isBatch { throw ValidationError("--keep-going and --check need --batch") }
+    if dialect.encoding != nil || dialect.hasShortRows, !isBatch {
+      throw ValidationError("--encoding and --short-rows need --batch")
+    }
+    if list.list.isExact, !isBatch, !list.list.csv { throw ValidationError("--exact needs --csv or --batch") }
     if write.isAtomic, !isBatch || keepGoing { throw ValidationError("--atomic needs --batch, without --keep-going") }
     if write.ifUnchanged != nil, isBatch || write.ifAbsent {
       throw ValidationError("--if-unchanged is for a single call, without --if-absent")
     }
+    if write.returns, !terms.waitsUntilSigned { throw ValidationError("--return needs --wait-signed") }
     if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
-      throw ValidationError("conditions and --atomic take neither --raw nor types")
+      throw ValidationError(
+        "\(write.returns ? "--return takes" : "conditions and --atomic take") neither --raw nor types")
     }
     if list.isGiven,
       isBatch || raw || write.isGiven || requestType != nil || replyType != nil || list.list.csv && output.json
@@ -178,10 +186,11 @@ struct RPCCallTool: ToolCommand {
       hasRequest: isBatch || json != nil && !list.isGiven,
       rewritesKeys: output.hex)
     if list.isGiven { return try ListCall(lookup: lookup, asked: list, options: output).run(json) }
-    if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run() }
-    if write.isAtomic { return try AtomicWrite.run(lookup, options: output) }
     guard isBatch else { return try SingleCall(lookup: lookup, options: output).run(single) }
-    return try BatchCalls(lookup: lookup, options: output, showsProgress: progress, keepsGoing: keepGoing).run()
+    let input = RequestInput(lookup.coding, dialect: TableDialect(dialect, hasExactCells: list.list.isExact))
+    if check { return try BatchCheck(lookup: lookup, options: output, isAtomic: write.isAtomic).run(input) }
+    if write.isAtomic { return try AtomicWrite.run(input, lookup, options: output) }
+    return try BatchCalls(lookup: lookup, options: output, showsProgress: progress, keepsGoing: keepGoing).run(input)
   }
 
   /// A check needs a server only to learn the schema of another database.

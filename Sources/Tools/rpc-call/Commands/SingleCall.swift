@@ -43,6 +43,7 @@ struct SingleCall {
         if try lookup.reconsider(fitsNothing: true) { continue }
         throw ToolError(error.status, error.message, hints: error.hints + lookup.hints)
       }
+      for warning in request.warnings { Messages.warning(warning) }
       let runner = try lookup.runner()
       let call = try runner.call(lookup.coding.kind, request)
       if case .failure = call.result { runner.closeLink() }

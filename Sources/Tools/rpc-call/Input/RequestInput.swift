@@ -14,18 +14,28 @@ final class RequestInput: @unchecked Sendable {
   private var account = LoadAccount()
   /// The requests of a batch mostly have the same members.
   private var lastNames: [MemberName] = []
+  private let dialect: TableDialect
+  /// The rest of a file that was checked as a whole. The next request is last.
+  private var checked: [CallRequest]?
 
-  init(_ coding: any MethodCoding) {
+  /// The memory for checked requests, in bytes. A larger file is read twice.
+  private static let maximumCheckedSize = 64 << 20
+
+  init(_ coding: any MethodCoding, dialect: TableDialect = TableDialect()) {
     _ = StandardInput.fileStart
     Messages.awaitTyping()
-    self.coding = coding
-    reader = Self.reader(for: coding)
+    (self.coding, self.dialect) = (coding, dialect)
+    reader = Self.reader(for: coding, dialect)
   }
 
-  private static func reader(for coding: any MethodCoding) -> RequestReader {
+  private static func reader(
+    for coding: any MethodCoding, _ dialect: TableDialect
+  ) -> RequestReader {
     let lines = RecordReader(
       descriptor: 0, name: StandardInput.name, framing: .textLines, limit: 2 * CallRequest.maximumSize)
-    return RequestReader(LineSource(lines, name: StandardInput.name), fields: coding.requestFields)
+    return RequestReader(
+      LineSource(lines, name: StandardInput.name, dialect: dialect),
+      fields: coding.requestFields)
   }
 
   /// Begins again, and forgets the warnings so far.
@@ -40,10 +50,19 @@ final class RequestInput: @unchecked Sendable {
     remarks.release()
   }
 
-  /// Reads a file once more, without the same warnings.
-  func reread(from start: off_t) {
+  /// Throws unless all requests of a file are valid. Afterwards they come again, without the same warnings.
+  func checkAll(from start: off_t) throws {
+    var (requests, size) = ([CallRequest](), 0)
+    try BatchCheck.require(self) { request in
+      var request = request
+      request.changes = request.changes.map(\.withoutRecord)
+      size += request.body.count + 1_024
+      if size <= Self.maximumCheckedSize { requests.append(request) } else { requests = [] }
+      return nil
+    }
+    guard size > Self.maximumCheckedSize else { return checked = requests.reversed() }
     lseek(0, start, SEEK_SET)
-    reader = Self.reader(for: coding)
+    reader = Self.reader(for: coding, dialect)
     account = LoadAccount()
     settle()
   }
@@ -65,12 +84,13 @@ final class RequestInput: @unchecked Sendable {
   ///
   /// - Parameter isCheck: whether no server will be asked. A real run leaves to the server what that refuses, and goes on.
   func next(isCheck: Bool = false) throws(ToolError) -> CallRequest? {
+    if checked != nil { return checked?.popLast() }
     guard let item = try nextItem() else { return nil }
     var request: CallRequest
     var label = JSONObject()
     do throws(FormError) {
       let given = try item.content.get()
-      let members = RequestMembers(coding.request(within: given), fields: coding.requestFields) { keys, fields in
+      let members = RequestMembers(coding.request(within: given), of: coding) { keys, fields in
         if !lastNames.elementsEqual(keys, by: { $0.text.isExactly($1) }) {
           lastNames = MemberName.match(keys, to: fields)
         }
@@ -81,6 +101,7 @@ final class RequestInput: @unchecked Sendable {
       if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
       request = try coding.request(members.json, isStrict: false)
       request.line = UInt64(item.line)
+      remarks.say(request.warnings, line: item.line)
       account.add(request, members.json, coding.requestFields ?? [])
     } catch {
       request = CallRequest(body: [], problem: InputProblem(line: item.line, cause: "\(error)"))

@@ -10,18 +10,19 @@ struct RequestMembers {
   /// What to say about those of them that may matter.
   private(set) var remarks: [String] = []
 
-  /// - Parameters:
-  ///   - fields: nil when the request is not an object.
-  ///   - match: reads the names of an object.
-  init(_ json: JSON, fields: [RequestField]?, match: ([String], [RequestField]) -> [MemberName] = MemberName.match) {
+  /// - Parameter match: reads the names of an object.
+  init(_ json: JSON, of coding: any MethodCoding, match: ([String], [RequestField]) -> [MemberName] = MemberName.match)
+  {
+    let fields = coding.requestFields
     // A line of results wraps a record that has a field with the name of one of its own members.
     let wrapped = json["ok"] == true && fields?.contains { $0.name == "record" } == false ? json["record"] : .none
     let json = wrapped?.object.map { JSON.object($0) } ?? json
     self.json = json
-    guard let fields, let object = json.object,
-      !object.keys.allSatisfy({ key in fields.contains { $0.name.isExactly(key) } })
+    guard let fields, var object = json.object,
+      !Self.hasOnly(fields, object)
     else { return }
     var renamed = JSONObject()
+    for name in coding.furtherMembers { renamed[name] = object[name].take() }
     for (var name, (_, value)) in zip(match(object.keys, fields), object) {
       // A list of owners is not the owner.
       if case .slip(let field) = name.meaning, value.string == nil { name.meaning = .unknown(near: field.name) }
@@ -31,6 +32,17 @@ struct RequestMembers {
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }
     self.json = .object(renamed)
+  }
+
+  /// Members mostly come in the order of the fields, so each search begins where the last one ended.
+  private static func hasOnly(_ fields: [RequestField], _ object: JSONObject) -> Bool {
+    var next = 0
+    return object.allSatisfy { key, _ in
+      let fits = { (place: Int) in fields[place].name.isExactly(key) }
+      guard let place = (next..<fields.count).first(where: fits) ?? (0..<next).first(where: fits) else { return false }
+      next = place + 1
+      return true
+    }
   }
 
   /// Programs pass on whole entries and result lines. So a foreign member is worth a word only if the request has an

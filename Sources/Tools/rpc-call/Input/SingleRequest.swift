@@ -67,7 +67,7 @@ struct SingleRequest {
 
   /// Unlike a batch, a single call refuses every member that it does not know for certain.
   private func encode(_ json: JSON?, _ coding: any MethodCoding) throws(ToolError) -> CallRequest {
-    let members = json.map { RequestMembers(coding.request(within: $0), fields: coding.requestFields) }
+    let members = json.map { RequestMembers(coding.request(within: $0), of: coding) }
     if let name = members?.doubtful.first, let fields = coding.requestFields {
       var near = name.field?.name
       if case .unknown(let other) = name.meaning { near = other }

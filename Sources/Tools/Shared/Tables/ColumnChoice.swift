@@ -1,0 +1,155 @@
+import Definitions
+import SchemaJSON
+
+/// The type and the spelling of a column, decided from all its cells. Where two readings remain, it is text, which loses nothing.
+struct ColumnChoice {
+  let column: ColumnSurvey
+  private(set) var kind = ColumnSurvey.Kind.string
+  private(set) var spelling = ColumnSpelling()
+  /// Why it is text, where that may surprise.
+  private(set) var reason: String?
+  /// Another reading that the user may have meant, and the option for it.
+  private(set) var warning: String?
+  /// Whether it is text only for lack of a choice between two readings.
+  private(set) var isUndecided = false
+  private var example: String?
+  private var hasNegative: Bool
+
+  init(_ column: ColumnSurvey, _ customs: TableCustoms) {
+    (self.column, hasNegative) = (column, column.hasNegative)
+    let kinds = Set(column.kinds)
+    if column.hasOtherThanText {
+      kind = kinds == [.int, .float64] ? .float64 : kinds == [.int, .bigint] ? .bigint : .json
+      if kinds.count == 1 { kind = column.kinds[0] }
+    } else if column.choice?.form == "text" {
+      kind = .string
+    } else if column.isInKey, !kinds.contains(.string), column.seen?.cells.count != column.seen?.values.count {
+      reason = "different cells would be the same key"
+    } else if kinds == [.int] || kinds.isEmpty && column.choice?.number != nil {
+      chooseNumber(customs)
+    } else if kinds == [.date] || kinds.isEmpty && column.choice?.date != nil {
+      chooseDate(customs)
+    } else if kinds == [.bool] {
+      kind = .bool
+    } else {
+      explainText(isOfTable: customs.separator != nil)
+    }
+    if kind != .string { spelling.missing = column.missing.words }
+    spelling.header = column.header
+  }
+
+  var name: String { column.name }
+  var keyType: String { kind == .int && !hasNegative ? "uint" : kind.rawValue }
+  var valueCount: Int { column.count + (kind == .string ? column.emptyTextCount + column.missing.count : 0) }
+  /// The rows whose cell can be in a key.
+  var keyCount: Int {
+    kind == .string ? column.count + column.missing.count : [.int, .date].contains(kind) ? column.count : 0
+  }
+  var isUnique: Bool { column.seen.map { kind == .string || $0.cells.count == $0.values.count } == true }
+
+  /// Whether it is what `--spelling` has asked for.
+  var followsUser: Bool {
+    guard let choice = column.choice else { return true }
+    return choice.number != nil ? kind == .int || kind == .float64 : kind == (choice.date == nil ? .string : .date)
+  }
+
+  /// What people read after its type.
+  var remarks: String {
+    let origin = column.header.map { $0.isEmpty ? "; the column has no name" : "; another column is called \($0), too" }
+    let none = spelling.missing.isEmpty ? nil : "; \(spelling.missing.joined(separator: " or ")) is no value"
+    return [reason.map { ", since \($0)" }, example.map { "; \($0)" }, none, origin].compactMap(\.self).joined()
+  }
+
+  private func option(_ form: String) -> String { SurveyOptions.typed("spelling", "\(name)=\(form)") }
+
+  private mutating func leaveUndecided(_ cell: SampleCell, _ readings: [(meaning: String, form: String)]) {
+    (reason, isUndecided) = ("\(cell)", true)
+    warning = "\(cell), which is " + readings.map { "\($0.meaning) with \(option($0.form))" }.joined(separator: ", or ")
+  }
+
+  private mutating func explainText(isOfTable: Bool) {
+    let (samples, count) = column.texts
+    guard let cell = samples.first ?? column.firstOther,
+      column.kinds.count > 1 || column.choice != nil
+        || cell.text.first?.isNumber == true && !cell.text.contains(where: \.isLetter)
+    else { return }
+    reason = "\(cell)"
+    guard isOfTable, column.kinds.count == 2, 1..<ColumnSurvey.sampleCount ~= samples.count, 2 * count < column.count,
+      !samples.contains(where: { $0.text.count > 40 || $0.text.contains(where: \.isNumber) })
+    else { return }
+    let options = samples.map { SurveyOptions.typed("missing", $0.text) }.joined(separator: " ")
+    warning = "it is text, since \(cell); if that means no value, add \(options)"
+  }
+
+  private mutating func chooseNumber(_ customs: TableCustoms) {
+    let chosen = column.choice?.number
+    let allowed = column.numbers.filter { chosen ?? $0.spelling == $0.spelling }
+    let fitting = allowed.filter { $0.misfit == nil }
+    guard let survey = fitting.first(where: { $0.spelling == customs.number }) ?? fitting.first else {
+      reason = allowed.compactMap(\.misfit).max { $0.line < $1.line }?.description
+      return
+    }
+    guard chosen != nil || accepts(survey, other: fitting.first { $0.spelling != survey.spelling }, customs) else {
+      return
+    }
+    (kind, hasNegative) = (survey.isWhole ? .int : .float64, survey.hasNegative)
+    guard survey.isSpecial || chosen != nil else { return }
+    (spelling.number, spelling.unit) = (survey.spelling, survey.unit)
+    example = survey.marked.map { "\($0.cell.text) is \($0.value)" } ?? survey.unit.map { "in \($0)" }
+  }
+
+  /// Whether a reading that all cells allow can be taken without asking.
+  private mutating func accepts(_ survey: NumberSurvey, other: NumberSurvey?, _ customs: TableCustoms) -> Bool {
+    let form = survey.spelling.rawValue
+    if let cell = survey.objection {
+      reason = "\(cell)"
+      if !survey.isWhole { warning = "it is text, since \(cell); \(option(form)) reads numbers" }
+      return false
+    }
+    guard let (cell, value) = survey.marked else { return true }
+    let namesVersion = name.hasSuffix("Version") || name.lowercased().split { !$0.isLetter }.last == "version"
+    if survey.versions != nil || namesVersion && !survey.isSpecial {
+      reason =
+        survey.versions.map { "\($0.0) and \($0.1) may be versions" } ?? "versions like 3.1 and 3.10 differ"
+      warning = "it is text, since \(reason ?? ""); \(option(form)) reads numbers"
+      return false
+    }
+    let isCommaSeparated = customs.separator == UInt8(ascii: ",")
+    guard customs.number != survey.spelling else { return true }
+    guard let other, let otherValue = other.marked?.value else {
+      guard survey.spelling == .comma, isCommaSeparated, !survey.isNoList else { return true }
+      leaveUndecided(cell, [(value, form), ("a list", "text")])
+      return false
+    }
+    // Programs write decimal points. Spreadsheets with decimal commas put semicolons between cells.
+    if !cell.text.contains(","), customs.separator != UInt8(ascii: ";") { return true }
+    if isCommaSeparated {
+      warning = "\(cell), which is read as \(value); it is \(otherValue) with \(option(other.spelling.rawValue))"
+    } else {
+      leaveUndecided(cell, [(value, form), (otherValue, other.spelling.rawValue)])
+    }
+    return isCommaSeparated
+  }
+
+  private mutating func chooseDate(_ customs: TableCustoms) {
+    let dates = column.dates
+    guard dates.misfit == nil else { return reason = dates.misfit?.description }
+    var order = column.choice?.date ?? dates.first?.evidentOrder
+    if let (date, cell) = dates.open {
+      func meaning(_ order: ColumnSpelling.DateOrder) -> String {
+        date.time(order, firstYear: dates.firstYear).flatMap(DateText.text) ?? ""
+      }
+      order = dates.orders.first { dates.orders.count == 1 || $0 == customs.date }
+      // Countries that write points put the day first.
+      order = order ?? dates.orders.first { $0 == .dayFirst && date.hasPoints && !dates.hasShortYear }
+      guard let order else { return leaveUndecided(cell, dates.orders.map { (meaning($0), $0.rawValue) }) }
+      example = "\(cell.text) is \(meaning(order))"
+    }
+    (kind, spelling.date) = (.date, order)
+    guard dates.hasShortYear || order != nil && customs.hasFirstYear else { return }
+    spelling.firstYear = dates.firstYear
+    guard !customs.hasFirstYear else { return }
+    warning =
+      "years of two digits are read as \(dates.firstYear) to \(dates.firstYear + 99); they are 1900 to 1999 with --first-year 1900"
+  }
+}

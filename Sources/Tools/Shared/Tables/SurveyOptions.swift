@@ -1,0 +1,59 @@
+import ArgumentParser
+import ByteCoding
+import Definitions
+
+/// What a user can tell a ``TableSurvey``.
+package struct SurveyOptions: ParsableArguments {
+  /// An argument of `--spelling`.
+  struct Choice {
+    /// Nil for each column that allows this reading among others.
+    let column: String?
+    let form: String
+
+    var number: ColumnSpelling.Number? { .init(rawValue: form) }
+    var date: ColumnSpelling.DateOrder? { .init(rawValue: form.uppercased()) }
+
+    init(_ text: String) throws {
+      let sign = text.lastIndex(of: "=")
+      column = sign.map { TableHeader.fieldName(String(text[..<$0])) }
+      form = sign.map { String(text[$0...].dropFirst()) } ?? text
+      guard number != nil || date != nil || form == "text" && column != nil else {
+        throw ValidationError(
+          "expected 1,234.5 or 1.234,5 or M/D/Y or D/M/Y or Y/M/D, also after COLUMN=, or COLUMN=text")
+      }
+    }
+  }
+
+  @Option(
+    help: ArgumentHelp("A column of the key; repeatable (default: one that fits, or a new id).", valueName: "column"))
+  var key: [String] = []
+
+  @Option(
+    help: ArgumentHelp(
+      "How to read a column: text, 1,234.5, 1.234,5, M/D/Y, D/M/Y or Y/M/D; repeatable.", valueName: "column=form"),
+    transform: { try Choice($0) })
+  var spelling: [Choice] = []
+
+  @Option(
+    parsing: .unconditionalSingleValue,
+    help: ArgumentHelp("A cell that means no value among numbers or dates; repeatable.", valueName: "word"))
+  var missing: [String] = []
+
+  @Option(help: ArgumentHelp("The earliest year that two digits can mean (default: 1969).", valueName: "year"))
+  var firstYear: Int?
+
+  package init() {}
+
+  package func validate() throws {
+    if let firstYear, !ColumnSpelling.firstYears.contains(firstYear) {
+      throw ValidationError("--first-year takes a year with four digits")
+    }
+  }
+
+  func choice(for column: String) -> Choice? { spelling.last { $0.column?.isExactly(column) == true } }
+
+  /// An option as it is typed into a shell.
+  static func typed(_ option: String, _ value: String) -> String {
+    "--\(option) '\(value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''"))'"
+  }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import JSON
+import Registry
+import Tables
+import ToolKit
+
+/// The table of `schema infer` and `schema add`, and how to read it.
+struct TableOptions: ParsableArguments {
+  @Option(help: ArgumentHelp("The name of the collection (default: that of the file).", valueName: "name"))
+  var name: String?
+
+  @OptionGroup var columns: SurveyOptions
+
+  @OptionGroup var dialect: TableDialect.Options
+
+  @Argument(help: "CSV, TSV or JSON; - is standard input.")
+  var file: String
+
+  var source: String { file == "-" ? "standard input" : file }
+
+  func survey() throws -> TableSurvey {
+    let survey = try TableSurvey(
+      LineSource(RecordReader(path: file, framing: .textLines), name: source, dialect: TableDialect(dialect)), columns)
+    survey.warnings.forEach(Messages.warning)
+    return survey
+  }
+
+  /// The description of a database for the table. It tells the user of each field.
+  func describe(_ survey: TableSurvey) throws -> JSON {
+    let name = name ?? nameOfFile
+    let (json, fields) = try survey.description(of: name)
+    _ = try Definition(Description(json, name: source), after: nil)
+    Messages.note("the collection \(name), for \(counted(survey.rowCount, "row")):")
+    for field in fields { Messages.note("  \(field.name): \(field.text)") }
+    return json
+  }
+
+  private var nameOfFile: String {
+    let stem = file.split(separator: "/").last?.split(separator: ".").first ?? ""
+    let words = stem.split { !$0.isASCII || !$0.isLetter && !$0.isNumber && $0 != "_" }
+    return words.isEmpty ? "table" : String(words.joined(separator: "-").prefix(64))
+  }
+}

@@ -1,0 +1,37 @@
+import ArgumentParser
+import JSON
+import Registry
+import StoreToolKit
+import Tables
+import ToolKit
+
+struct SchemaAddCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "add", abstract: "Add a collection for a table, or what infer has printed, to the store's database.")
+
+  @OptionGroup var options: SchemaJob.Options
+  @OptionGroup var table: TableOptions
+
+  var location: StoreLocation { options.location }
+  var isDryRun: Bool { options.isDryRun }
+
+  func perform() throws {
+    let (job, survey) = (try SchemaJob(options), try table.survey())
+    guard survey.undecided.isEmpty else {
+      throw ToolError(
+        .usage,
+        "\(survey.undecided.joined(separator: ", ")) can be read in several ways, and a type cannot change later",
+        hint: "choose with --spelling; --spelling COLUMN=text keeps the cells as they are")
+    }
+    var json = survey.firstRecord
+    if survey.rowCount != 1 || json["namespace"]?.string == nil || json["types"]?.array ?? json["stages"]?.array == nil
+    {
+      json = try table.describe(survey)
+    } else if table.name != nil {
+      throw ToolError(
+        .usage, "\(table.source) is a description, which has its names", hint: "give --name to `schema infer`")
+    }
+    let addition = try Description(json, name: table.source)
+    try job.perform { try addition.added(to: DescriptionFile.editable($0)) }
+  }
+}
