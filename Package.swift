@@ -230,7 +230,7 @@ let package = Package(
       resources: [
         "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
         "database/fields", "database/limits", "database/lookup", "database/patches", "database/models",
-        "database/operations", "database/rule",
+        "database/merges", "database/operations", "database/rule",
         "database/seen", "database/view",
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(

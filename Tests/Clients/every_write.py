@@ -154,6 +154,8 @@ def record_cases(collection):
                 lambda name, node, body, key, method=method, form=form: call(node, method, body, key, form))
         add(f"POST /calls/{method}", method, by_web("POST", f"/calls/{method}"))
     add("POST /write", "write", by_web("POST", "/write"))
+    add(f"rpc-call patch-{collection} --return", f"patch-{collection}",
+        lambda name, node, body, key: call(node, f"patch-{collection}", body, key, "--return"))
     for path in [f"/{collection}/NAME"] + ["/entries/NAME"] * (collection == "entry"):
         for verb in ("PUT", "PATCH", "DELETE"):
             add(f"{verb} {path}", f"{verb.lower()}-{collection}", by_web(verb, path))

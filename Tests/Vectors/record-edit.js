@@ -1,11 +1,7 @@
 'use strict'
 
 // Records 10-edit.json. PATH must have registry-admin, which makes the definitions.
-const { execFileSync } = require('child_process')
-const fs = require('fs')
-const os = require('os')
-const path = require('path')
-const { Definition, record } = require('./recorder')
+const { definitions, record } = require('./recorder')
 
 const fields = Object.entries({
   day: 'date',
@@ -30,30 +26,15 @@ const index = (key, unique) => ({ name: 'by-' + key.join('-'), collection: '@t/r
 const indexes = [
   index(['seat'], true), index(['rank'], true), index(['low']), index(['note', 'sure', 'size']), index(['seen'])
 ]
-const description = (fields, indexes) => JSON.stringify({
+const description = (fields, indexes) => ({
   namespace: 't',
   types: [{ name: 'row', fields }],
   collections: [{ name: 'row', schema: '@t/row', key: ['day', 'id'] }],
   indexes
 })
 
-function definitions () {
-  const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'vector-'))
-  const admin = (input, ...words) =>
-    execFileSync('registry-admin', [...words, '--store', 'store'], { cwd, input, stdio: 'pipe' })
-  const present = () => {
-    admin('', 'schema', 'export', 'node')
-    return new Definition(fs.readFileSync(path.join(cwd, 'node/definition.json')))
-  }
-  admin(description(fields.slice(0, -2), indexes), 'init', '--schema', '-')
-  const first = present()
-  admin(description(fields, [...indexes, index(['late', 'more']), index(['sum'])]), 'schema', 'set', '-')
-  const second = present()
-  fs.rmSync(cwd, { recursive: true })
-  return [first, second]
-}
-
-const [first, second] = definitions()
+const [first, second] = definitions(
+  description(fields.slice(0, -2), indexes), description(fields, [...indexes, index(['late', 'more']), index(['sum'])]))
 
 function operations ({ below, pick, some }, view) {
   let [step, present] = [0, first]

@@ -2,6 +2,7 @@
 
 // Applies random operations with the handler of examples/javascript, and prints what becomes of the view.
 // NODE_PATH must name the modules that the handler needs.
+const { execFileSync } = require('child_process')
 const fs = require('fs')
 const os = require('os')
 const path = require('path')
@@ -50,4 +51,18 @@ async function record ({ about, seeds, count, operations, programs }) {
   console.log(`{"about":${JSON.stringify(about)},\n"runs":[\n${runs.join(',\n')}]}`)
 }
 
-module.exports = { Definition, record, registry }
+/** The definitions of a database that has these descriptions, one after the other. */
+function definitions (...descriptions) {
+  const cwd = fs.mkdtempSync(path.join(os.tmpdir(), 'vector-'))
+  const admin = (input, ...words) =>
+    execFileSync('registry-admin', [...words, '--store', 'store'], { cwd, input, stdio: 'pipe' })
+  const all = descriptions.map((description, i) => {
+    admin(JSON.stringify(description), ...(i === 0 ? ['init', '--schema', '-'] : ['schema', 'set', '-']))
+    admin('', 'schema', 'export', 'node')
+    return new Definition(fs.readFileSync(path.join(cwd, 'node/definition.json')))
+  })
+  fs.rmSync(cwd, { recursive: true })
+  return all
+}
+
+module.exports = { Definition, definitions, record, registry }

@@ -91,6 +91,10 @@ package struct DatabaseRule {
     case .change(let change): try write([change], to: view)
     case .write(let changes): try write(changes, to: view)
     case .edit(let changes): try edit(changes, in: view)
+    case .mergeEdit(let changes, let replies):
+      let stored = try edit(changes, in: view)
+      reply = try replies ? WrittenRecords.note(of: stored) : nil
+      try note(reply: reply, of: origin, in: view)
     case .program(let program, let request):
       let answer = try answer(of: program, request, in: view)
       try write(answer.changes, to: view)
@@ -203,7 +207,9 @@ package struct DatabaseRule {
     for name in changes.compactMap(\.deletedModel) { try ModelRule(view).forget(name) }
   }
 
-  private func edit(_ asked: [Change], in view: DatabaseView) throws {
+  /// - Returns: the changes, with puts for the patches.
+  @discardableResult
+  private func edit(_ asked: [Change], in view: DatabaseView) throws -> [Change] {
     let changes = try check(asked, isEdit: true, in: view)
     try store(changes, in: view)
     // In a transaction the newest change of a key counts, which may be that of the record that gives it up.
@@ -215,6 +221,7 @@ package struct DatabaseRule {
     }
     if hasMended { try view.setNote("rewritten", []) }
     try forgetModels(of: changes, in: view)
+    return changes
   }
 
   /// The result is as if the deletions had come before the work that they did not see.

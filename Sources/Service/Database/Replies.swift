@@ -7,10 +7,10 @@ import IndexEncoder
 package import JSON
 import SchemaJSON
 
-/// What programs have replied to their callers (docs/formats/databases.md §10.6). Like the ids of ``SeenWrites``, replies are
+/// What programs and `merge-edit` have replied to their callers (docs/formats/databases.md §10.6). Like the ids of ``SeenWrites``, replies are
 /// kept for two generations.
 package struct Replies {
-  /// Of an encoded reply, in bytes.
+  /// Of the encoded reply of a program, in bytes.
   static let maximumSize = 4_096
 
   private let view: DatabaseView
@@ -67,6 +67,7 @@ extension Definition {
   package func json(reply bytes: [UInt8]) throws -> JSON {
     var reader = Reader(bytes.span.bytes)
     let id = try reader.uint()
+    if id == DatabaseOperation.Common.mergeEdit.rawValue { return try WrittenRecords.json(note: bytes, self) }
     guard let type = programs.first(where: { $0.id == id })?.replyType else {
       throw DecodingError.unknown(what: "operation", value: id)
     }

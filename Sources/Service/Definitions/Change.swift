@@ -82,7 +82,8 @@ extension Definition {
   ///
   /// - Parameter stamp: nil for a program, which neither patches nor leaves fields to the node.
   package func changes(_ json: JSON, _ stamp: Stamp?) throws(FormError) -> [Change] {
-    guard let items = try json.members(["changes"])["changes"]?.array else { throw FormError("changes is not a list") }
+    let known = ["changes"] + (stamp != nil && json[WrittenRecords.flag] != .none ? [WrittenRecords.flag] : [])
+    guard let items = try json.members(known)["changes"]?.array else { throw FormError("changes is not a list") }
     var changes: [Change] = []
     for (index, item) in items.enumerated() {
       do { changes.append(try change(item, stamp)) } catch { throw error.inside("changes[\(index)]") }

@@ -18,6 +18,7 @@ package enum DatabaseOperation: Sendable {
     /// Descriptions can give their operations the ids from 16 to a million.
     case edit = 0x10_0000
     case extend
+    case mergeEdit = 0x10_0003
 
     package var name: String {
       switch self {
@@ -32,6 +33,7 @@ package enum DatabaseOperation: Sendable {
       case .rewrite: "rewrite"
       case .edit: "edit"
       case .extend: "extend"
+      case .mergeEdit: "merge-edit"
       }
     }
   }
@@ -47,6 +49,8 @@ package enum DatabaseOperation: Sendable {
   case write([Change])
   /// The same with patches. Unique indexes are judged as they would be afterwards.
   case edit([Change])
+  /// The same with merges, and conditions on fields of any type. If it `replies`, it notes its ``WrittenRecords``.
+  case mergeEdit([Change], replies: Bool)
   /// `parent` is the hash of the definition that the text replaces; zeros for the first one.
   case setSchema(parent: Fixed32, text: [UInt8])
   /// The same for a registry, which ignores that one.
@@ -63,7 +67,7 @@ package enum DatabaseOperation: Sendable {
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
     switch self {
-    case .change, .write, .edit, .program, .model: true
+    case .change, .write, .edit, .mergeEdit, .program, .model: true
     default: false
     }
   }
@@ -92,8 +96,8 @@ package enum DatabaseOperation: Sendable {
       return message(
         .replaceIndexers, prefixed(UInt64(keys.count), keys.flatMap(\.bytes)), system.bytes, prefixed(length, []))
     case .change(let change): return try change.message()
-    case .write(let changes), .edit(let changes):
-      let isEdit = if case .edit = self { true } else { false }
+    case .write(let changes), .edit(let changes), .mergeEdit(let changes, _):
+      let isEdit = if case .write = self { false } else { true }
       var bytes = prefixed(UInt64(changes.count), [])
       for change in changes {
         bytes += counted(try change.message())
@@ -104,6 +108,7 @@ package enum DatabaseOperation: Sendable {
         }
         if isEdit { bytes += try change.encodedSteps() }
       }
+      if case .mergeEdit(_, let replies) = self { return message(.mergeEdit, bytes, [replies ? 1 : 0]) }
       return message(isEdit ? .edit : .write, bytes)
     case .setSchema(let parent, let text): return message(.setSchema, parent.bytes, counted(text))
     case .extend(let parent, let text): return message(.extend, parent.bytes, counted(text))
@@ -128,8 +133,9 @@ extension Definition {
     case .replaceIndexers:
       return try .replaceIndexers(
         reader.array(minimumSize: 32), systemKey: reader.fixed32(), systemLength: reader.uint())
-    case .write: return .write(try changes(from: &reader, haveSteps: false))
-    case .edit: return .edit(try changes(from: &reader, haveSteps: true))
+    case .write: return .write(try changes(from: &reader, of: .write))
+    case .edit: return .edit(try changes(from: &reader, of: .edit))
+    case .mergeEdit: return try .mergeEdit(changes(from: &reader, of: .mergeEdit), replies: reader.uint8() == 1)
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .extend: return isRegistry ? try .extend(parent: reader.fixed32(), text: reader.buffer()) : nil
     case .reindex: return .reindex
@@ -148,7 +154,7 @@ extension Definition {
     }
   }
 
-  private func change(_ message: [UInt8]) throws -> Change? {
+  func change(_ message: [UInt8]) throws -> Change? {
     var reader = Reader(message.span.bytes)
     let id = try reader.uint()
     guard let collection = collections.first(where: { $0.putID == id || $0.deleteID == id }),
@@ -167,7 +173,7 @@ extension Definition {
     return value.rounded
   }
 
-  private func changes(from reader: inout Reader, haveSteps: Bool) throws -> [Change] {
+  private func changes(from reader: inout Reader, of operation: DatabaseOperation.Common) throws -> [Change] {
     func record(_ bytes: [UInt8], _ collection: RecordCollection) throws -> Value {
       var reader = Reader(bytes.span.bytes)
       return try storable(from: &reader, types.encoding(collection.type))
@@ -181,12 +187,19 @@ extension Definition {
       case 2: change.condition = .unchanged(try record(reader.buffer(), change.collection))
       case let other: throw DecodingError.unknown(what: "condition", value: other)
       }
-      for _ in 0..<(haveSteps ? try reader.count(minimumSize: 2) : 0) {
+      for _ in 0..<(operation != .write ? try reader.count(minimumSize: 2) : 0) {
         let (number, position) = (try reader.uint(), Int(clamping: try reader.uint()))
         guard number < PatchStep.Action.all.count, case let action = PatchStep.Action.all[Int(number)],
-          change.kind != .delete, change.collection.allows(action, at: position)
+          change.kind != .delete,
+          operation == .edit
+            ? change.collection.allows(action, at: position) : change.collection.allowsInMergeEdit(action, at: position)
         else { throw DecodingError.invalid("A step does not fit its field") }
-        let operand = action == .set ? .null : try record(reader.buffer(), change.collection)
+        let operand: Value =
+          switch action {
+          case .set: .null
+          case .merge: try Primitive.json.decode(from: &reader)
+          default: try record(reader.buffer(), change.collection)
+          }
         change.kind = .patch
         change.steps.append(PatchStep(action: action, position: position, operand: operand))
       }
@@ -235,6 +248,9 @@ extension Definition {
       )
     case .write(let changes): return common(.write, ["changes": .array(try changes.map { try $0.json() })])
     case .edit(let changes): return common(.edit, ["changes": .array(try changes.map { try $0.json() })])
+    case .mergeEdit(let changes, let replies):
+      return common(
+        .mergeEdit, ["changes": .array(try changes.map { try $0.json() }), WrittenRecords.flag: .bool(replies)])
     case .setSchema(_, let text):
       let json = try JSON(parsing: text)
       return common(.setSchema, ["name": json["name"] ?? .null, "version": json["version"] ?? .null])

@@ -7,29 +7,33 @@ package import SchemaJSON
 /// One thing that a patch does with a field, or demands of it (docs/formats/databases.md §10.10).
 package struct PatchStep: Sendable {
   enum Action: Equatable {
-    case set, add, subtract
+    case set, add, subtract, merge
     case require(Criterion.Comparison)
 
     /// In the order of their numbers.
-    static let all = [set, add, subtract] + Criterion.Comparison.allCases.map(require)
+    static let all = [set, add, subtract] + Criterion.Comparison.allCases.map(require) + [merge]
+
+    var number: Int { Self.all.firstIndex(of: self) ?? 0 }
   }
 
   let action: Action
   /// Among the fields of the record's type.
   let position: Int
-  /// A record that has the value in that field. Those to set are in the record of the change.
+  /// A record that has the value in that field. Those to set or merge are in the record of the change, and a merge has
+  /// its mask here.
   let operand: Value
 }
 
 extension RecordCollection {
-  private var members: [FieldDefinition] { types.structure(type)?.fields ?? [] }
+  fileprivate var members: [FieldDefinition] { types.structure(type)?.fields ?? [] }
 
-  /// Whether a step can be done with a field. Members ignore an operation with another one.
+  /// Whether a step of an `edit` can be done with a field. Members ignore an operation with another one.
   func allows(_ action: PatchStep.Action, at position: Int) -> Bool {
     guard members.indices.contains(position), case let field = members[position] else { return false }
     let isKey = key.contains { $0.path.isExactly(field.name) }
     switch action {
     case .set: return !isKey
+    case .merge: return false
     case _ where field.array == true: return false
     case .add, .subtract: return !isKey && ["uint", "int", "float64"].contains(field.type)
     case .require:
@@ -38,58 +42,111 @@ extension RecordCollection {
     }
   }
 
+  /// The same for a `merge-edit`, which merges, and tests fields of any type for equality.
+  func allowsInMergeEdit(_ action: PatchStep.Action, at position: Int) -> Bool {
+    switch action {
+    case .merge: allows(.set, at: position)
+    case .require(.eq), .require(.ne): members.indices.contains(position)
+    default: allows(action, at: position)
+    }
+  }
+
+  /// Whether an object in this field of a patch has actions. In any other field it is the value.
+  package func takesActions(_ name: String) -> Bool {
+    members.firstIndex { $0.name.isExactly(name) }.map { allows(.require(.eq), at: $0) } ?? false
+  }
+
   /// Reads the key and the fields to change. A field with a single value can have `{"add": 1}`, `{"set": …}`, and conditions
-  /// like `{"gte": 1}`.
+  /// like `{"gte": 1}`. For other fields there are the ``PatchSection``s.
   package func patch(_ json: JSON) throws(FormError) -> Change {
-    let given = try json.members(members.map(\.name))
+    let names = members.map(\.name)
+    func section(_ section: PatchSection) throws(FormError) -> JSONObject? {
+      do { return try json[section.rawValue]?.members(names) } catch { throw error.inside(section.rawValue) }
+    }
+    let given = try PatchSection.fields(of: json).members(names)
+    let (conditions, merged) = (try section(.conditions), try section(.merge))
     let keys = JSONObject(key.compactMap { field in given[field.path].map { (field.path, $0) } })
     _ = try self.key(.object(keys))
     // The other fields of these records mean nothing, but some must be there.
     let blank = JSONObject(Array(types.blank(type).object ?? JSONObject()) + Array(keys))
     var (values, steps) = (blank, [PatchStep]())
-    for (position, field) in members.enumerated() where keys[field.name] == .none {
-      guard let member = given[field.name] else { continue }
+    for (position, field) in members.enumerated() {
+      if let condition = conditions?[field.name] {
+        guard let words = condition.object, words.count > 0,
+          words.keys.allSatisfy({ Criterion.Comparison(rawValue: $0) != nil })
+        else { throw FormError("a condition is like {\"eq\": VALUE}").inside(field.name) }
+        for (word, value) in words { steps.append(try step(word, value, at: position, blank)) }
+      }
+      if let member = merged?[field.name] {
+        guard given[field.name] == .none else { throw FormError("the patch has it twice").inside(field.name) }
+        if let parts = types.mergeParts(member, of: field) {
+          values[field.name] = parts.values
+          steps.append(PatchStep(action: .merge, position: position, operand: Value(parts.mask)))
+          continue
+        }
+      }
+      guard keys[field.name] == .none, let member = given[field.name] ?? merged?[field.name] else { continue }
       let hasActions = member.object != nil && allows(.require(.eq), at: position)
       for (word, value) in hasActions ? Array(member.object ?? JSONObject()) : [("set", member)] {
-        var (action, operand) = (PatchStep.Action.set, value)
-        switch word {
-        case "set":
-          values[field.name] = value
-          steps.append(PatchStep(action: .set, position: position, operand: .null))
-          continue
-        case "add":
-          guard allows(.add, at: position), let amount = value.double else {
-            throw FormError("add takes a number, for a field of uint, int or float64").inside(field.name)
-          }
-          (action, operand) = (
-            amount < 0 ? .subtract : .add,
-            value.integer.map { .integer(Int64(clamping: $0.magnitude)) } ?? .double(abs(amount))
-          )
-        default:
-          guard let comparison = Criterion.Comparison(rawValue: word) else {
-            throw FormError("there is no \(word); there are: set, add, eq, ne, lt, lte, gt, gte").inside(field.name)
-          }
-          action = .require(comparison)
-        }
-        var other = blank
-        other[field.name] = operand
-        steps.append(PatchStep(action: action, position: position, operand: try record(.object(other))))
+        if word == "set" { values[field.name] = value }
+        steps.append(try step(word, value, at: position, blank))
       }
+    }
+    // An empty merge patch is valid, but a change without steps would be a put. So it gets a condition that always holds.
+    if steps.isEmpty, merged != nil, let position = members.firstIndex(where: { keys[$0.name] != .none }) {
+      steps = [try step("eq", keys[names[position]] ?? .null, at: position, blank)]
     }
     guard !steps.isEmpty else { throw FormError("the patch names no field beside the key") }
     var change = Change(.patch, self, try record(.object(values)))
-    change.steps = steps.sorted {
-      ($0.position, PatchStep.Action.all.firstIndex(of: $0.action) ?? 0) < (
-        $1.position, PatchStep.Action.all.firstIndex(of: $1.action) ?? 0
-      )
-    }
+    change.steps = steps.sorted { ($0.position, $0.action.number) < ($1.position, $1.action.number) }
     return change
+  }
+
+  private func step(_ word: String, _ value: JSON, at position: Int, _ blank: JSONObject) throws(FormError) -> PatchStep
+  {
+    let name = members[position].name
+    let action: PatchStep.Action
+    var operand = blank
+    switch word {
+    case "set": return PatchStep(action: .set, position: position, operand: .null)
+    case "add":
+      guard allows(.add, at: position), let amount = value.double else {
+        throw FormError("add takes a number, for a field of uint, int or float64").inside(name)
+      }
+      action = amount < 0 ? .subtract : .add
+      operand[name] = value.integer.map { JSON.integer(Int64(clamping: $0.magnitude)) } ?? JSON.double(abs(amount))
+    default:
+      guard let comparison = Criterion.Comparison(rawValue: word) else {
+        throw FormError("there is no \(word); there are: set, add, eq, ne, lt, lte, gt, gte").inside(name)
+      }
+      action = .require(comparison)
+      operand[name] = value
+      guard allowsInMergeEdit(action, at: position) else {
+        throw FormError("a field of this type has only the conditions eq and ne").inside(name)
+      }
+    }
+    return PatchStep(action: action, position: position, operand: try record(.object(operand)))
   }
 }
 
 extension Change {
   /// Why a patch does not hold, in words that follow the name of its record.
   package struct Misfit: Error { package let cause: String }
+
+  /// Whether it has a step that `edit` lacks.
+  package var needsMergeEdit: Bool { steps.contains { !collection.allows($0.action, at: $0.position) } }
+
+  /// The fields in which a patch stores an object like `{"eq": 4, "set": 6}`, which its caller may have meant as actions.
+  package var fieldsThatStoreActions: [String] {
+    steps.compactMap { step in
+      guard step.action == .set || step.action == .merge, case let field = collection.members[step.position],
+        let words = value[field.name].record?.layout.names, !words.isEmpty,
+        collection.types.structure(field.type) == nil,
+        words.allSatisfy({ $0 == "set" || $0 == "add" || Criterion.Comparison(rawValue: $0) != nil })
+      else { return nil }
+      return field.name
+    }
+  }
 
   /// The record that a patch makes of the stored one. Its conditions are about that.
   package func patching(_ stored: Value) throws(Misfit) -> Value {
@@ -100,6 +157,14 @@ extension Change {
       let (name, type) = (fields[step.position].name, fields[step.position].type)
       switch step.action {
       case .set: record[name] = value[name]
+      case .merge:
+        record[name] = try collection.types.merge(
+          value[name], step.operand, into: record[name], of: fields[step.position])
+      case .require(let comparison) where !collection.allows(step.action, at: step.position):
+        let isEqual = stored[name] == step.operand[name]
+        guard comparison == .eq ? isEqual : !isEqual && !stored[name].isAbsent else {
+          throw Misfit(cause: "has another \(name)")
+        }
       case .add, .subtract:
         let sum = (record[name].double ?? 0) + (step.operand[name].double ?? 0) * (step.action == .add ? 1 : -1)
         let range =
@@ -129,37 +194,45 @@ extension Change {
     let (fields, values) = (collection.types.structure(collection.type)?.fields ?? [], try collection.json(value))
     for step in steps {
       let name = fields[step.position].name
-      let operand = try (step.action == .set ? values : collection.json(step.operand))[name] ?? .null
-      guard step.action != .set || steps.count(where: { $0.position == step.position }) > 1 else {
-        object[name] = operand
-        continue
-      }
-      var actions = object[name]?.object ?? JSONObject()
+      let operand = try ([.set, .merge].contains(step.action) ? values : collection.json(step.operand))[name] ?? .null
+      let hasActions = collection.allows(.require(.eq), at: step.position) && collection.allows(.set, at: step.position)
       switch step.action {
-      case .set: actions["set"] = operand
-      case .add: actions["add"] = operand
-      case .subtract: actions["add"] = JSON(Value.number(-(operand.double ?? 0)))
-      case .require(let comparison): actions[comparison.rawValue] = operand
+      case .set:
+        object.put(
+          operand, at: hasActions && steps.count { $0.position == step.position } > 1 ? [name, "set"] : [name])
+      case .add: object.put(operand, at: [name, "add"])
+      case .subtract: object.put(JSON(Value.number(-(operand.double ?? 0))), at: [name, "add"])
+      case .merge: object.put(operand.masked(by: step.operand), at: [PatchSection.merge.rawValue, name])
+      case .require(let comparison):
+        object.put(operand, at: (hasActions ? [] : [PatchSection.conditions.rawValue]) + [name, comparison.rawValue])
       }
-      object[name] = .object(actions)
     }
     return .object(object)
   }
 
   func encodedSteps() throws -> [UInt8] {
     try steps.reduce(into: prefixed(UInt64(steps.count), [])) { bytes, step in
-      bytes += prefixed(
-        UInt64(PatchStep.Action.all.firstIndex(of: step.action) ?? 0), prefixed(UInt64(step.position), []))
+      bytes += prefixed(UInt64(step.action.number), prefixed(UInt64(step.position), []))
       guard step.action != .set else { return }
-      let operand = try collection.bytes(step.operand)
+      let operand = try step.action == .merge ? JSON(step.operand).utf8() : collection.bytes(step.operand)
       bytes += prefixed(UInt64(operand.count), operand)
     }
   }
 }
 
+extension JSONObject {
+  /// Sets a nested member, and makes the objects around it.
+  package mutating func put(_ value: JSON, at path: [String]) {
+    guard path.count > 1 else { return self[path[0]] = value }
+    var inner = self[path[0]]?.object ?? JSONObject()
+    inner.put(value, at: Array(path.dropFirst()))
+    self[path[0]] = .object(inner)
+  }
+}
+
 extension SchemaTypes {
   /// A short value of a type.
-  fileprivate func blank(_ type: String) -> JSON {
+  func blank(_ type: String) -> JSON {
     switch kind(of: type) {
     case .alias(let target, _): return blank(target)
     case .enumeration(let definition): return .string(definition.keys.first?.key ?? "")

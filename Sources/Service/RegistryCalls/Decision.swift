@@ -4,7 +4,7 @@ package import JSON
 package struct Decision: Sendable {
   /// Whether the write came before under the same key.
   package let isReplay: Bool
-  /// What its program has replied.
+  /// What its program has replied, or its `WrittenRecords`.
   package let reply: JSON?
 
   package init(isReplay: Bool = false, reply: JSON?) { (self.isReplay, self.reply) = (isReplay, reply) }

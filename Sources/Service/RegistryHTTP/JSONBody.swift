@@ -3,6 +3,11 @@ import JSON
 
 /// Reads the body of a request as JSON.
 enum JSONBody {
+  /// Whether it has the media type of RFC 7396.
+  static func isMergePatch(_ request: HTTPRequest) -> Bool {
+    request.fields["Content-Type"]?.prefix { !"; \t".contains($0) }.lowercased() == "application/merge-patch+json"
+  }
+
   /// - Parameter isFlat: whether the request is an object with a few members.
   static func parse(_ request: HTTPRequest, isFlat: Bool) throws(Refusal) -> JSON {
     let text = try text(request, isFlat: isFlat)

@@ -43,10 +43,18 @@ enum MethodCall {
     }
   }
 
+  private var storesRecords: Bool {
+    switch self {
+    case .ofDefinition(.put), .ofDefinition(.patch), .ofDefinition(.write): true
+    default: false
+    }
+  }
+
   var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
 
   func step(_ request: HTTPRequest, right: RegistryRights.Need, terms: RequestTerms) throws -> Step {
-    let call: RegistryService.Call
+    var call: RegistryService.Call
+    var answer = WriteAnswer(terms: terms)
     switch self {
     case .command where ![.local, .settled].contains(terms.consistency):
       throw Refusal.badRequest("a command answers this method, so it has no consistency")
@@ -56,10 +64,17 @@ enum MethodCall {
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
       throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
     case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
+    case .ofDefinition(.patch(let collection)) where JSONBody.isMergePatch(request):
+      let patch = collection.patch(merging: try JSONBody.parse(request, isFlat: false))
+      call = .init(right: right, method: DatabaseMethod.patch(collection).name, value: patch.utf8())
+      answer.explain = \.ofMergePatch
     case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
     }
     guard need == .read else {
-      var answer = WriteAnswer(terms: terms)
+      if terms.prefersRecords, terms.waits, storesRecords {
+        call.prefersRecords = true
+        answer.replied = { .json(Decision(reply: $0).bytes, .ok, ["Preference-Applied": RequestTerms.representation]) }
+      }
       if case .typed(let method) = self, method.name == Renaming.method {
         answer.hidesTicket = true
         answer.explain = { Renaming.refusal($0.code, $0.text).map { Refusal(.refused($0.text, $0.code)) } ?? $0 }

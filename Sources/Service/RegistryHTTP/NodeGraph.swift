@@ -61,7 +61,7 @@ public enum NodeGraph {
     let subject: [JSON?] =
       switch try? definition.operation(value) {
       case .change(let change)?: change.collection.key.map { request[$0.path] }
-      case .write(let changes)?, .edit(let changes)?:
+      case .write(let changes)?, .edit(let changes)?, .mergeEdit(let changes, _)?:
         [.string("\(changes.count) change\(changes.count == 1 ? "" : "s")")]
       default: [request["name"] ?? request["key"] ?? request["copies"]?.array?.first?["name"]]
       }

@@ -35,6 +35,12 @@ struct Refusal: Error {
     }
   }
 
+  /// The same for a merge patch, whose media type is not supported while a member may not know merges.
+  var ofMergePatch: Refusal {
+    guard FailureCode(code) == .memberInDoubt else { return self }
+    return Refusal(.unsupportedMedia, code, text, ["Accept-Patch": "application/json"])
+  }
+
   var response: HTTPResponse {
     var response = HTTPResponse.json(["error": .string(text), "code": .string(code)], status)
     for (name, value) in fields.all { response.fields[name] = value }

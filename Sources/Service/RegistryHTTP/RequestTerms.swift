@@ -2,11 +2,18 @@ import HTTP
 import Registry
 import RegistryNode
 
-/// What a request asks beside its content: `consistency`, `wait=signed`, and the header `Idempotency-Key`.
+/// What a request asks beside its content: `consistency`, `wait=signed`, and the headers `Idempotency-Key` and `Prefer`.
 struct RequestTerms: Sendable {
+  static let representation = "return=representation"
+
   let call: CallTerms
+  /// Whether the client would like to get what it has written (RFC 7240).
+  let prefersRecords: Bool
 
   init(_ request: HTTPRequest, _ query: Parameters, path: String) throws(Refusal) {
+    prefersRecords = (request.fields["Prefer"] ?? "").split(separator: ",").contains {
+      $0.prefix { $0 != ";" }.filter { !" \t\"".contains($0) }.lowercased() == Self.representation
+    }
     var consistency = try query.waits() ? Consistency.settled : .local
     if let name = query.option(Resource.consistency) {
       guard consistency == .local else { throw .badRequest("wait=signed takes no consistency") }

@@ -11,6 +11,8 @@ struct WriteAnswer {
   var explain: (Refusal) -> Refusal = { $0 }
   /// Whether a client that does not wait gets the answer of a write that has held, though that has a ticket.
   var hidesTicket = false
+  /// Makes the answer to a write that has a reply; nil leaves the reply out.
+  var replied: (JSON) throws -> HTTPResponse? = { .json(Decision(reply: $0).bytes) }
 
   /// - Parameter held: makes the answer to a write that has held.
   func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
@@ -27,7 +29,7 @@ struct WriteAnswer {
         }
         if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
         let (reply, response) = (try result.refusing(), try held())
-        if let decision = Decision(reply) { return marked(decision.shown.map { .json($0) } ?? response) }
+        if let decision = Decision(reply) { return marked(try decision.reply.flatMap(replied) ?? response) }
         guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
         let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
@@ -41,7 +43,7 @@ struct WriteAnswer {
   private func decided(_ ticket: Ticket, _ response: HTTPResponse, link: String) -> Step {
     .ask(Self.outcome(of: ticket)) { result in
       guard case .failure(let failure) = result else {
-        return .answer((try? result.get()).flatMap { Decision($0)?.shown }.map { .json($0) } ?? response)
+        return .answering { try Decision(result.refusing())?.reply.flatMap(replied) ?? response }
       }
       var refusal = explain(Refusal(failure))
       refusal.fields["Link"] = link

@@ -83,11 +83,7 @@ extension DatabaseAccess {
   ) async throws -> Reply {
     let access = TermedAccess(self)
     let shape = try await access.withDefinition(.signed) { try Shape(replyOf: operation, in: $0) }
-    var answer = try await perform(operation, request, wait: .signed)
-    if !answer.isNull, Decision(answer) == nil {
-      answer = try await access.read(NodeMethod.outcome.rawValue, answer, .local)
-    }
-    return try shape.value(answer["reply"] ?? .null, as: type)
+    return try await shape.value(access.reply(after: perform(operation, request, wait: .signed)), as: type)
   }
 
   /// The same database, whose reads show such a state.

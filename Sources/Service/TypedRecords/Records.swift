@@ -42,6 +42,20 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     return try await database.send("put-\(name)", withShape(wait) { try $0.json(record) }, wait)
   }
 
+  /// The same, which waits until the write is signed.
+  ///
+  /// - Returns: the record with the fields that the node has filled in.
+  public func put<Stored: Decodable>(_ record: Record, returning type: Stored.Type) async throws -> Stored {
+    try await write("put", withShape(.signed) { try $0.json(record) }, returning: type)
+  }
+
+  func write<Stored: Decodable>(_ verb: String, _ record: JSON, returning type: Stored.Type) async throws -> Stored {
+    let request: JSON = ["changes": [[verb: .string(name), "record": record]], WrittenRecords.flag: true]
+    let reply = try await database.reply(after: database.send(NodeMethod.write.rawValue, request, .signed))
+    guard let stored = reply["records"]?[0] else { throw RecordError(WrittenRecords.missingText) }
+    return try await withShape { try $0.value(stored, as: type) }
+  }
+
   /// Changes the record with a key, and keeps the fields that the type lacks. If another write comes first, `body` runs again.
   ///
   /// - Returns: the new record.
@@ -51,30 +65,6 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     _ key: RecordKey, wait: WriteWait = .signed, _ body: (inout Record) throws -> Void
   ) async throws -> Record {
     try await database.update(withShape { try $0.json(key) }, in: name, wait, body)
-  }
-
-  /// Changes some fields of the record with a key, at the place of the write in the final order. Other fields keep what other
-  /// writers give them.
-  ///
-  /// - Parameter conditions: what must hold there, beside that the record exists.
-  @discardableResult
-  public func patch(
-    _ key: RecordKey, set: RecordKey = [:], clear: [String] = [], add: [String: Double] = [:],
-    if conditions: [FieldCondition] = [], wait: WriteWait = .stored
-  ) async throws -> JSON {
-    let request = try await withShape(wait) { shape in
-      var object = JSONObject(
-        Array(try shape.json(key).object ?? JSONObject()) + (try shape.json(set).object ?? JSONObject()))
-      for name in clear { object[name] = .some(.null) }
-      let actions =
-        try add.map { ($0.key, "add", JSON.double($0.value)) }
-        + conditions.map { ($0.field, $0.comparison.rawValue, try $0.json(shape)) }
-      for (name, own) in Dictionary(grouping: actions, by: \.0) {
-        object[name] = .object(JSONObject((object[name].map { [("set", $0)] } ?? []) + own.map { ($0.1, $0.2) }))
-      }
-      return JSON.object(object)
-    }
-    return try await database.send("patch-\(name)", request, wait)
   }
 
   /// Deletes the record with a key, if there is one.
@@ -127,6 +117,9 @@ public struct Records<Record: Codable & Sendable>: Sendable {
     public func sorted(by fields: String...) -> List {
       changing { query, _ in query["sort"] = .array(fields.map { .string($0) }) }
     }
+
+    /// The records as they were at the position of ``Records/changes(after:)``, so that its changes follow them exactly.
+    public func at(_ position: String) -> List { changing { query, _ in query["at"] = .string(position) } }
 
     /// How the node would find the records.
     public func explain() async throws -> JSON { try await ask(after: .null) { ["explain": .object($0)] } }

@@ -60,6 +60,14 @@ struct TermedAccess: DatabaseAccess {
     }
   }
 
+  /// The reply of a write in the final order; null if it has none.
+  ///
+  /// - Parameter answer: what the write has returned.
+  func reply(after answer: JSON) async throws -> JSON {
+    let isTicket = !answer.isNull && Decision(answer) == nil
+    return try await (isTicket ? read(NodeMethod.outcome.rawValue, answer, .local) : answer)["reply"] ?? .null
+  }
+
   /// Runs `body` with the last definition that the node has described, and if that fails, with its present one.
   func withDefinition<R>(_ wait: WriteWait = .stored, _ body: (Definition) throws -> R) async throws -> R {
     if let last = known?.definition, let result = try? body(last) { return result }

@@ -243,6 +243,28 @@ import Transport
     await node.stop()
   }
 
+  @Test(arguments: [false, true]) func writesMergeSwapAndReturnTheirRecords(isClient: Bool) async throws {
+    struct Job: Codable, Equatable { var id: String? = nil, tries = 0, state: [String: Int] }
+    let node = try await start(
+      schema: """
+        {"namespace": "q", "collections": [{"name": "job", "schema": "@q/job", "key": ["id"]}], "types": [{"name": "job", "fields": [
+          {"name": "id", "type": "string", "required": true, "fill": "id"}, {"name": "tries", "type": "uint"}, {"name": "state", "type": "json"}]}]}
+        """)
+    let jobs = try await door(node, isClient: isClient).collection("job", of: Job.self)
+    let job = try await jobs.once("new").put(Job(state: ["a": 1]), returning: Job.self)
+    let key: RecordKey = ["id": try #require(job.id)]
+    for _ in 1...2 {
+      #expect(try await jobs.once("try").patch(key, add: ["tries": 1], returning: Job.self).tries == 1)
+      try await jobs.patch(key, add: ["tries": 10])
+    }
+    #expect(try await jobs.once("new").put(Job(state: ["a": 1]), returning: Job.self) == job)
+    try await jobs.patch(key, set: ["state": ["b": 2, "c": 3]], if: [.eq("state", job.state)])
+    #expect(await failure { try await jobs.merge(key, [:], if: [.eq("state", job.state)]) }?.kind == .conditionFailed)
+    let merged = try await jobs.merge(key, ["state": ["b": .null, "d": 4]], if: [.gt("tries", 1)], returning: Job.self)
+    #expect(merged == Job(id: job.id, tries: 21, state: ["c": 3, "d": 4]))
+    await node.stop()
+  }
+
   @Test(arguments: [false, true]) func optionalsAreKeptFilteredAndPatched(isClient: Bool) async throws {
     struct Day: Codable, Equatable { var day: Date, low: Double?, note: String? }
     let node = try await start(
@@ -289,6 +311,8 @@ import Transport
     let seen = try await live
     #expect(seen.map(\.text) == ["bob", "{\"id\":1}", "eve"])
     #expect(try await texts(items.changes(after: seen[0].position), 2).map(\.text) == ["{\"id\":1}", "eve"])
+    #expect(try await items.list().at(changes.position).reduce(into: []) { $0.append($1.owner) } == ["ann"])
+    #expect(await failure { _ = try await texts(changes.keys(startingWith: "1"), 1) }?.kind == .fault)
     #expect(try await texts(items.changes(after: "0"), 2).map(\.text) == ["ann", "bob"])
     #expect(try await texts(items.changes(after: "5-00000000"), 2).map(\.text) == ["reset", "ann"])
     #expect(await failure { _ = try await texts(items.changes(after: "x"), 1) }?.kind == .fault)

@@ -39,7 +39,9 @@ import Testing
     func fingerprint(of program: Definition.Program) -> Fixed32? { Fixed32() }
   }
 
-  @Test(arguments: ["04-databases", "07-models", "08-once", "09-trash", "10-edit", "11-extend", "12-redirect"])
+  @Test(arguments: [
+    "04-databases", "07-models", "08-once", "09-trash", "10-edit", "11-extend", "12-redirect", "13-merge",
+  ])
   func recordedOperationsGiveTheRecordedViews(_ vector: String) throws {
     let runs = try Vectors.load(vector).list("runs")
     #expect(!runs.isEmpty)

@@ -23,10 +23,11 @@ const patches = require('./patches')
 /**
  * @param {Definition} definition
  * @param {import('./operations').Change[]} changes
+ * @param {boolean} [isMergeEdit]
  * @returns {Step[]}
  * @throws if a change is neither put nor delete, has a value that cannot be stored, or names a record again
  */
-function decode (definition, changes) {
+function decode (definition, changes, isMergeEdit = false) {
   const { encoding, database } = definition.code
   const keys = new Set()
   return changes.map(({ message, condition, read, steps = [] }) => {
@@ -42,6 +43,7 @@ function decode (definition, changes) {
     const present = read && c.encode(type, c.decode(type, read))
     if (steps.length > 0 && !operation.puts) throw new Error('A delete has steps')
     const patch = steps.length > 0 ? patches.decode(definition, collection, fields, steps) : undefined
+    if (!isMergeEdit && patch?.some((step) => !step.isOfEdit)) throw new Error('An edit has no such step')
     return { collection, isPut: !!operation.puts, fields, key, condition, read: present, patch }
   })
 }
@@ -64,7 +66,7 @@ async function check (definition, steps, transaction, isEdit) {
       const holds = read ? stored && b4a.equals(read, c.encode(encoding(collection.type), stored)) : !stored
       if (!holds) return `CONDITION_FAILED ${i}`
     }
-    const fields = patch ? stored && patches.apply(stored, patch) : step.fields
+    const fields = patch ? stored && patches.apply(definition, stored, patch) : step.fields
     const isTooLarge = fields && patch && c.encode(encoding(collection.type), fields).byteLength > 2 ** 20
     if (!fields || isTooLarge) return `CONDITION_FAILED ${i}`
     step.fields = fields

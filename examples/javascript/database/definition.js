@@ -39,6 +39,8 @@ const { common, conditions, encode, ofRegistry, split } = require('./operations'
 
 /** In bytes of its encoding. */
 const maximumReplySize = 4096
+/** The reply of `merge-edit` has a put-C for each record, and no bytes for a delete. */
+const written = { id: common['merge-edit'].id, request: c.array(c.uint8array), maximumSize: 2 ** 21 }
 
 /** One version of the schema of a database: what its operations mean, and how they are written. */
 module.exports = class Definition {
@@ -134,10 +136,25 @@ module.exports = class Definition {
     return note
   }
 
+  /**
+   * @param {import('./changes').Step[]} steps that have held
+   * @returns {Uint8Array | null} their reply as it is noted; null if it is too large
+   */
+  encodeRecords (steps) {
+    const note = encode(written, steps.map(({ collection, isPut, fields }) =>
+      isPut ? this.encode('put-' + collection.name, fields) : b4a.alloc(0)))
+    return note.byteLength > written.maximumSize ? null : note
+  }
+
   /** @type {(note: Uint8Array) => unknown} */
   decodeReply (note) {
     const { id, bytes } = split(note)
-    return c.decode(this.code.encoding(String(this.operations.get(id)?.replyType)), bytes)
+    if (id !== written.id) return c.decode(this.code.encoding(String(this.operations.get(id)?.replyType)), bytes)
+    /** @type {(put: ReturnType<typeof split>) => Fields} */
+    const record = ({ id, bytes }) => c.decode(this.code.encoding(String(this.operations.get(id)?.type)), bytes)
+    /** @type {Uint8Array[]} */
+    const puts = c.decode(written.request, bytes)
+    return { records: puts.map((put) => put.byteLength > 0 ? record(split(put)) : null) }
   }
 
   /**

@@ -79,6 +79,9 @@ module.exports = class Types {
   /** @type {(type: string) => Field[]} */
   fields (type) { return this.named.get(this.target(type))?.fields ?? [] }
 
+  /** @type {(type: string) => string | undefined} The type of the values of a map. */
+  content (type) { return this.named.get(this.target(type))?.value }
+
   /** @type {(type: string) => boolean} */
   isEnum (type) { return !!this.named.get(type)?.enum }
 

@@ -64,7 +64,8 @@ class Database {
     if (patched) {
       const stored = await this.view.get(patched.name, request)
       if (!stored) throw new Error(`There is no such ${patched.name}`)
-      return this.append('edit', [patches.encode(definition, patched, stored, request)])
+      const { change, isOfEdit } = patches.encode(definition, patched, stored, request)
+      return isOfEdit ? this.append('edit', [change]) : this.append('merge-edit', { changes: [change], replies: false })
     }
     return { length: await this.base.append(definition.encode(name, request)), writer: this.base.local.key }
   }

@@ -79,4 +79,4 @@ const isShallow = (value, depth) => typeof value !== 'object' || !value || b4a.i
 /** @type {(type: Encoding) => Encoding} For a whole request. Some values can be read but not written, such as 2^60. */
 const storable = (type) => limited(type, (value) => isShallow(value, 0) && !!c.encode(type, value))
 
-module.exports = { limited, primitives, safeUint, storable }
+module.exports = { limited, parseJSON, primitives, safeUint, storable }

@@ -14,16 +14,16 @@ const { limited, safeUint } = require('./limits')
  * @property {Uint8Array} message a put or a delete
  * @property {number} condition one of `conditions`
  * @property {Uint8Array} [read] the record as it was read, if it must be unchanged
- * @property {PatchStep[]} [steps] only in `edit`; they make a patch of a put
+ * @property {PatchStep[]} [steps] only in `edit` and `merge-edit`; they make a patch of a put
  *
  * @typedef {object} PatchStep
  * @property {number} action its place in `actions`
  * @property {number} position of the field
- * @property {Uint8Array} [operand] a record with the value in that field, unless the action is set
+ * @property {Uint8Array} [operand] a record with the value in that field; none for set, and the mask for merge
  */
 
 const conditions = { none: 0, absent: 1, unchanged: 2 }
-const actions = ['set', 'add', 'subtract', 'eq', 'ne', 'lt', 'lte', 'gt', 'gte']
+const actions = ['set', 'add', 'subtract', 'eq', 'ne', 'lt', 'lte', 'gt', 'gte', 'merge']
 
 /** @type {(fields: Record<string, Encoding>) => Encoding} The fields, one after the other. */
 const sequence = (fields) => ({
@@ -54,6 +54,7 @@ const change = extended(
   'read', c.uint8array, ({ condition }) => condition === conditions.unchanged)
 const step = extended(
   sequence({ action: c.uint, position: c.uint }), 'operand', c.uint8array, ({ action }) => action > 0)
+const edits = c.array(extended(change, 'steps', c.array(step), () => true))
 
 /** @type {Record<string, { id: number, request: Encoding }>} Every database has these. */
 const common = {
@@ -71,7 +72,8 @@ const common = {
     })
   },
   rewrite: { id: 15, request: c.array(c.uint8array) },
-  edit: { id: 2 ** 20, request: c.array(extended(change, 'steps', c.array(step), () => true)) }
+  edit: { id: 2 ** 20, request: edits },
+  'merge-edit': { id: 2 ** 20 + 3, request: sequence({ changes: edits, replies: c.bool }) }
 }
 
 /** The bytes in the id of a version. */

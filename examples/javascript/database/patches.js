@@ -3,11 +3,13 @@
 // The steps of a patch change some fields of a stored record.
 const b4a = require('b4a')
 const c = require('compact-encoding')
+const { parseJSON } = require('./limits')
+const merges = require('./merges')
 const { actions, conditions } = require('./operations')
 
 /**
  * @typedef {import('./definition').Fields} Fields
- * @typedef {{ action: string, name: string, type: string, operand: any }} Step
+ * @typedef {import('./fields').Field & { action: string, operand: any, mask?: any, isOfEdit: boolean }} Step
  */
 
 /** @type {Map<string, [number, number]>} What a sum must stay within. */
@@ -28,11 +30,16 @@ function decode ({ code }, collection, values, steps) {
   return steps.map(({ action: number, position, operand }) => {
     const [action, { name, type, array }] = [actions[number], code.types.fields(collection.type)[position]]
     const [plain, isKey] = [type.replace(/\?$/, ''), collection.key.includes(name)]
-    const fits = action === 'set'
+    if (action === 'merge') {
+      if (isKey || !operand) throw new Error('A step does not fit its field')
+      return { action, name, type, array, operand: values[name], mask: parseJSON(operand), isOfEdit: false }
+    }
+    const isOfEdit = action === 'set'
       ? !isKey
       : isSum(action) ? !array && !isKey && ranges.has(plain) : isComparable(code, { name, type, array })
-    if (!action || !fits) throw new Error('A step does not fit its field')
-    return { action, name, type, operand: (operand ? c.decode(code.encoding(collection.type), operand) : values)[name] }
+    if (!action || !(isOfEdit || action === 'eq' || action === 'ne')) throw new Error('A step does not fit its field')
+    const record = operand ? c.decode(code.encoding(collection.type), operand) : values
+    return { action, name, type, operand: record[name], isOfEdit }
   })
 }
 
@@ -41,26 +48,36 @@ function decode ({ code }, collection, values, steps) {
  * @param {import('./definition').Collection} collection
  * @param {Fields} stored gives the required fields, which each record of a patch has, though they do not count
  * @param {Fields} patch as the call patch-C takes it
- * @returns {import('./operations').Change}
+ * @returns {{ change: import('./operations').Change, isOfEdit: boolean }} the change, and whether `edit` can carry it
  * @throws if it does not fit the collection
  */
 function encode (definition, collection, stored, patch) {
   const [fields, encoding] = [definition.code.types.fields(collection.type), definition.code.encoding(collection.type)]
   const required = Object.fromEntries(fields.filter((field) => field.required).map(({ name }) => [name, stored[name]]))
   const record = { ...required }
-  const steps = Object.keys(patch).filter((name) => !collection.key.includes(name)).flatMap((name) => {
+  const { '.if': tested = {}, '.merge': merged = {}, ...given } = patch
+  for (const name of collection.key) delete given[name]
+  const steps = [given, merged, tested].flatMap((section) => Object.keys(section).flatMap((name) => {
     const position = fields.findIndex((field) => field.name === name)
     if (position < 0) throw new Error(`There is no field ${name}`)
-    const hasActions = patch[name]?.constructor === Object && isComparable(definition.code, fields[position])
-    return Object.entries(hasActions ? patch[name] : { set: patch[name] }).map(([action, value]) => {
+    const [member, field] = [section[name], fields[position]]
+    const parts = section === merged && merges.split(definition.code.types, field, stored[name], member)
+    if (parts) {
+      record[name] = parts.values
+      return [{ action: actions.indexOf('merge'), position, operand: b4a.from(JSON.stringify(parts.mask)) }]
+    }
+    const hasActions = member?.constructor === Object && (section === tested || isComparable(definition.code, field))
+    const known = actions.slice(section === tested ? actions.indexOf('eq') : 0, actions.indexOf('merge'))
+    return Object.entries(hasActions ? member : { set: member }).map(([action, value]) => {
+      if (!known.includes(action)) throw new Error(`There is no action ${action}; there are: ${known.join(', ')}`)
       if (action === 'set') record[name] = value
       else if (action === 'add' && value < 0) [action, value] = ['subtract', -value]
-      else if (!actions.includes(action)) throw new Error(`There is no action ${action}`)
       return { action: actions.indexOf(action), position, operand: c.encode(encoding, { ...required, [name]: value }) }
     })
-  })
-  if (decode(definition, collection, record, steps).length === 0) throw new Error('The patch has only a key')
-  return { message: definition.encode('put-' + collection.name, record), condition: conditions.none, steps }
+  }))
+  if (steps.length === 0) throw new Error('The patch has only a key')
+  const change = { message: definition.encode('put-' + collection.name, record), condition: conditions.none, steps }
+  return { change, isOfEdit: decode(definition, collection, record, steps).every((step) => step.isOfEdit) }
 }
 
 /** @type {(code: import('./code').Code, field: import('./fields').Field) => boolean} */
@@ -71,15 +88,22 @@ const isComparable = (code, { type, array }) =>
 const isSum = (action) => action === 'add' || action === 'subtract'
 
 /**
+ * @param {import('./definition')} definition
  * @param {Fields} stored
  * @param {Step[]} steps
  * @returns {Fields | null} the new record; null if the patch does not hold
  */
-function apply (stored, steps) {
+function apply ({ code }, stored, steps) {
   const record = { ...stored }
-  for (const { action, name, type, operand } of steps) {
+  for (const { action, name, type, array, operand, mask, isOfEdit } of steps) {
     if (action === 'set') {
       record[name] = operand
+    } else if (action === 'merge') {
+      record[name] = merges.apply(code.types, { type, array }, record[name], operand, mask)
+      if (record[name] === merges.misfit) return null
+    } else if (!isOfEdit) {
+      const isSame = isEqual(stored[name], operand)
+      if (action === 'eq' ? !isSame : isSame || stored[name] === null) return null
     } else if (isSum(action)) {
       const sum = (record[name] ?? 0) + (operand ?? 0) * (action === 'add' ? 1 : -1)
       const [least, most] = ranges.get(type.replace('?', '')) ?? [0, 0]
@@ -103,6 +127,15 @@ function holds (found, comparison, value) {
   const order = hasBytes ? b4a.compare(b4a.from(found), b4a.from(value)) : Number(found > value) - Number(found < value)
   const fulfilled = order === 0 ? ['eq', 'lte', 'gte'] : order < 0 ? ['ne', 'lt', 'lte'] : ['ne', 'gt', 'gte']
   return fulfilled.includes(comparison)
+}
+
+/** @type {(a: any, b: any) => boolean} The order of members does not count. */
+function isEqual (a, b) {
+  if (!a || !b || typeof a !== 'object' || typeof b !== 'object') return a === b
+  if (a instanceof Date) return Number(a) === Number(b)
+  if (b4a.isBuffer(a)) return b4a.equals(a, b)
+  return Array.isArray(a) === Array.isArray(b) && Object.keys(a).length === Object.keys(b).length &&
+    Object.keys(a).every((name) => Object.hasOwn(b, name) && isEqual(a[name], b[name]))
 }
 
 module.exports = { apply, decode, encode }

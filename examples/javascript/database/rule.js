@@ -96,7 +96,7 @@ async function carryOut (message, id, bytes, place) {
 }
 
 /** @type {(id: number) => boolean} */
-const changesOnlyRecords = (id) => [common.write.id, common.edit.id].includes(id) ||
+const changesOnlyRecords = (id) => [common.write.id, common.edit.id, common['merge-edit'].id].includes(id) ||
   [...Object.values(common), ofRegistry.extend].every((other) => other.id !== id)
 
 /**
@@ -139,6 +139,12 @@ const handlers = {
 
   write: writing(false),
   edit: writing(true),
+
+  async 'merge-edit' ({ changes: list, replies }, place) {
+    const steps = attempt(() => changes.decode(place.definition, list, true))
+    if (!steps) return
+    return await write(steps, place, true) ?? keepReply(replies ? place.definition.encodeRecords(steps) : null, place)
+  },
 
   async 'as-seen' ({ message, ...seen }, place) {
     const { definition } = place

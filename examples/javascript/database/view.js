@@ -86,7 +86,7 @@ module.exports = class View {
 
   /**
    * @param {Ticket} ticket
-   * @returns {Promise<any>} what its program has replied; null if nothing, or if that is forgotten. It can change, too.
+   * @returns {Promise<any>} its reply; null if nothing, or if that is forgotten. It can change, too.
    */
   async reply (ticket) {
     const note = await findReply(this, ticket)

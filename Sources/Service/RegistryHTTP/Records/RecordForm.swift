@@ -27,7 +27,9 @@ struct RecordForm: Sendable {
     }
     let named = try collection.keyJSON(key)
     for field in collection.key where object[field.path] == nil { object[field.path] = named[field.path] }
-    let change = try Change(kind, .object(object), in: collection, Self.stamp)
+    let merges = kind == .patch && JSONBody.isMergePatch(request)
+    let change = try Change(
+      kind, merges ? collection.patch(merging: .object(object)) : .object(object), in: collection, Self.stamp)
     // Values are compared, since keys and members of enums have several spellings.
     for field in collection.key where field.value(in: change.value) != field.value(in: key) {
       throw Refusal.badRequest(

@@ -60,7 +60,7 @@ struct RecordRequests: Sendable {
     }
     let (before, ensures) = (Before(), isPut && form.isEntries)
     let method = "\(ensures ? "ensure" : change.kind.rawValue)-\(collection.name)"
-    let call = RegistryService.Call(named: method, right: right) { batch in
+    var call = RegistryService.Call(named: method, right: right) { batch in
       guard try batch.isNew(meaning(of: change)) else {
         before.exists = !batch.wasMissing
         if batch.wasMissing { _ = try checkConditions(nil) }
@@ -86,18 +86,28 @@ struct RecordRequests: Sendable {
       batch.wasMissing = found == nil
       try batch.append([decided])
     }
+    // The record of a put is known here, unless the put is a repeat and the node fills in fields.
+    let isKnown = isPut && (collection.fills.isEmpty || !terms.call.countsOnce)
+    call.prefersRecords = terms.prefersRecords && (change.kind == .patch || isPut && !isKnown && terms.waits)
+    func response(_ record: Value, isAsStored: Bool) throws -> HTTPResponse {
+      var fields: HTTPFields = ["ETag": try form.tag(record)]
+      if request.method == "POST" { fields["Location"] = try form.path(of: record) }
+      if terms.prefersRecords, isAsStored { fields["Preference-Applied"] = RequestTerms.representation }
+      return .json(try collection.json(record), before.exists ? .ok : .created, fields)
+    }
     var answer = WriteAnswer(terms: terms)
+    answer.replied = {
+      guard terms.prefersRecords, let json = $0["records"]?[0], !json.isNull else { return nil }
+      // The schema may have gained a field since the request was read. The tag is not known then.
+      guard let record = try? collection.record(json) else { return .json(json, before.exists ? .ok : .created) }
+      return try response(record, isAsStored: true)
+    }
     answer.explain = {
-      guard FailureCode($0.code) == .conditionFailed, change.kind != .patch else { return $0 }
+      if change.kind == .patch { return JSONBody.isMergePatch(request) ? $0.ofMergePatch : $0 }
+      guard FailureCode($0.code) == .conditionFailed else { return $0 }
       return Refusal(.preconditionFailed, "PRECONDITION_FAILED", "another write of the \(form.name(key)) came first")
     }
-    return answer.step(call) {
-      guard isPut else { return HTTPResponse(.noContent) }
-      let status: HTTPStatus = before.exists ? .ok : .created
-      var fields: HTTPFields = ["ETag": try form.tag(change.value)]
-      if request.method == "POST" { fields["Location"] = try form.path(of: change.value) }
-      return .json(try collection.json(change.value), status, fields)
-    }
+    return answer.step(call) { try isPut ? response(change.value, isAsStored: isKnown) : HTTPResponse(.noContent) }
   }
 
   /// The change with `If-Match` and `If-None-Match`, however they are spelled.

@@ -101,7 +101,9 @@ enum MethodHandler: Sendable {
           if case .program = method, bytes.isEmpty {
             throw RegistryFailure.undecodable("An operation takes JSON, at least {}")
           }
-          guard let request = try definition.writeRequest(Self.json(bytes), of: method, batch.stamp),
+          let json = try Self.json(bytes)
+          if case .write = method { batch.turn.needsRecords = try WrittenRecords.areAsked(in: json) }
+          guard let request = try definition.writeRequest(json, of: method, batch.stamp),
             try batch.isNew(request)
           else { return }
           switch (request, method) {
@@ -131,9 +133,7 @@ enum MethodHandler: Sendable {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
         }
         let (records, definition) = (service.node.records, try service.node.records.definition())
-        guard definition.programs.contains(where: { $0.replyType != nil }),
-          let reply = try Replies(records).reply(of: ticket)
-        else { return Array("{}".utf8) }
+        guard let reply = try Replies(records).reply(of: ticket) else { return Array("{}".utf8) }
         return Decision(reply: try definition.json(reply: reply)).bytes
       }
     }

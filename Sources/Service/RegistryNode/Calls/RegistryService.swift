@@ -25,6 +25,8 @@ public final class RegistryService {
     /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
     package var progress: CallProgress?
     package var terms = CallTerms()
+    /// Whether a write of records is to reply with them, if all members know how.
+    package var prefersRecords = false
     /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
     package var isReport = false
     /// Answers the call instead of a method, which then only names it.

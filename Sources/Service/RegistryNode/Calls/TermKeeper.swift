@@ -51,6 +51,7 @@ struct TermKeeper {
   ) throws -> Result<Void, RegistryFailure>? {
     batch.turn = WriteBatch.Turn(
       grant, notes: service.notesNames ? call.progress : nil, keeper: terms == CallTerms() ? nil : self)
+    batch.turn.prefersRecords = call.prefersRecords
     do {
       if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
       try operations(&batch, call.value)
@@ -117,14 +118,7 @@ struct TermKeeper {
   /// Does nothing for a caller that has asked for no such state.
   func requireFresh() throws(RegistryFailure) {
     guard terms.consistency == .fresh || terms.consistency == .settled else { return }
-    if let majority = service.majority, let progress = call.progress {
-      if majority.hasConfirmed(progress) { return }
-      if !progress.hasGivenUpAsking, majority.prospect != .hopeless {
-        progress.question = progress.question ?? majority.join()
-        throw .unconfirmed
-      }
-    }
-    guard terms.consistency == .fresh else { return }
+    guard try !service.isConfirmed(call.progress), terms.consistency == .fresh else { return }
     throw .refused(
       "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
       .memberInDoubt)

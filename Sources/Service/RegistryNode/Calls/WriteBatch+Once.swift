@@ -28,6 +28,7 @@ extension WriteBatch {
     turn.isRepeat = true
     if case .refused(let refusal) = try seen.outcome(of: id) { throw refusal }
     turn.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
+    if case .changes = request, !turn.needsRecords, !turn.prefersRecords { turn.reply = .none }
     turn.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
     return false
   }

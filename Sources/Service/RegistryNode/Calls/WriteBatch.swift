@@ -28,7 +28,9 @@ package struct WriteBatch {
     var id: WriteID?
     var request: WriteRequest?
     var (isRepeat, wasMissing) = (false, false)
-    /// What a program has replied to the write that is repeated.
+    /// Whether the caller needs its ``WrittenRecords``, and whether it takes them if it can have them.
+    var (needsRecords, prefersRecords) = (false, false)
+    /// The reply of the write that is repeated.
     var reply: JSON?
     /// Whether the call is `rename-entry`.
     var isOfEntry = false
@@ -82,7 +84,7 @@ package struct WriteBatch {
 
   /// Adds all operations of a call.
   ///
-  /// - Parameter hasTicket: whether another order can refuse them. They then need a log entry of their own.
+  /// - Parameter hasTicket: whether another order can refuse them, or change their reply. They then need a log entry of their own.
   package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
     if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
       throw RegistryFailure.store(
@@ -200,7 +202,8 @@ package struct WriteBatch {
     for operation in unread {
       switch operation {
       case .change(let change): targets.insert(try change.target())
-      case .write(let changes), .edit(let changes): targets.formUnion(try changes.map { try $0.target() })
+      case .write(let changes), .edit(let changes), .mergeEdit(let changes, _):
+        targets.formUnion(try changes.map { try $0.target() })
       case .program, .model: return try flush()
       default: break
       }
@@ -213,18 +216,26 @@ package struct WriteBatch {
   ///
   /// - Parameter asOne: whether a single change without a condition is the operation `write`, too.
   package mutating func append(_ changes: [Change], asOne: Bool = false) throws {
-    guard let first = changes.first else { return }
+    guard !changes.isEmpty || turn.needsRecords else { return }
     let (hasPatch, hasUnique) = (
       changes.contains { $0.kind == .patch }, changes.contains(where: \.collection.hasUniqueIndex)
     )
-    let isPlain = changes.count == 1 && first.condition == nil && !asOne && !hasPatch
     try checkKeys(changes)
     // Only a `write` takes a model to the trash.
-    if hasPatch, changes.contains(where: { $0.deletedModel != nil }) {
-      throw RegistryFailure.refused("One write cannot both patch and delete entries", .badRequest)
+    let deletesModel = changes.contains { $0.deletedModel != nil }
+    if deletesModel, hasPatch || turn.needsRecords {
+      throw RegistryFailure.refused(
+        "One write cannot both \(hasPatch ? "patch" : "return") and delete entries", .badRequest)
     }
-    let isEdit = try hasPatch || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
-    let operation = isPlain ? DatabaseOperation.change(first) : isEdit ? .edit(changes) : .write(changes)
+    let replies =
+      try turn.needsRecords
+      || turn.prefersRecords && !deletesModel && gate.doubt(about: .mergeEdit([], replies: true)) == nil
+    let isEdit = try hasPatch || replies || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
+    let isPlain = changes.count == 1 && changes[0].condition == nil && !asOne && !isEdit
+    let operation: DatabaseOperation =
+      replies || changes.contains(where: \.needsMergeEdit)
+      ? .mergeEdit(changes, replies: replies)
+      : isPlain ? .change(changes[0]) : isEdit ? .edit(changes) : .write(changes)
     if !isPlain { _ = try gate.admit(operation) }
     let mayBeRefused = changes.contains(where: \.mayBeRefused)
     if mayBeRefused {
@@ -233,7 +244,7 @@ package struct WriteBatch {
       try applyOperations(on: changes)
       try check { try $0.rule.check(changes, isEdit: isEdit, in: $0.records) }
     }
-    try add([operation], hasTicket: mayBeRefused)
+    try add([operation], hasTicket: mayBeRefused || replies)
   }
 
   /// Adds an operation for each change, which all versions of the registry know.
@@ -359,7 +370,7 @@ extension DatabaseOperation {
   fileprivate var mayUseReserve: Bool {
     switch self {
     case .change(let change): change.kind == .delete
-    case .write(let changes), .edit(let changes): changes.allSatisfy { $0.kind == .delete }
+    case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
     case .program, .setSchema, .extend, .reindex, .once, .rewrite: false
     case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true

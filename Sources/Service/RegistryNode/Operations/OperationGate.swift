@@ -58,11 +58,7 @@ package final class OperationGate {
   }
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
-  package func doubtAboutAll() throws -> MembersInDoubt? {
-    try doubt(
-      about: isRegistry
-        ? .model(.redirect(name: "", newName: "", formerNames: [])) : .extend(parent: Fixed32(), text: []))
-  }
+  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .mergeEdit([], replies: false)) }
 
   /// Whether deletions can spare later work, and go to the trash.
   func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
@@ -93,6 +89,7 @@ package final class OperationGate {
     case .replaceIndexers: return common(.replaceIndexers)
     case .write: return common(.write)
     case .edit: return common(.edit)
+    case .mergeEdit: return common(.mergeEdit)
     // The second format came with `extend`.
     case .setSchema(_, let text):
       return (

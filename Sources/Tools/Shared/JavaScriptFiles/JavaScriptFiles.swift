@@ -12,6 +12,7 @@ package enum JavaScriptFiles {
     ("database/index.js", PackageResources.index_js),
     ("database/limits.js", PackageResources.limits_js),
     ("database/lookup.js", PackageResources.lookup_js),
+    ("database/merges.js", PackageResources.merges_js),
     ("database/models.js", PackageResources.models_js),
     ("database/operations.js", PackageResources.operations_js),
     ("database/patches.js", PackageResources.patches_js),

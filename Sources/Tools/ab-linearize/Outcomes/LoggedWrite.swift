@@ -27,7 +27,7 @@ struct LoggedWrite {
             for message in write.messages { add(message, id: id, isRepeat: isRepeat) }
           }
         case .model(.asSeen(let seen)): add(seen.message, seen: seen, id: id, isRepeat: isRepeat)
-        case .change, .write, .edit, .program, .model, .setSchema, .extend:
+        case .change, .write, .edit, .mergeEdit, .program, .model, .setSchema, .extend:
           all.append(
             LoggedWrite(
               node: place.node, place: Int(place.index), message: message, operation: operation, seen: seen, id: id,
@@ -44,7 +44,7 @@ struct LoggedWrite {
   var changes: [Change]? {
     switch operation {
     case .change(let change): [change]
-    case .write(let changes), .edit(let changes): changes
+    case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes
     default: nil
     }
   }
@@ -90,7 +90,7 @@ struct LoggedWrite {
     switch operation {
     case .model(let operation):
       try seen.map { try ModelRule(view).check(operation, as: $0) } ?? ModelRule(view).check(operation)
-    case .edit(let changes): try DatabaseRule().check(changes, isEdit: true, in: view)
+    case .edit(let changes), .mergeEdit(let changes, _): try DatabaseRule().check(changes, isEdit: true, in: view)
     default: try DatabaseRule().check(changes ?? [], in: view)
     }
   }

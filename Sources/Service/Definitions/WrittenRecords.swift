@@ -1,0 +1,41 @@
+import CompactEncoding
+package import JSON
+package import SchemaJSON
+
+/// The reply of a write whose caller asks for the records as it has stored them (docs/formats/databases.md §10.12).
+package enum WrittenRecords {
+  /// The member of a `write` that asks for it.
+  package static let flag = "return"
+  /// Why a write has held, and has no such reply.
+  package static let missingText =
+    "the write has held, but its records were not kept: it came before without asking for them, or they have more than 2 MiB"
+  /// Many small patches can be about large records, and the note must fit into a block.
+  private static let maximumSize = 2 << 20
+
+  package static func areAsked(in write: JSON) throws(FormError) -> Bool { try write.flag(flag) }
+
+  /// - Parameter changes: with puts for the patches.
+  /// - Returns: nil if the records are too large.
+  package static func note(of changes: [Change]) throws -> [UInt8]? {
+    var bytes = prefixed(DatabaseOperation.Common.mergeEdit.rawValue, prefixed(UInt64(changes.count), []))
+    for change in changes {
+      let message = try change.kind == .delete ? [] : change.message()
+      bytes += prefixed(UInt64(message.count), message)
+      guard bytes.count <= maximumSize else { return nil }
+    }
+    return bytes
+  }
+
+  /// `{"records": […]}`, with null for each delete.
+  package static func json(note: [UInt8], _ definition: Definition) throws -> JSON {
+    var reader = Reader(note.span.bytes)
+    _ = try reader.uint()
+    var records: [JSON] = []
+    for _ in 0..<(try reader.count()) {
+      let message = try reader.buffer()
+      let change = try message.isEmpty ? nil : definition.change(message)
+      records.append(try change.map { try $0.collection.json($0.value) } ?? .null)
+    }
+    return ["records": .array(records)]
+  }
+}
