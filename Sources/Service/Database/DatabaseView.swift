@@ -150,6 +150,11 @@ package final class DatabaseView {
     try definition().collections.flatMap { [$0.id] + $0.droppedIndexes.map(\.id) }.contains { try reindexed($0) != nil }
   }
 
+  /// A block after which neither `reindex` nor `rewrite` has put a record again.
+  package func endOfRepeats() throws -> UInt64 {
+    try definition().isChanged ? bee.log.length : bee.get(Self.key("rewritten"))?.sequence ?? 0
+  }
+
   /// Whether the index of a query lacks records.
   package func isIncomplete(for query: RecordRange) throws -> Bool {
     guard let index = query.index else { return false }

@@ -31,6 +31,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
   case notDeterministic = "NOT_DETERMINISTIC"
   case indexIncomplete = "INDEX_INCOMPLETE"
   case noDrives = "NO_DRIVES"
+  case stateGone = "STATE_GONE"
 
   /// The store cannot be used, but nothing is damaged.
   case storeError = "STORE_ERROR"
@@ -84,6 +85,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
       (.refusal, 409)
     case .notAuthorized: (.refusal, 403)
     case .noSuchEntry: (.refusal, 404)
+    case .stateGone: (.refusal, 410)
     case .conditionFailed: (.refusal, 412)
     case .badAnswer: (.refusal, 500)
     // A load balancer may find a node that can write.

@@ -60,10 +60,7 @@ public final class ChangeFeed: @unchecked Sendable {
       let json = JSON.object(try event.json(in: service.node.records.definition()))
       text += Array("id: \(event.position)\ndata: ".utf8) + json.utf8() + [0x0a, 0x0a]
     }
-    // An event without data only moves the position, so that a compaction does not overtake a client with few changes.
-    if let end = moved.position, end.length != (portion.events.last?.position ?? cursor.position)?.length {
-      text += "id: \(end)\n\n".utf8
-    }
+    if let position = portion.progress { text += "id: \(position)\n\n".utf8 }
     (cursor, hasMore, isAhead, needsFresh) = (moved, portion.hasMore, portion.isAhead, false)
     return text
   }

@@ -134,7 +134,9 @@ public struct Router: Sendable {
     case .drive(let key):
       guard sharesDrives else { throw FileList.refusal("this node serves no drives: it runs without --drives") }
       return try FileList(key, query, consistency).step.reading(consistency)
-    case .changes: return try changes(request, query)
+    case .changes:
+      let feed = try ChangeFeed(request, query, consistency) { try observer.node.definition() }
+      return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
     case .status: return Self.status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
@@ -158,14 +160,6 @@ public struct Router: Sendable {
       return ["PUT", "PATCH", "POST", "DELETE"].contains(request.method) ? .write : .read
     }
     return (try? method(name).need) ?? .read
-  }
-
-  private func changes(_ request: HTTPRequest, _ query: Parameters) throws -> Step {
-    // A browser that connects again repeats the first address, so the newer position is in the field.
-    let text = request.fields["Last-Event-ID"].flatMap { $0.isEmpty ? nil : $0 } ?? query["since"]
-    let position = try text.map { try ChangePosition($0) }
-    let feed = ChangeFeed(after: position, withVersions: try query.flag("versions"))
-    return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
   }
 
   /// The head of the answer to ``Step/follow(_:)``.

@@ -26,11 +26,12 @@ struct ViewState: Equatable, CustomStringConvertible {
   }
 
   init(_ text: String) throws(Refusal) {
-    let parts = EntityTag.bare(text).split(separator: "-", omittingEmptySubsequences: false)
-    guard parts.count <= 2, let length = UInt64(parts[0]), parts.count == 1 || parts[1].utf8.count == 16 else {
+    let bare = EntityTag.bare(text)
+    let position = try? ChangePosition(bare)
+    guard let length = UInt64(bare) ?? (position?.hash == nil ? nil : position?.length) else {
       throw .badRequest("at is a length of the view, or an ETag, not \(text)")
     }
-    self.init(length: length, hash: parts.count == 2 ? String(parts[1]) : nil)
+    self.init(length: length, hash: position?.hash)
   }
 
   static func hash(_ hash: some CustomStringConvertible) -> String { String("\(hash)".prefix(16)) }

@@ -31,13 +31,14 @@ class Follower:
             if event.get("op") == "truncate":
                 # A follower of signed changes cannot undo some of them, so it forgets all.
                 self.changes = [change for change in self.changes if not self.is_signed and change["seq"] < event["length"]]
-            elif "op" in event and not event.get("unchanged"):
+            elif "value" in event and not event.get("unchanged"):
                 self.changes.append(event)
 
     def _events(self, node: Node, timeout: float) -> Iterator[Event]:
         path = f"/changes?collection={self.cluster.scenario.collection}&prefix={self.prefix}&consistency={self._consistency()}"
+        headers = {"Authorization": f"Bearer {self.cluster.token}", "Last-Event-ID": self.position}
         with suppress(OSError, HTTPException), closing(node.connect(timeout)) as connection:
-            connection.request("GET", path, None, {"Authorization": f"Bearer {self.cluster.token}", "Last-Event-ID": self.position})
+            connection.request("GET", path, None, headers)
             event: Event = {}
             for line in connection.getresponse():
                 if line.startswith(b"id: "):
@@ -86,8 +87,8 @@ class Followers:
             node = self.random.choice(self._nodes())
             follower.step(node, 100_000, 1)
             scan = self.cluster.must(node.tools, "hdb-view", "scan", "--json", "--store", node.store, node=node)
-            return follower.records() == {
-                record["name"]: record.get("description") for record in scan.lines() if record["name"].startswith(follower.prefix)}
+            return follower.records() == {record["name"]: record.get("description")
+                                          for record in scan.lines() if record["name"].startswith(follower.prefix)}
 
         for follower in self.all if self._nodes() else []:
             self.cluster.wait("followers", None, f"the copy by {follower.way} {follower.prefix}", lambda: is_equal(follower))

@@ -19,7 +19,7 @@ public struct HistoryIterator {
     package let cut: Cut
     package let has: (UInt64) throws -> Bool
 
-    /// - Parameter has: whether a block is stored. Unlike reading, it must make nobody fetch one.
+    /// - Parameter has: whether a block before the cut was kept. Unlike reading, it must make nobody fetch one.
     package init(_ cut: Cut, has: @escaping (UInt64) throws -> Bool) { (self.cut, self.has) = (cut, has) }
   }
 

@@ -66,6 +66,7 @@ struct LogMender {
       repair.lostBlocks.insert(missing..<missing + 1, at: 0)
     }
     guard !isDryRun else { return }
+    try noteLossesBeforeCut(in: area.id)
     for node in mender.lostSubtrees { try removeEntries(below: node, in: area.id) }
     for block in mender.lostBlocks { try storage.deleteBlocks(block..<block + 1, in: area.id) }
     try storage.putNodes(mender.nodes, in: area.id)
@@ -74,6 +75,17 @@ struct LogMender {
     guard let end = repair.lostBlocks.map(\.upperBound).max() else { return }
     let before = Cut.damagedLength(try storage.userData(Cut.damageKey, in: area.id))
     try storage.setUserData(Cut.damageKey, Writer.bytes { $0.uint(max(before, end)) }, in: area.id)
+  }
+
+  /// Readers of the history would otherwise take these blocks for compacted, and skip their records.
+  private func noteLossesBeforeCut(in area: AreaID) throws {
+    guard let cut = try storage.userData(Cut.userDataKey, in: area).flatMap({ try? Cut(decoding: $0) }) else { return }
+    let new = try repair.lostBlocks.flatMap {
+      try $0.clamped(to: 0..<cut.start).filter { try storage.hasBlock($0, in: area) }
+    }
+    guard !new.isEmpty else { return }
+    let all = cut.lostBlocks(try storage.userData(Cut.lossKey, in: area)).union(new).sorted()
+    try storage.setUserData(Cut.lossKey, cut.encoded() + Writer.bytes { for index in all { $0.uint(index) } }, in: area)
   }
 
   /// Deletes the blocks below a node and the nodes between them. Keeps the node itself, and the higher nodes that are

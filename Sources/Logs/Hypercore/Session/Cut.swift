@@ -4,9 +4,11 @@ package import ByteCoding
 /// log's owner still needs, and misses no others.
 package struct Cut: Hashable, Sendable {
   package static let none = Cut(start: 0, state: 0)
-  static let userDataKey = "hypertools/cut"
+  package static let userDataKey = "hypertools/cut"
   /// See ``Hypercore/damagedLength()``.
   package static let damageKey = "hypertools/damaged"
+  /// Holds a cut, and then the indexes of the blocks before it that were kept until a repair removed them.
+  package static let lossKey = "hypertools/lost"
 
   /// All blocks from this one on are kept.
   package let start: UInt64
@@ -20,6 +22,16 @@ package struct Cut: Hashable, Sendable {
     guard let stored else { return 0 }
     var reader = Reader(stored.span.bytes)
     return (try? reader.uint()) ?? 0
+  }
+
+  /// Decodes what is stored under ``lossKey``. A later cut has found all that it needs, so earlier losses do not count.
+  package func lostBlocks(_ stored: [UInt8]?) -> Set<UInt64> {
+    guard let stored else { return [] }
+    var reader = Reader(stored.span.bytes)
+    guard (try? Cut(from: &reader)) == self else { return [] }
+    var found: Set<UInt64> = []
+    while let index = try? reader.uint() { found.insert(index) }
+    return found
   }
 
   /// Whether the tree at a length is given up. An empty tree needs no blocks.
@@ -47,6 +59,16 @@ extension Hypercore {
 
   /// The end of the newest block that a repair has removed. A gap before it may be an accident, and is no reason for a cut.
   package func damagedLength() throws -> UInt64 { Cut.damagedLength(try userData(Cut.damageKey)) }
+
+  /// Returns a function that says whether the compaction has kept a block before the cut, even if that is damaged now.
+  package func keptBlocks() -> (UInt64) throws -> Bool {
+    var lost: Set<UInt64>?
+    return { [self] index in
+      if try has(index) { return true }
+      lost = try lost ?? cut().lostBlocks(userData(Cut.lossKey))
+      return lost?.contains(index) == true
+    }
+  }
 
   /// Like ``contiguousLength``, but no gap before the cut counts.
   package var wholeLength: UInt64 {

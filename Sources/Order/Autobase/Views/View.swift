@@ -152,7 +152,7 @@ extension View {
   /// How much of its past the store has given up.
   package var cut: Cut { (try? (storage as? StoredView)?.core.cut()) ?? .none }
 
-  package var past: HistoryIterator.Past { .init(cut) { [self] in has($0) } }
+  package var past: HistoryIterator.Past { .init(cut, has: (storage as? StoredView)?.core.keptBlocks() ?? has) }
 
   /// Forgets the needed blocks, because the engine tries again or continues without them.
   func clearNeeded() { needed.removeAll() }

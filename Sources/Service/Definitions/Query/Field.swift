@@ -52,6 +52,8 @@ extension RecordCollection {
 
     package static func == (a: Field, b: Field) -> Bool { a.path.isExactly(b.path) }
 
+    package var holdsStrings: Bool { [.string, .utf8, .ascii].contains(primitive) }
+
     package func value(in record: Value) -> Value { below.reduce(record[first]) { $0[$1] } }
 
     /// The value as queries see it: null only for none.

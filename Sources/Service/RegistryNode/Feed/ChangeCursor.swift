@@ -21,6 +21,8 @@ package struct ChangeCursor {
 
   package struct Portion {
     package var events: [Event] = []
+    /// Where to go on, if no event says so. Without it, a compaction would overtake a follower that gets few changes.
+    package var progress: ChangePosition?
     /// Whether the next portion can be read at once.
     package var hasMore = false
     /// Whether the position lies beyond the view, which may lag. Ask again later, even if the view has not changed.
@@ -55,7 +57,7 @@ package struct ChangeCursor {
     let length = isOnlySigned ? source.signedLength : source.log.length
     guard var start = position else {
       position = try source.position(at: length)
-      return Portion()
+      return Portion(progress: position)
     }
     if start.signed == nil { start = ChangePosition(length: min(start.length, source.log.length)) }
     let match = try source.match(start)
@@ -82,6 +84,7 @@ package struct ChangeCursor {
         Event(change: change, isUnchanged: isUnchanged, position: try place(at: change.sequence + 1)))
     }
     position = try end == start.length ? first : place(at: end)
+    if end != portion.events.last?.position.length ?? start.length { portion.progress = position }
     portion.hasMore = end < length
     if !isOnlySigned {
       earlier.removeAll { $0.length >= first.length }

@@ -37,7 +37,8 @@ package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
       guard let number = UInt64(digits), number < 1 << 62 else { throw wrong }
       return number
     }
-    let halves = text.split(separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
+    let halves = text.drop { "W/\"".contains($0) }.prefix { $0 != "\"" }.split(
+      separator: "@", maxSplits: 1, omittingEmptySubsequences: false)
     let parts = halves[0].split(separator: "-", omittingEmptySubsequences: false)
     length = try number(parts[0])
     switch parts.count {
@@ -69,6 +70,9 @@ package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
     let hashes = (unsignedHash ?? "") + (signed.hash ?? "")
     return hashes.isEmpty ? head : "\(head)-\(hashes)-\(signed.length)"
   }
+
+  /// The start of the tree hash at ``length``, if the position has it.
+  package var hash: String? { snapshotEnd == 0 ? asSigned.signed?.hash : nil }
 
   /// The same place for a follower that cannot undo changes, and so depends on all of them.
   var asSigned: ChangePosition {

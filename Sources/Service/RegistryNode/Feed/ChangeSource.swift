@@ -75,7 +75,9 @@ package struct ChangeSource {
 
   /// What a follower at a position that was found skips: before `start`, the changes that do not hold at `state`.
   func snapshot(for position: ChangePosition) -> Cut {
-    if position.length <= 1 { return cut }
+    // 0.3.0 did not note that a follower was still starting over, once it had reached the start of the cut.
+    let mayStartOver = position.key != nil && position.signed?.hash == nil && position.length < cut.state
+    if position.length <= 1 || mayStartOver && position.snapshotEnd == 0 { return cut }
     guard position.snapshotEnd > 0, let signed = position.signed else { return .none }
     let isSkipping = position.length < position.snapshotEnd
     return Cut(start: position.snapshotEnd, state: max(signed.length, isSkipping ? cut.state : 0))

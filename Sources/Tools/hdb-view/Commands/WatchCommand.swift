@@ -47,7 +47,7 @@ struct WatchCommand: ParsableCommand {
     let opened = try OpenView(location, view, Fetching(nodes: nodes), version, follows: true)
     // Made before the first read, so that no commit in between is missed.
     let watcher = opened.remote == nil ? StoreWatcher(directory: try location.resolve().path) : nil
-    var (cursor, specification) = try begin(opened)
+    var (cursor, specification) = try opened.persisting(location) { try begin(opened) }
     var left = count ?? Int.max
     // Whether the view has all that was signed before the cursor's position was.
     var isCurrent = version.consistency == .fresh
@@ -71,6 +71,7 @@ struct WatchCommand: ParsableCommand {
       for (event, change) in zip(portion.events, changes) {
         try writer.write(event, change, withPosition: since != nil)
       }
+      if since != nil, let position = portion.progress { try writer.write(progress: position) }
       try writer.flush()
       (cursor, left) = (moved, left - changes.count { $0 != nil })
       // A store never lags behind a position that it has given itself. The next peer may.
@@ -78,7 +79,7 @@ struct WatchCommand: ParsableCommand {
       return portion
     }
     while true {
-      let portion = try opened.remote?.persisting(report) ?? report()
+      let portion = try opened.persisting(location, report)
       if left == 0 { return }
       if portion.isAhead {
         try catchUp(opened)

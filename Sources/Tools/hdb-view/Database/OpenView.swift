@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import Glibc
 import HyperDB
 import Hyperbee
 import Hypercore
@@ -130,6 +131,21 @@ final class OpenView {
   }
 
   var remote: RemoteView? { if case .peers(let view) = source { view } else { nil } }
+
+  /// Runs `body`, and for a while again: as long as peers come and go, or the store's node may be fetching what is missing.
+  func persisting<R>(_ location: StoreLocation, _ body: () throws -> R) throws -> R {
+    guard case .registry(let node) = source else { return try remote?.persisting(body) ?? body() }
+    let end = try ContinuousClock.now + .milliseconds(Settings.timeoutMilliseconds(nil))
+    while true {
+      do { return try body() } catch let error as ToolError where error.status == .temporary {
+        let directory = try location.resolve().path
+        guard ContinuousClock.now < end, try StoreMember(node.store, directory: directory).isRunning else {
+          throw error
+        }
+        usleep(200_000)
+      }
+    }
+  }
 
   /// Checks that the store still exists. A store that was moved or removed gets no more changes.
   func checkFiles() throws {

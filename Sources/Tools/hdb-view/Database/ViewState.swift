@@ -39,7 +39,7 @@ struct ViewState {
     hash = { try tip.treeHash(at: $0) }
     counted = { try EntryCount(of: $0, storedWith: core) }
     core.checkReads()
-    past = .init(try core.cut(), has: core.has)
+    past = .init(try core.cut(), has: core.keptBlocks())
     try checkFormat()
   }
 

@@ -50,6 +50,12 @@ final class ChangeWriter {
     try output.line(.object(object))
   }
 
+  func write(progress position: ChangePosition) throws {
+    try options.json
+      ? output.line(["op": "progress", "position": .string("\(position)")])
+      : output.line("\(position.length) progress (position \(position))")
+  }
+
   func write(_ difference: DifferenceIterator.Difference) throws {
     guard let entry = entries[difference.collection] else { return }
     let (left, right) = (json(difference.left, entry), json(difference.right, entry))
