@@ -27,9 +27,10 @@ struct SchemaAddCommand: AuditedCommand {
     if survey.rowCount != 1 || json["namespace"]?.string == nil || json["types"]?.array ?? json["stages"]?.array == nil
     {
       json = try table.describe(survey)
-    } else if table.name != nil {
+    } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
-        .usage, "\(table.source) is a description, which has its names", hint: "give --name to `schema infer`")
+        .usage, "\(table.source) is a description, which has its names and types",
+        hint: "give \(option) to `schema infer`")
     }
     let addition = try Description(json, name: table.source)
     try job.perform { try addition.added(to: DescriptionFile.editable($0)) }

@@ -162,6 +162,13 @@ struct TypeCheck {
       do throws(FormError) { _ = try field.read("spelling", ColumnSpelling.init(_:)) } catch {
         throw description.wrong("field \(name): \(error)", item, at: place)
       }
+      for (member, types) in [
+        ("number", ["int", "uint", "lexint", "float"]), ("date", ["date"]), ("firstYear", ["date"]),
+      ]
+      where field["spelling"]?[member]?.isNull == false {
+        guard field["array"] == true || !(types + ["@"]).contains(where: { type.hasPrefix($0) }) else { continue }
+        throw description.wrong("field \(name): spelling.\(member) does not fit its type", item, at: place)
+      }
       if type.hasSuffix("?") {
         guard Self.mayBeNullable(String(type.dropLast())),
           !["required", "array", "inline"].contains(where: { field[$0] == true })

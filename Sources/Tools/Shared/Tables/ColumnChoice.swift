@@ -23,8 +23,6 @@ struct ColumnChoice {
       if kinds.count == 1 { kind = column.kinds[0] }
     } else if column.choice?.form == "text" {
       kind = .string
-    } else if column.isInKey, !kinds.contains(.string), column.seen?.cells.count != column.seen?.values.count {
-      reason = "different cells would be the same key"
     } else if kinds == [.int] || kinds.isEmpty && column.choice?.number != nil {
       chooseNumber(customs)
     } else if kinds == [.date] || kinds.isEmpty && column.choice?.date != nil {
@@ -34,7 +32,14 @@ struct ColumnChoice {
     } else {
       explainText(isOfTable: customs.separator != nil)
     }
+    if column.isInKey, !column.hasOtherThanText, !isUnique {
+      (kind, spelling, example, warning) = (.string, ColumnSpelling(), nil, nil)
+      reason = "different cells would be the same key"
+    }
     if kind != .string { spelling.missing = column.missing.words }
+    if [.int, .float64, .date].contains(kind), customs.separator != nil {
+      spelling.missing += column.given.missing.filter { !column.missing.words.contains($0) }
+    }
     spelling.header = column.header
   }
 
@@ -45,7 +50,7 @@ struct ColumnChoice {
   var keyCount: Int {
     kind == .string ? column.count + column.missing.count : [.int, .date].contains(kind) ? column.count : 0
   }
-  var isUnique: Bool { column.seen.map { kind == .string || $0.cells.count == $0.values.count } == true }
+  var isUnique: Bool { kind == .string ? column.seen != nil : column.keepsCellsApart(spelling.date) }
 
   /// Whether it is what `--spelling` has asked for.
   var followsUser: Bool {
@@ -56,7 +61,8 @@ struct ColumnChoice {
   /// What people read after its type.
   var remarks: String {
     let origin = column.header.map { $0.isEmpty ? "; the column has no name" : "; another column is called \($0), too" }
-    let none = spelling.missing.isEmpty ? nil : "; \(spelling.missing.joined(separator: " or ")) is no value"
+    let words = kind == .string ? [] : column.missing.words
+    let none = words.isEmpty ? nil : "; \(words.joined(separator: " or ")) is no value"
     return [reason.map { ", since \($0)" }, example.map { "; \($0)" }, none, origin].compactMap(\.self).joined()
   }
 
@@ -69,6 +75,9 @@ struct ColumnChoice {
 
   private mutating func explainText(isOfTable: Bool) {
     let (samples, count) = column.texts
+    if column.kinds.isEmpty, let word = column.given.missing.first(where: column.missing.words.contains) {
+      warning = "it is text and keeps \(word), since it has no value; \(option("1,234.5")) reads numbers"
+    }
     guard let cell = samples.first ?? column.firstOther,
       column.kinds.count > 1 || column.choice != nil
         || cell.text.first?.isNumber == true && !cell.text.contains(where: \.isLetter)
@@ -93,7 +102,7 @@ struct ColumnChoice {
       return
     }
     (kind, hasNegative) = (survey.isWhole ? .int : .float64, survey.hasNegative)
-    guard survey.isSpecial || chosen != nil else { return }
+    guard survey.isSpecial || survey.spelling == chosen ?? customs.given.number else { return }
     (spelling.number, spelling.unit) = (survey.spelling, survey.unit)
     example = survey.marked.map { "\($0.cell.text) is \($0.value)" } ?? survey.unit.map { "in \($0)" }
   }
@@ -115,26 +124,32 @@ struct ColumnChoice {
       return false
     }
     let isCommaSeparated = customs.separator == UInt8(ascii: ",")
-    guard customs.number != survey.spelling else { return true }
+    if let (one, twin) = survey.twins {
+      warning = "\(one) and \(twin) become one number; \(option("text")) keeps them apart"
+    }
+    let isCustom = customs.number == survey.spelling
     guard let other, let otherValue = other.marked?.value else {
-      guard survey.spelling == .comma, isCommaSeparated, !survey.isNoList else { return true }
+      guard !isCustom, survey.spelling == .comma, isCommaSeparated, !survey.isNoList else { return true }
       leaveUndecided(cell, [(value, form), ("a list", "text")])
       return false
     }
     // Programs write decimal points. Spreadsheets with decimal commas put semicolons between cells.
-    if !cell.text.contains(","), customs.separator != UInt8(ascii: ";") { return true }
-    if isCommaSeparated {
-      warning = "\(cell), which is read as \(value); it is \(otherValue) with \(option(other.spelling.rawValue))"
-    } else {
+    let isLikely =
+      !survey.isPaddedUnevenly && (isCustom || !cell.text.contains(",") && customs.separator != UInt8(ascii: ";"))
+    if customs.given.number != nil || isLikely && (isCustom || isCommaSeparated) { return true }
+    guard isLikely || isCustom || isCommaSeparated else {
       leaveUndecided(cell, [(value, form), (otherValue, other.spelling.rawValue)])
+      return false
     }
-    return isCommaSeparated
+    warning = "\(cell), which is read as \(value); it is \(otherValue) with \(option(other.spelling.rawValue))"
+    return true
   }
 
   private mutating func chooseDate(_ customs: TableCustoms) {
     let dates = column.dates
     guard dates.misfit == nil else { return reason = dates.misfit?.description }
-    var order = column.choice?.date ?? dates.first?.evidentOrder
+    // `13 Jan 2016` does not show what a later 3/4/2016 means.
+    var order = column.choice?.date ?? dates.orders.first { $0 == customs.given.date }
     if let (date, cell) = dates.open {
       func meaning(_ order: ColumnSpelling.DateOrder) -> String {
         date.time(order, firstYear: dates.firstYear).flatMap(DateText.text) ?? ""
@@ -144,9 +159,11 @@ struct ColumnChoice {
       order = order ?? dates.orders.first { $0 == .dayFirst && date.hasPoints && !dates.hasShortYear }
       guard let order else { return leaveUndecided(cell, dates.orders.map { (meaning($0), $0.rawValue) }) }
       example = "\(cell.text) is \(meaning(order))"
+    } else if let (date, cell) = dates.first, let time = date.time(order ?? .dayFirst, firstYear: dates.firstYear) {
+      example = DateText.text(time).map { "\(cell.text) is \($0)" }
     }
     (kind, spelling.date) = (.date, order)
-    guard dates.hasShortYear || order != nil && customs.hasFirstYear else { return }
+    guard dates.hasShortYear || customs.hasFirstYear else { return }
     spelling.firstYear = dates.firstYear
     guard !customs.hasFirstYear else { return }
     warning =

@@ -28,10 +28,11 @@ struct ColumnSurvey {
   private(set) var numbers = ColumnSpelling.Number.allCases.map { NumberSurvey($0) }
   private(set) var dates: DateSurvey
   /// The hashes of its cells and of their values, as long as it may be in the key. Equal ones of different cells only cost it
-  /// that place.
-  private(set) var seen: (cells: Set<Int>, values: Set<Int>)?
+  /// that place. Dates whose order is not decided yet are kept whole.
+  private(set) var seen: (cells: Set<Int>, values: Set<Int>, dates: [DateCell])?
   let isInKey: Bool
-  private let givenWords: [String]
+  /// Has the words of `--missing`.
+  private(set) var given = ColumnSpelling()
 
   static let sampleCount = 4
   /// What spreadsheets, statistics programs and offices write for no value.
@@ -43,16 +44,17 @@ struct ColumnSurvey {
 
   init(_ name: String, mayBeKey: Bool, _ options: SurveyOptions) {
     let choice = options.choice(for: name)
-    (self.name, self.choice, givenWords) = (name, choice, options.missing)
+    (self.name, self.choice) = (name, choice)
     isInKey = options.key.map(TableHeader.fieldName).containsExactly(name)
     dates = DateSurvey(chosen: choice?.date, firstYear: options.firstYear)
-    if mayBeKey || isInKey { seen = ([], []) }
+    if mayBeKey || isInKey { seen = ([], [], []) }
+    (given.missing, given.number) = (options.missing, choice?.number)
   }
 
   /// Takes a member of a record in JSON.
   mutating func add(_ value: JSON, line: Int) {
     guard !value.isNull else { return }
-    let time = value.string.flatMap(Self.time)
+    let time = value.string.flatMap(DateCell.isoTime)
     let kind = time == nil ? Self.kind(of: value) : .date
     if kind != .string, kind != .date { hasOtherThanText = true }
     if value.double ?? 0 < 0 { hasNegative = true }
@@ -63,8 +65,8 @@ struct ColumnSurvey {
     let (text, size) = (cell.text, cell.text.utf8.count)
     let mayBeWord = size <= 7 && text.utf8.last?.isDigit != true
     if size == 0 || mayBeWord && TableReader.wordsForNone.contains(text) { return emptyTextCount += 1 }
-    if givenWords.contains(text) || mayBeWord && Self.wordsForNone.contains(text) {
-      if !missing.words.contains(text) { missing.words.append(text) }
+    if let word = mayBeWord && Self.wordsForNone.contains(text) ? text : given.missingWord(text) {
+      if !missing.words.contains(word) { missing.words.append(word) }
       missing.count += 1
       return noteKey(text, value: Int?.none)
     }
@@ -76,7 +78,7 @@ struct ColumnSurvey {
       for place in numbers.indices { numbers[place].add(digits: cell) }
       return note(.int, cell, value: Int(text).map { Double($0) })
     }
-    if let time = Self.time(text) { return note(.date, cell, value: time) }
+    if let time = DateCell.isoTime(text) { return note(.date, cell, value: time) }
     if mayBeWord, 4...5 ~= size, Bool(text.lowercased()) != nil { return note(.bool, cell, value: Int?.none) }
     if !(97...122).contains((text.utf8.first ?? 0) | 32), let number = NumberCell(text, units: NumberCell.commonUnits) {
       var value: Double?
@@ -86,11 +88,11 @@ struct ColumnSurvey {
       }
       if value != nil { return note(.int, cell, value: value) }
     }
-    if let date = DateCell(text), dates.add(date, cell) { return note(.date, cell, value: date) }
+    if let date = DateCell(text), dates.add(date, cell) { return note(.date, cell, value: Int?.none, date: date) }
     note(.string, cell, value: Int?.none)
   }
 
-  private mutating func note(_ kind: Kind, _ cell: SampleCell, value: (some Hashable)?) {
+  private mutating func note(_ kind: Kind, _ cell: SampleCell, value: (some Hashable)?, date: DateCell? = nil) {
     count += 1
     if !kinds.contains(kind) {
       kinds.append(kind)
@@ -102,23 +104,27 @@ struct ColumnSurvey {
         texts.samples.append(cell)
       }
     }
-    noteKey(cell.text, value: value)
+    noteKey(cell.text, value: value, date: date)
   }
 
-  private mutating func noteKey(_ text: String, value: (some Hashable)?) {
+  private mutating func noteKey(_ text: String, value: (some Hashable)?, date: DateCell? = nil) {
     guard seen != nil else { return }
     let hash = ExactText(text).hashValue
-    seen?.values.insert(value?.hashValue ?? hash)
+    if date == nil { seen?.values.insert(value?.hashValue ?? hash) }
     let isNew = seen?.cells.insert(hash).inserted == true
+    if isNew, let date { seen?.dates.append(date) }
     if !isInKey, !isNew || !(1...RecordCollection.maximumKeySize).contains(text.utf8.count) { seen = nil }
   }
 
-  private static func time(_ text: String) -> Int64? {
-    guard text.utf8.count >= 8, text.utf8.first?.isDigit == true, let mark = text.utf8.dropFirst(4).first,
-      mark == UInt8(ascii: "-") || mark == UInt8(ascii: "/"), text.utf8.prefix(4).allSatisfy(\.isDigit)
-    else { return nil }
-    return try? DateText.parse(text)
+  /// Whether it may be in the key, and its different cells are different values when dates are read in an order.
+  func keepsCellsApart(_ order: ColumnSpelling.DateOrder?) -> Bool {
+    guard let seen else { return false }
+    let times = seen.dates.compactMap { $0.time(order ?? .dayFirst, firstYear: dates.firstYear)?.hashValue }
+    return seen.values.union(times).count == seen.cells.count
   }
+
+  /// Whether the header has no name for it, or the one that pandas or readr has made up for such a column.
+  var isUnnamed: Bool { header == "" || name.hasPrefix("Unnamed: ") || name == TableHeader.fieldName("...1") }
 
   private static func kind(of value: JSON) -> Kind {
     if value.string != nil { return .string }

@@ -2,7 +2,7 @@ import Definitions
 import SchemaJSON
 
 /// A cell that may be a date as spreadsheets show it: `1/13/2016 5:30 PM`, `13.01.16`, `Jan 13, 2016`, `13-Jan-16`.
-struct DateCell: Hashable {
+struct DateCell {
   private var numbers: [Int] = []
   /// The digits of each number; 0 for the English name of a month.
   private var widths: [Int] = []
@@ -48,25 +48,25 @@ struct DateCell: Hashable {
     clock = " \(hour)\(after)"
   }
 
-  var namesMonth: Bool { widths.contains(0) }
+  private var namesMonth: Bool { widths.contains(0) }
   var hasShortYear: Bool { !widths.contains(4) }
   var hasPoints: Bool { mark == UInt8(ascii: ".") }
 
   /// The order, if the form of the cell shows it whatever its column has.
   var evidentOrder: ColumnSpelling.DateOrder? {
-    widths[0] == 4 ? .yearFirst : widths[0] == 0 ? .monthFirst : widths[1] == 0 && widths[2] == 4 ? .dayFirst : nil
+    widths[0] == 4 ? .yearFirst : widths[0] == 0 ? .monthFirst : widths[1] == 0 ? .dayFirst : nil
   }
 
   /// Whether people write dates of an order in this form. `1.2.10` is more likely a version, and `3-1-12` a score.
   func isUsual(_ order: ColumnSpelling.DateOrder) -> Bool {
     guard hasShortYear, evidentOrder == nil else { return true }
     if order == .yearFirst { return widths == [2, 2, 2] }
-    return widths == [2, 2, 2] || namesMonth || mark == UInt8(ascii: "/")
+    return widths == [2, 2, 2] || mark == UInt8(ascii: "/")
   }
 
   /// The milliseconds since 1970; nil if there is no such day.
   func time(_ order: ColumnSpelling.DateOrder, firstYear: Int?) -> Int64? {
-    let order = evidentOrder ?? order
+    let order = order == .yearFirst && widths == [2, 0, 2] ? order : evidentOrder ?? order
     let (y, m, d) = order == .monthFirst ? (2, 0, 1) : order == .dayFirst ? (2, 1, 0) : (0, 1, 2)
     guard 1...2 ~= widths[d], widths[m] <= 2, numbers[m] <= 12 else { return nil }
     var year = numbers[y]
@@ -77,10 +77,11 @@ struct DateCell: Hashable {
     return try? DateText.parse("\(year)-\(numbers[m])-\(numbers[d])\(clock)")
   }
 
-  static func == (a: DateCell, b: DateCell) -> Bool { a.numbers == b.numbers && a.clock == b.clock }
-
-  func hash(into hasher: inout Hasher) {
-    hasher.combine(numbers)
-    hasher.combine(clock)
+  /// The time of a cell in ISO 8601.
+  static func isoTime(_ text: String) -> Int64? {
+    guard text.utf8.count >= 8, text.utf8.first?.isDigit == true, let mark = text.utf8.dropFirst(4).first,
+      mark == UInt8(ascii: "-") || mark == UInt8(ascii: "/"), text.utf8.prefix(4).allSatisfy(\.isDigit)
+    else { return nil }
+    return try? DateText.parse(text)
   }
 }

@@ -4,7 +4,7 @@ import Definitions
 struct DateSurvey {
   /// The orders in which all cells so far are dates.
   private(set) var orders: [ColumnSpelling.DateOrder]
-  private(set) var first: DateCell?
+  private(set) var first: (date: DateCell, cell: SampleCell)?
   /// The first cell whose meaning depends on the order.
   private(set) var open: (date: DateCell, cell: SampleCell)?
   /// The cell that has left no order.
@@ -26,7 +26,7 @@ struct DateSurvey {
     }
     let left = orders.filter(fits)
     guard !left.isEmpty || ColumnSpelling.DateOrder.allCases.contains(where: fits) else { return false }
-    (orders, first, hasShortYear) = (left, first ?? date, hasShortYear || date.hasShortYear)
+    (orders, first, hasShortYear) = (left, first ?? (date, cell), hasShortYear || date.hasShortYear)
     if left.isEmpty { misfit = misfit ?? cell }
     if open == nil, date.evidentOrder == nil { open = (date, cell) }
     return true

@@ -24,7 +24,9 @@ struct NumberCell {
   static let commonUnits = ["%", "$", "€", "£", "¥", "₹"]
 
   init?(_ cell: String, units: [String]) {
-    guard cell.utf8.count <= 100, cell.utf8.contains(where: \.isDigit) else { return nil }
+    guard cell.utf8.count <= 100, cell.utf8.contains(where: { $0.isDigit || $0 == UInt8(ascii: "-") }) else {
+      return nil
+    }
     body = Array(cell.utf8)[...]
     if body.contains(where: { $0 > 127 }) {
       body = Array(String(cell.map { $0.isWhitespace ? " " : $0 == "’" ? "'" : $0 }).utf8)[...]
@@ -33,6 +35,8 @@ struct NumberCell {
     if body.first?.isDigit == true, body.last?.isDigit == true { return }
     for name in units where unit == nil { if take(name, "") || take("", name) { unit = name } }
     if sign == nil { takeSign() }
+    // Accountants write 0 as `$-`.
+    if body.isEmpty, unit != nil, sign == .minus || sign == .accounting { (body, sign) = ([48], nil) }
   }
 
   private mutating func takeSign() {

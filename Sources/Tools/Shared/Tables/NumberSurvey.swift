@@ -13,8 +13,14 @@ struct NumberSurvey {
   private(set) var isWhole = true
   /// Whether a comma cannot be that of a list, as it can in `1,2`.
   private(set) var isNoList = false
-  /// Two cells like 3.1 and 3.10, or 3.9 and 3.10, in a column without one like 3.05.
-  private(set) var versions: (String, String)?
+  /// Two cells like 3.1 and 3.10.
+  private(set) var twins: (String, String)?
+  /// Two cells like 3.9 and 3.10.
+  private var successors: (String, String)?
+  /// Whether there is a cell like 3.05, which few versions resemble.
+  private var hasHundredths = false
+  private var hasPaddedFraction = false
+  private var hasBareDigits = false
   /// The cells that may be versions, by their values; nil once one cannot be.
   private var byValue: [Double: String]? = [:]
   private var signs: [NumberCell.Sign: SampleCell] = [:]
@@ -26,6 +32,12 @@ struct NumberSurvey {
   private var hasSpaces = false
 
   init(_ spelling: ColumnSpelling.Number) { self.spelling = spelling }
+
+  /// Two cells that are more likely versions than numbers.
+  var versions: (String, String)? { hasHundredths ? nil : twins ?? successors }
+
+  /// Whether it has cells like 950 and 12.000. A program that pads fractions would have written 950.000.
+  var isPaddedUnevenly: Bool { hasPaddedFraction && hasBareDigits }
 
   var hasNegative: Bool { signs.keys.contains { $0 != .plus } }
 
@@ -48,7 +60,7 @@ struct NumberSurvey {
   /// Takes a cell of a few digits, without a zero in front. Most numbers are such.
   mutating func add(digits cell: SampleCell) {
     hasOnlyCodes = false
-    if bare == nil, cell.text != "0" { bare = cell }
+    if !hasBareDigits, cell.text != "0" { (bare, hasBareDigits) = (bare ?? cell, true) }
   }
 
   /// - Returns: nil if the cell is no such number.
@@ -67,6 +79,7 @@ struct NumberSurvey {
     if marked == nil, !fraction.isEmpty || mark == UInt8(ascii: ".") || mark == UInt8(ascii: ",") {
       marked = (cell, fraction.isEmpty ? text : "\(value)")
     }
+    if fraction.last == 48 { hasPaddedFraction = true }
     if grouped == nil, mark != nil { grouped = cell }
     if !fraction.isEmpty || reading.hasExponent || text == "-0" { isWhole = false }
     if cell.text.utf8.contains(where: { $0 == 0x20 || $0 > 127 }) { hasSpaces = true }
@@ -76,14 +89,15 @@ struct NumberSurvey {
     guard byValue != nil else { return value }
     if spelling == .comma || text != cell.text || value < 0 || value >= 10_000 || reading.hasExponent
       || fraction.count > 3
-      || fraction.count > 1 && fraction.first == 48
     {
-      (byValue, versions) = (nil, nil)
-    } else if versions == nil, !fraction.isEmpty, let other = byValue?.updateValue(text, forKey: value), other != text {
-      versions = (other, text)
-    } else if versions == nil, text.hasSuffix(".9") || text.hasSuffix(".10") {
+      (byValue, twins, successors) = (nil, nil, nil)
+    } else if fraction.count > 1, fraction.first == 48 {
+      hasHundredths = true
+    } else if twins == nil, !fraction.isEmpty, let other = byValue?.updateValue(text, forKey: value), other != text {
+      twins = (other, text)
+    } else if !hasHundredths, versions == nil, text.hasSuffix(".9") || text.hasSuffix(".10") {
       let pair = ["\(Int(value)).9", "\(Int(value)).10"]
-      if pair.allSatisfy({ byValue?[Double($0) ?? 0] == $0 }) { versions = (pair[0], pair[1]) }
+      if pair.allSatisfy({ byValue?[Double($0) ?? 0] == $0 }) { successors = (pair[0], pair[1]) }
     }
     return value
   }

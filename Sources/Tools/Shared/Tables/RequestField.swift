@@ -27,11 +27,6 @@ package struct RequestField: Sendable {
     isNullable && !isText && cell.utf8.count <= 4 && TableReader.wordsForNone.contains(cell)
   }
 
-  func value(_ text: String, isForeign: inout Bool) throws(FormError) -> JSON {
-    guard let spelling else { return try cell.value(text) }
-    return try spelling.value(text, cell, isForeign: &isForeign)
-  }
-
   /// The same member, read and written as tables of a collection spell it.
   package func spelled(in collection: RecordCollection) -> RequestField {
     var field = self

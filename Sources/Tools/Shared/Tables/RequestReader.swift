@@ -88,6 +88,7 @@ package struct RequestReader: ~Copyable {
         for above in seen.dropLast() where table.resemblesRow(above) {
           warnings.append("line \(above.number) is ignored: it stands above the header, which is line \(line.number)")
         }
+        warnings += table.warnings
         form = .table(table)
         return
       }

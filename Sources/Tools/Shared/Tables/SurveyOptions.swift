@@ -50,6 +50,12 @@ package struct SurveyOptions: ParsableArguments {
     }
   }
 
+  /// The name of an option that the user has given.
+  package var firstGiven: String? {
+    if !key.isEmpty { return "--key" }
+    return !spelling.isEmpty ? "--spelling" : !missing.isEmpty ? "--missing" : firstYear.map { _ in "--first-year" }
+  }
+
   func choice(for column: String) -> Choice? { spelling.last { $0.column?.isExactly(column) == true } }
 
   /// An option as it is typed into a shell.

@@ -5,27 +5,26 @@ import Definitions
 struct TableCustoms {
   /// Nil for JSON.
   let separator: UInt8?
-  let number: ColumnSpelling.Number?
-  let date: ColumnSpelling.DateOrder?
+  private(set) var number: ColumnSpelling.Number?
+  private(set) var date: ColumnSpelling.DateOrder?
+  /// What the user has said for all columns.
+  let given: (number: ColumnSpelling.Number?, date: ColumnSpelling.DateOrder?)
   let hasFirstYear: Bool
 
   init(_ columns: [ColumnSurvey], separator: UInt8?, _ options: SurveyOptions) {
+    let general = options.spelling.filter { $0.column == nil }
+    given = (general.compactMap(\.number).last, general.compactMap(\.date).last)
+    (self.separator, hasFirstYear) = (separator, options.firstYear != nil)
     var (numbers, dates) = (Set<ColumnSpelling.Number>(), Set<ColumnSpelling.DateOrder>())
+    // Only a column that is numbers or dates by its own cells shows a custom.
     for column in columns where column.choice == nil {
-      let fitting = column.numbers.filter { $0.misfit == nil }
-      if column.kinds == [.int], fitting.count == 1, let only = fitting.first, only.objection == nil,
-        only.versions == nil,
-        only.spelling == .point || only.isNoList || separator != UInt8(ascii: ",")
-      {
-        numbers.insert(only.spelling)
-      }
-      if column.kinds == [.date], column.dates.orders.count == 1, column.dates.open?.date.namesMonth == false {
+      let (kind, fitting) = (ColumnChoice(column, self).kind, column.numbers.filter { $0.misfit == nil })
+      if kind == .int || kind == .float64, fitting.count == 1 { numbers.insert(fitting[0].spelling) }
+      if kind == .date, column.dates.orders.count == 1, column.dates.open != nil {
         dates.formUnion(column.dates.orders)
       }
     }
-    let general = options.spelling.filter { $0.column == nil }
-    number = general.compactMap(\.number).last ?? (numbers.count == 1 ? numbers.first : nil)
-    date = general.compactMap(\.date).last ?? (dates.count == 1 ? dates.first : nil)
-    (self.separator, hasFirstYear) = (separator, options.firstYear != nil)
+    number = given.number ?? (numbers.count == 1 ? numbers.first : nil)
+    date = given.date ?? (dates.count == 1 ? dates.first : nil)
   }
 }

@@ -14,17 +14,20 @@ struct TableHeader {
     for separator in TableReader.separators {
       defer { source.restart() }
       var (rows, lineCounts, rest) = ([[String]](), [Int: Int](), RequestReader.titleLineLimit)
+      var hasRowNames = false
       while rest > 0, let line = try source.next() {
         if line.isBlank { continue }
         if rows.isEmpty, line.beginsJSON { return nil }
         let (row, others) = try source.row(from: line, separator: separator)
         let count = row.isWellFormed ? min(rest, 1 + others.count { !$0.isBlank }) : 1
         rest -= count
+        if rows.count == 1 { hasRowNames = beginsWithName(line, below: rows[0], separator: separator) }
         rows.append(row.cells)
         if row.isWellFormed { lineCounts[row.cells.count, default: 0] += count } else { source.putBack(others) }
       }
       guard let first = rows.first else { return nil }
       let (width, count) = lineCounts.max { ($0.value, $0.key) < ($1.value, $1.key) } ?? (key: 0, value: 0)
+      if hasRowNames, first.count > 1, width == first.count + 1 { rows[0] = [""] + first }
       let place = rows.indices.first {
         width > 1 && !isTitle(rows[$0], above: rows.dropFirst($0 + 1).first ?? [], width)
       }
@@ -38,7 +41,17 @@ struct TableHeader {
   private static func isTitle(_ row: [String], above next: [String], _ width: Int) -> Bool {
     if 2 * row.count < width || row.dropFirst().allSatisfy(\.isEmpty) { return true }
     let (filled, names) = (row.count { !$0.isEmpty }, next.count { $0.first?.isLetter == true })
-    return 2 * filled < width && names == width
+    // pandas has no names for the columns of an index, which come first.
+    return 2 * filled < width && names == width && (row.count != width || row.suffix(filled).contains(""))
+  }
+
+  /// Whether a first row begins with a name for which the header has no cell, as R's `write.table` writes it. Without tabs or
+  /// quotation marks, a further cell more likely comes from a comma in a text.
+  static func beginsWithName(_ line: LineSource.Line, below header: [String], separator: UInt8) -> Bool {
+    var row = TableRow(separator: separator)
+    row.take(line.bytes)
+    return row.cells.count == header.count + 1 && !header.contains("") && row.cells.last != ""
+      && (separator == 9 || line.bytes.first == UInt8(ascii: "\""))
   }
 
   static let adviceForSpaces = "there is only one column: if spaces separate the cells, `tr -s ' ' ,` puts commas there"

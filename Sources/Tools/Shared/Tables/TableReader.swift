@@ -22,22 +22,33 @@ final class TableReader {
   private let remarks: [String?]
   /// The number of cells that a row needs. Spreadsheets may add columns without a name at the end.
   private let width: Int
+  /// What the user should know about the header.
+  private(set) var warnings: [String] = []
+  private var hasToldOfQuote = false
 
   /// Creates a reader for a table whose header begins with a line; nil when that does not name all required members.
   ///
-  /// - Throws: when two columns name the same member, or a name is in another encoding.
+  /// - Throws: when two columns name the same member.
   init?(header: LineSource.Line, in source: inout LineSource, fields: [RequestField]) throws(ToolError) {
-    var best: (separator: UInt8, cells: [String], columns: [MemberName], count: Int, others: [LineSource.Line])?
+    var best:
+      (separator: UInt8, cells: [String], columns: [MemberName], count: Int, others: [LineSource.Line], isShort: Bool)?
     for separator in Self.separators where best?.count != fields.count {
       var (row, others) = try source.row(from: header, separator: separator, lineLimit: Self.headerLineLimit)
       source.putBack(others)
       if !row.isWellFormed { (row, others) = try source.row(from: header, separator: separator, lineLimit: 0) }
-      let columns = Self.columns(row.cells, fields)
+      var cells = row.cells
+      if fields.contains(where: { $0.spelling?.header == "" && $0.name == "column_1" && !cells.contains($0.name) }),
+        let next = try source.next()
+      {
+        source.putBack([next])
+        if TableHeader.beginsWithName(next, below: cells, separator: separator) { cells.insert("", at: 0) }
+      }
+      let columns = Self.columns(cells, fields)
       let names = columns.compactMap { $0.field?.name }
-      guard names.count > best?.count ?? 0, zip(row.cells, columns).contains(where: { !$0.isEmpty && $1.field != nil }),
+      guard names.count > best?.count ?? 0, zip(cells, columns).contains(where: { !$0.isEmpty && $1.field != nil }),
         fields.allSatisfy({ !$0.isRequired || names.contains($0.name) })
       else { continue }
-      best = (separator, row.cells, columns, names.count, others)
+      best = (separator, cells, columns, names.count, others, cells.count > row.cells.count)
     }
     guard let best else { return nil }
     for _ in best.others { _ = try source.next() }
@@ -46,11 +57,14 @@ final class TableReader {
       throw ToolError(.usage, "line \(header.number) of \(source.name): two columns are called \(name)")
     }
     let found = best.columns.map(\.field)
-    if fields.contains(where: { field in !field.name.allSatisfy(\.isASCII) && !found.contains { $0?.name == field.name }
-    }),
-      best.columns.contains(where: { $0.field == nil })
-    {
-      for line in [header] + best.others { try TableHeader.requireUnicode(line, of: source.name) }
+    let lacksForeignName = fields.contains { field in
+      !field.name.allSatisfy(\.isASCII) && !found.contains { $0?.name == field.name }
+    }
+    if lacksForeignName, ([header] + best.others).contains(where: { TextDecoder.invalidByte(in: $0.bytes) != nil }) {
+      warnings.append("the header is not UTF-8: the table is in another encoding (\(TableEncoding.advice))")
+    }
+    if best.isShort {
+      warnings.append("the header is one cell short, so the first column is taken for names of rows, as in R")
     }
     (separator, columns, self.fields) = (best.separator, best.columns, found)
     takesEmptyRows = !fields.contains(where: \.isRequired)
@@ -111,6 +125,11 @@ final class TableReader {
         try check(row, lines, mayBeShort: source.dialect.hasShortRows)
         var said = skipped + zip(row.cells, remarks).compactMap { cell, remark in cell.isEmpty ? nil : remark }
         let request = try request(row, &said)
+        if !hasToldOfQuote, let last = others.last, resembleRows(others) {
+          hasToldOfQuote = true
+          said.append(
+            "lines \(first.number) to \(last.number) are one row; if they are several, look for a stray quotation mark")
+        }
         // A table may end without a line end, so a cut in its last cell cannot be refused.
         if lines.contains(where: \.lacksEnd), !row.endsQuoted, row.cells.count <= columns.count,
           let field = fields[row.cells.count - 1]
@@ -124,6 +143,13 @@ final class TableReader {
       }
     }
     return nil
+  }
+
+  /// Whether the further lines of a row may be rows between two stray quotation marks. Of very many, less evidence is needed.
+  private func resembleRows(_ lines: [LineSource.Line]) -> Bool {
+    let widths = lines.filter { !$0.isBlank }.map { line in 1 + line.bytes.count { $0 == separator } }
+    if lines.count > 200 { return 2 * widths.count { $0 >= min(2, width) } > widths.count }
+    return width > 1 && widths.count > 1 && widths.allSatisfy { $0 == columns.count }
   }
 
   /// Refuses a row that is not whole, or not UTF-8.
@@ -152,7 +178,7 @@ final class TableReader {
     var object = JSONObject()
     for (place, cell) in zip(fields.indices, cells) {
       guard let field = fields[place] else { continue }
-      if cell.isEmpty || field.spelling?.missing.contains(cell) == true {
+      if cell.isEmpty || field.spelling?.missingWord(cell) != nil {
         if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
         if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {
           object[field.name] = ""
@@ -164,14 +190,14 @@ final class TableReader {
         said.append("\(cell) in the column \"\(columns[place].text.prefix(100))\" is taken for no value")
         continue
       }
-      var isForeign = false
-      do throws(FormError) { object[field.name] = try field.value(cell, isForeign: &isForeign) } catch {
+      var doubts: [String] = []
+      do throws(FormError) {
+        object[field.name] = try (field.spelling ?? ColumnSpelling()).value(
+          cell, field.cell, separator: separator, doubts: &doubts)
+      } catch {
         throw error.inside(field.name)
       }
-      if isForeign {
-        said.append(
-          "\(field.name) has a decimal point here, but its spelling is 1.234,5: a cell like 1.234 is read as 1234")
-      }
+      for doubt in doubts { said.append("\(field.name) \(doubt)") }
     }
     return .object(object)
   }

@@ -103,7 +103,7 @@ package struct TableSurvey {
       throw ToolError(.usage, "\(source) has more than \(Self.maximumColumnCount) columns")
     }
     places[ExactText(name)] = surveys.count
-    let mayBeKey = options.key.isEmpty && (surveys.allSatisfy { $0.header == "" } || Self.namesKey(field))
+    let mayBeKey = options.key.isEmpty && (surveys.allSatisfy(\.isUnnamed) || Self.namesKey(field))
     surveys.append(ColumnSurvey(field, mayBeKey: mayBeKey, options))
     return surveys.count - 1
   }
@@ -144,7 +144,7 @@ package struct TableSurvey {
       throw ToolError(.usage, "a key needs a text, a whole number or a date in each row, which \(name) lacks")
     }
     // pandas and R number the rows of each file anew, so a later load would replace other records.
-    let found = columns.filter { $0.isUnique && $0.keyCount == rowCount && ($0.column.header != "" || $0.kind != .int) }
+    let found = columns.filter { $0.isUnique && $0.keyCount == rowCount && (!$0.column.isUnnamed || $0.kind != .int) }
     if key.isEmpty, rowCount > 0, let best = found.first(where: { Self.namesKey($0.name) }) ?? found.first {
       key = [best.name]
     }
@@ -153,7 +153,9 @@ package struct TableSurvey {
       let type = isKey ? column.keyType : column.kind.rawValue
       var field = JSONObject([("name", .string(column.name)), ("type", .string(isKey ? type : type + "?"))])
       if isKey { field["required"] = true }
-      if column.spelling != ColumnSpelling() { field["spelling"] = column.spelling.json }
+      var spelling = column.spelling
+      if isKey { spelling.missing = [] }
+      if spelling != ColumnSpelling() { field["spelling"] = spelling.json }
       let end = isKey ? "; the key" : empty > 0 ? "; \(counted(empty, "row has", "rows have")) no value" : ""
       return (.object(field), type + column.remarks + end)
     }

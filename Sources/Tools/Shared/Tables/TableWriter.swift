@@ -24,7 +24,7 @@ package final class TableWriter {
       if text.utf8.contains(13), warned.insert(field.name).inserted {
         Messages.warning("\(field.name) has carriage returns, which a load of CSV makes line feeds; JSON keeps them")
       }
-      return value.double == nil ? quoted(text) : field.spelling?.cell(ofNumber: text) ?? text
+      return value.double == nil ? quoted(text) : field.spelling?.cell(text, field.cell) ?? text
     }
     try output.line(cells.joined(separator: ","))
   }

@@ -4,20 +4,25 @@ import JSON
 import Registry
 import ToolKit
 
-/// A part of a schema that the one before did not have.
+/// A part of a schema that the one before did not have, or one that it drops.
 struct Addition: Hashable {
   let kind: String
   let name: String
 
   var json: JSON { ["kind": .string(kind), "name": .string(name)] }
-  var text: String { "\(kind == Self.drop ? "" : "new ")\(kind) \(SafeText.line(name))" }
-
-  private static let drop = "dropped index"
+  var text: String { "\(kind.hasPrefix("dropped ") ? "" : "new ")\(kind) \(SafeText.line(name))" }
 
   static func all(in new: Definition, after old: Definition) -> [Addition] {
     let known = Set(parts(of: old).map(\.part))
+    let dropped = old.collections.flatMap { (collection) -> [Addition] in
+      let kept = new.collections.first { $0.name.isExactly(collection.name) }?.spellings ?? [:]
+      return collection.spellings.keys.filter { kept[$0] == nil }.sorted(by: <).map {
+        Addition(kind: "dropped spelling", name: "of \(collection.name).\($0.text)")
+      }
+    }
     // What belongs to a new part is not worth a line of its own.
     return parts(of: new).filter { !known.contains($0.part) && $0.owner.map(known.contains) != false }.map(\.part)
+      + dropped
   }
 
   private static func parts(of definition: Definition) -> [(part: Addition, owner: Addition?)] {
@@ -45,7 +50,7 @@ struct Addition: Hashable {
       }
     }
     for index in definition.collections.flatMap(\.indexes) { add("index", index.name) }
-    for index in definition.collections.flatMap(\.droppedIndexes) { add(drop, index.name) }
+    for index in definition.collections.flatMap(\.droppedIndexes) { add("dropped index", index.name) }
     for program in definition.programs {
       add("operation", program.operation)
       add("program", "\(program.fileName) for \(program.operation)")
