@@ -60,6 +60,11 @@ function operations ({ below, pick, some }, view) {
     step++
     if (step === 1) return first.encode('set-schema', { parent: Buffer.alloc(32), text: first.text })
     if (step === 80) return first.encode('set-schema', { parent: first.hash, text: (present = second).text })
+    if (step % 25 === 0) {
+      const notes = (await view.notes(Buffer.alloc(0))).map(({ rest }) => Buffer.from([0xfb, ...rest]))
+      const keys = notes.filter(() => below(3))
+      return present.encode('erase-replies', [Buffer.alloc(0), ...keys, ...keys.slice(-1)])
+    }
     const stored = await (await view.records()).find('@t/row').toArray()
     const patch = () => {
       const values = row()
@@ -99,5 +104,5 @@ function operations ({ below, pick, some }, view) {
   }
 }
 
-const about = 'From record-merge.js: random merges, conditions and replies, in the form of 07-models.json.'
+const about = 'From record-merge.js: random merges, conditions, replies and erasures, in the form of 07-models.json.'
 record({ about, seeds: (process.env.SEEDS ?? '1 2').split(' ').map(Number), count: 130, operations })

@@ -100,6 +100,7 @@ package struct DatabaseRule {
       try write(answer.changes, to: view)
       try note(reply: answer.reply, of: origin, in: view)
       reply = answer.reply
+    case .eraseReplies(let keys): try Replies(view).erase(keys)
     case .reindex: try view.reindex()
     case .rewrite(let keys):
       for key in keys { if let entry = try view.bee.get(key) { try view.bee.put(key, entry.value ?? []) } }

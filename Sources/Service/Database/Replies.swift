@@ -31,6 +31,38 @@ package struct Replies {
     try view.sweep("reply/", before: generation, count: 2)
   }
 
+  /// The keys of the replies with a record that has since been overwritten or deleted, also among the ``SeenWrites``.
+  package func outdatedKeys() throws -> [[UInt8]] {
+    let definition = try view.definition()
+    func isOutdated(_ put: Change?) throws -> Bool {
+      guard let put else { return false }
+      return try view.get(put.collection, put.value).map { try put.collection.bytes($0) }
+        != put.collection.bytes(put.value)
+    }
+    var keys: [[UInt8]] = []
+    for start in ["once/", "reply/"].map(DatabaseView.key) {
+      var notes = try view.bee.range(KeyRange(gt: start, lt: start + [0xff]))
+      while let note = try notes.next() {
+        guard Self.isReply(note.key), let puts = try WrittenRecords.puts(in: note.value ?? [], definition) else {
+          continue
+        }
+        if try puts.contains(where: isOutdated) { keys.append(note.key) }
+      }
+    }
+    return keys
+  }
+
+  /// The operation `erase-replies`. The ids of the writes stay, so each still counts once.
+  func erase(_ keys: [[UInt8]]) throws {
+    for key in keys where Self.isReply(key) { try view.bee.delete(key) }
+  }
+
+  private static func isReply(_ key: [UInt8]) -> Bool {
+    key.starts(with: DatabaseView.key("reply/"))
+      || key.starts(with: DatabaseView.key("once/"))
+        && key.split(separator: UInt8(ascii: "/")).contains { $0.elementsEqual("reply".utf8) }
+  }
+
   private static func name(_ ticket: Ticket, _ generation: UInt64) -> String {
     "reply/\(DatabaseView.name(ofGeneration: generation))/\(ticket.noteName)"
   }
@@ -65,9 +97,12 @@ extension Definition {
 
   /// A noted reply as its caller gets it.
   package func json(reply bytes: [UInt8]) throws -> JSON {
+    if let puts = try WrittenRecords.puts(in: bytes, self) {
+      let records = try puts.map { put -> JSON in try put.map { try $0.collection.json($0.value) } ?? .null }
+      return ["records": .array(records)]
+    }
     var reader = Reader(bytes.span.bytes)
     let id = try reader.uint()
-    if id == DatabaseOperation.Common.mergeEdit.rawValue { return try WrittenRecords.json(note: bytes, self) }
     guard let type = programs.first(where: { $0.id == id })?.replyType else {
       throw DecodingError.unknown(what: "operation", value: id)
     }

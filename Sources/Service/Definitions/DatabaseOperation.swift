@@ -19,6 +19,7 @@ package enum DatabaseOperation: Sendable {
     case edit = 0x10_0000
     case extend
     case mergeEdit = 0x10_0003
+    case eraseReplies
 
     package var name: String {
       switch self {
@@ -34,6 +35,7 @@ package enum DatabaseOperation: Sendable {
       case .edit: "edit"
       case .extend: "extend"
       case .mergeEdit: "merge-edit"
+      case .eraseReplies: "erase-replies"
       }
     }
   }
@@ -63,6 +65,8 @@ package enum DatabaseOperation: Sendable {
   case once(OnceOperation)
   /// Keys of the bee to write again with the values that they have, so that the tree leaves their old blocks.
   case rewrite([[UInt8]])
+  /// Keys of the bee to delete, if they are those of replies.
+  case eraseReplies([[UInt8]])
 
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
@@ -117,6 +121,7 @@ package enum DatabaseOperation: Sendable {
     case .model(let operation): return operation.encoded()
     case .once(let operation): return message(.once, operation.encoded())
     case .rewrite(let keys): return message(.rewrite, prefixed(UInt64(keys.count), keys.flatMap(counted)))
+    case .eraseReplies(let keys): return message(.eraseReplies, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     }
   }
 }
@@ -140,10 +145,10 @@ extension Definition {
     case .extend: return isRegistry ? try .extend(parent: reader.fixed32(), text: reader.buffer()) : nil
     case .reindex: return .reindex
     case .once: return .once(try reader.value())
-    case .rewrite:
+    case .rewrite, .eraseReplies:
       var keys: [[UInt8]] = []
       for _ in 0..<(try reader.count()) { keys.append(try reader.buffer()) }
-      return .rewrite(keys)
+      return id == DatabaseOperation.Common.rewrite.rawValue ? .rewrite(keys) : .eraseReplies(keys)
     case nil where isRegistry && ModelOperation.Kind(rawValue: id) != nil:
       return .model(try ModelOperation(decoding: message))
     case nil:
@@ -257,6 +262,7 @@ extension Definition {
     case .extend(_, let text): return common(.extend, ["version": try JSON(parsing: text)["extension"] ?? .null])
     case .reindex: return common(.reindex, .object(JSONObject()))
     case .rewrite(let keys): return common(.rewrite, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
+    case .eraseReplies(let keys): return common(.eraseReplies, ["keys": .array(keys.map { .string(Hex.encode($0)) })])
     case .program(let program, let request): return (program.operation, try json(request, of: program))
     case .model(let operation):
       guard case .asSeen(let seen) = operation, var request = operation.json.object, let inner = try carried(by: seen)

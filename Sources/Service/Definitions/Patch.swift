@@ -25,7 +25,7 @@ package struct PatchStep: Sendable {
 }
 
 extension RecordCollection {
-  fileprivate var members: [FieldDefinition] { types.structure(type)?.fields ?? [] }
+  var members: [FieldDefinition] { types.structure(type)?.fields ?? [] }
 
   /// Whether a step of an `edit` can be done with a field. Members ignore an operation with another one.
   func allows(_ action: PatchStep.Action, at position: Int) -> Bool {
@@ -138,11 +138,17 @@ extension Change {
 
   /// The fields in which a patch stores an object like `{"eq": 4, "set": 6}`, which its caller may have meant as actions.
   package var fieldsThatStoreActions: [String] {
-    steps.compactMap { step in
+    func isActions(_ value: Value) -> Bool {
+      guard let words = value.record?.layout.names, !words.isEmpty else { return false }
+      return words.allSatisfy { $0 == "set" || $0 == "add" || Criterion.Comparison(rawValue: $0) != nil }
+    }
+    func hasActions(_ value: Value) -> Bool {
+      value.record?.values.contains { isActions($0) || hasActions($0) } == true
+    }
+    return steps.compactMap { step in
       guard step.action == .set || step.action == .merge, case let field = collection.members[step.position],
-        let words = value[field.name].record?.layout.names, !words.isEmpty,
-        collection.types.structure(field.type) == nil,
-        words.allSatisfy({ $0 == "set" || $0 == "add" || Criterion.Comparison(rawValue: $0) != nil })
+        collection.types.structure(field.type) == nil && isActions(value[field.name])
+          || step.action == .merge && hasActions(value[field.name])
       else { return nil }
       return field.name
     }
@@ -155,6 +161,10 @@ extension Change {
     }
     for step in steps {
       let (name, type) = (fields[step.position].name, fields[step.position].type)
+      func unmet(_ comparison: Criterion.Comparison) -> Misfit {
+        guard comparison == .ne else { return Misfit(cause: "has another \(name)") }
+        return Misfit(cause: stored[name].isAbsent ? "has no \(name) to compare" : "has the \(name) that ne excludes")
+      }
       switch step.action {
       case .set: record[name] = value[name]
       case .merge:
@@ -163,7 +173,7 @@ extension Change {
       case .require(let comparison) where !collection.allows(step.action, at: step.position):
         let isEqual = stored[name] == step.operand[name]
         guard comparison == .eq ? isEqual : !isEqual && !stored[name].isAbsent else {
-          throw Misfit(cause: "has another \(name)")
+          throw unmet(comparison)
         }
       case .add, .subtract:
         let sum = (record[name].double ?? 0) + (step.operand[name].double ?? 0) * (step.action == .add ? 1 : -1)
@@ -176,7 +186,7 @@ extension Change {
       case .require(let comparison):
         guard let field = try? collection.field(name),
           Criterion(field, comparison, step.operand[name]).holds(for: stored)
-        else { throw Misfit(cause: "has another \(name)") }
+        else { throw unmet(comparison) }
       }
     }
     // Patches of several nodes could make a record that no block holds, which would stop all members.

@@ -8,7 +8,8 @@ package enum WrittenRecords {
   package static let flag = "return"
   /// Why a write has held, and has no such reply.
   package static let missingText =
-    "the write has held, but its records were not kept: it came before without asking for them, or they have more than 2 MiB"
+    "the write has held, but its records cannot be returned: it came before without asking for them, a compaction has "
+    + "erased them, or they have more than 2 MiB or 252 levels of nesting"
   /// Many small patches can be about large records, and the note must fit into a block.
   private static let maximumSize = 2 << 20
 
@@ -26,16 +27,15 @@ package enum WrittenRecords {
     return bytes
   }
 
-  /// `{"records": […]}`, with null for each delete.
-  package static func json(note: [UInt8], _ definition: Definition) throws -> JSON {
+  /// The puts in a noted reply, with nil for each delete; nil for the reply of a program.
+  package static func puts(in note: [UInt8], _ definition: Definition) throws -> [Change?]? {
     var reader = Reader(note.span.bytes)
-    _ = try reader.uint()
-    var records: [JSON] = []
+    guard try reader.uint() == DatabaseOperation.Common.mergeEdit.rawValue else { return nil }
+    var puts: [Change?] = []
     for _ in 0..<(try reader.count()) {
       let message = try reader.buffer()
-      let change = try message.isEmpty ? nil : definition.change(message)
-      records.append(try change.map { try $0.collection.json($0.value) } ?? .null)
+      puts.append(try message.isEmpty ? nil : definition.change(message))
     }
-    return ["records": .array(records)]
+    return puts
   }
 }

@@ -1,4 +1,5 @@
 import ByteCoding
+import CompactEncoding
 import HTTP
 import JSON
 import Registry
@@ -46,13 +47,16 @@ enum MethodCall {
   private var storesRecords: Bool {
     switch self {
     case .ofDefinition(.put), .ofDefinition(.patch), .ofDefinition(.write): true
+    case .typed(let method): ["put-entry", "ensure-entry"].contains(method.name)
     default: false
     }
   }
 
   var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
 
-  func step(_ request: HTTPRequest, right: RegistryRights.Need, terms: RequestTerms) throws -> Step {
+  func step(
+    _ request: HTTPRequest, right: RegistryRights.Need, terms: RequestTerms, definition: () throws -> Definition
+  ) throws -> Step {
     var call: RegistryService.Call
     var answer = WriteAnswer(terms: terms)
     switch self {
@@ -68,12 +72,24 @@ enum MethodCall {
       let patch = collection.patch(merging: try JSONBody.parse(request, isFlat: false))
       call = .init(right: right, method: DatabaseMethod.patch(collection).name, value: patch.utf8())
       answer.explain = \.ofMergePatch
+    case .ofDefinition(.write) where JSONBody.isMergePatch(request):
+      let write = try definition().write(merging: JSONBody.parse(request, isFlat: false))
+      call = .init(right: right, method: DatabaseMethod.write.name, value: write.utf8())
+      answer.explain = \.ofMergePatch
     case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
     }
     guard need == .read else {
       if terms.prefersRecords, terms.waits, storesRecords {
+        func applied(_ reply: JSON) -> HTTPResponse {
+          .json(Decision(reply: reply).bytes, .ok, ["Preference-Applied": RequestTerms.representation])
+        }
+        if case .typed = self {
+          // An entry is stored as it is sent.
+          let entry = try RecordCollection.entries.json(Entry(decoding: call.value).value)
+          return answer.step(call) { applied(["records": [entry]]) }
+        }
         call.prefersRecords = true
-        answer.replied = { .json(Decision(reply: $0).bytes, .ok, ["Preference-Applied": RequestTerms.representation]) }
+        answer.replied = applied
       }
       if case .typed(let method) = self, method.name == Renaming.method {
         answer.hidesTicket = true

@@ -143,7 +143,8 @@ public struct Router: Sendable {
     case .ready: return readiness(request)
     case .metrics: return metrics
     case .graph: return .draw
-    case .call(let name): return try method(name).step(request, right: right, terms: terms)
+    case .call(let name):
+      return try method(name).step(request, right: right, terms: terms) { try observer.node.definition() }
     case .outcome(let writer, let length):
       let ticket = try Ticket(["writer": .string(writer), "length": .integer(Int64(length) ?? 0)])
       return .reply(of: WriteAnswer.outcome(of: ticket))

@@ -34,7 +34,7 @@ package struct Compaction {
   package var keptWriteCount: Int {
     logs.flatMap(\.values).count { value in
       switch try? node.records.definition().operation(value) {
-      case .change, .write, .once, .program, .model(.asSeen), .model(.putVersion): true
+      case .change, .write, .edit, .mergeEdit, .once, .program, .model(.asSeen), .model(.putVersion): true
       default: false
       }
     }
@@ -79,6 +79,9 @@ package struct Compaction {
         return entry.value != nil || !records.contains(entry.key.first ?? 0)
       })
   }
+
+  /// The keys of the replies in the kept state that hold an overwritten or deleted record.
+  package func outdatedReplies() throws -> [[UInt8]] { try Replies(node.records.signed(cut.state)).outdatedKeys() }
 
   /// The first byte of the keys of records.
   private static func recordIDs(_ node: RegistryNode) throws -> Set<UInt8> {

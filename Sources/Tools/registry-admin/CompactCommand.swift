@@ -27,8 +27,8 @@ struct CompactCommand: AuditedCommand {
   @Option(help: ArgumentHelp("How long to wait for signatures (default: 60s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  /// The bytes of the keys in one `rewrite`.
-  private static let rewriteByteCount = 32 << 10
+  /// The bytes of the keys in one operation.
+  private static let keyByteCount = 32 << 10
 
   func perform() throws {
     let directory = try location.resolve().path
@@ -62,11 +62,17 @@ struct CompactCommand: AuditedCommand {
     }
     if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
     try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
-    try look(node) { try plan.review() }
     var obstacle = store.tendReserve() ? "run this again, now that the disk has room" : nil
+    var replies = try keptCount == 0 ? look(node, plan.outdatedReplies) : []
+    if obstacle == nil, !replies.isEmpty {
+      obstacle = try append(DatabaseOperation.eraseReplies, replies, node, directory)
+      plan = try look(node) { try Compaction(node, keeping: 0) } ?? plan
+      replies = try look(node, plan.outdatedReplies)
+    }
+    try look(node) { try plan.review() }
     // The second one makes the votes on the first one final, which then are the last entries of the other indexers.
     for _ in 0..<2 where obstacle == nil && (!plan.staleKeys.isEmpty || plan.keptWriteCount > 0) {
-      obstacle = try rewrite(plan.staleKeys, node, directory)
+      obstacle = try append(DatabaseOperation.rewrite, plan.staleKeys, node, directory)
       try look(node) { try plan.review() }
     }
     try plan.announce()
@@ -83,7 +89,8 @@ struct CompactCommand: AuditedCommand {
     }
     let isFreed = try store.releaseSpace() || store.releaseSpace()
     try report(
-      plan.cut, blockCount: count, freed: before - min(before, Self.space(directory)), staleCount: plan.staleCount)
+      plan.cut, blockCount: count, freed: before - min(before, Self.space(directory)),
+      staleCount: plan.staleCount + replies.count)
     if plan.staleCount > 0 {
       Messages.warning(
         "\(counted(plan.staleCount, "overwritten value stays", "overwritten values stay")) in blocks that the tree needs"
@@ -93,7 +100,11 @@ struct CompactCommand: AuditedCommand {
       Messages.warning(
         "\(counted(plan.keptWriteCount, "earlier write stays", "earlier writes stay")) with the signatures of a log")
     }
-    if let obstacle, plan.staleCount + plan.keptWriteCount > 0 { Messages.hint(obstacle) }
+    if !replies.isEmpty {
+      Messages.warning("overwritten or deleted records stay in \(counted(replies.count, "reply", "replies")) to writes")
+      obstacle = obstacle ?? "run this again"
+    }
+    if let obstacle, plan.staleCount + plan.keptWriteCount + replies.count > 0 { Messages.hint(obstacle) }
     if !isFreed {
       Messages.warning(
         "the files keep some of the space, and deleted bytes in it: run this again when readers have ended")
@@ -108,18 +119,20 @@ struct CompactCommand: AuditedCommand {
   }
 
   /// - Returns: why it is not signed; nil when it is.
-  private func rewrite(_ keys: [[UInt8]], _ node: RegistryNode, _ directory: String) throws -> String? {
+  private func append(
+    _ operation: ([[UInt8]]) -> DatabaseOperation, _ keys: [[UInt8]], _ node: RegistryNode, _ directory: String
+  ) throws -> String? {
     let gate = OperationGate(node)
-    if let doubt = try look(node, { try gate.doubt(about: .rewrite([])) }) { return "\(doubt)" }
+    if let doubt = try look(node, { try gate.doubt(about: operation([])) }) { return "\(doubt)" }
     guard node.base.isWritable, !node.base.withholdsFirstNode else {
       return "compact a writer first, and then this node again"
     }
     var rest = keys[...]
     repeat {
       var size = 0
-      let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.rewriteByteCount }
+      let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.keyByteCount }
       rest = rest.dropFirst(part.count)
-      try node.append([gate.admit(.rewrite(Array(part)))])
+      try node.append([gate.admit(operation(Array(part)))])
     } while !rest.isEmpty
     var patience = Patience(
       directory: directory, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))

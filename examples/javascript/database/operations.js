@@ -73,7 +73,8 @@ const common = {
   },
   rewrite: { id: 15, request: c.array(c.uint8array) },
   edit: { id: 2 ** 20, request: edits },
-  'merge-edit': { id: 2 ** 20 + 3, request: sequence({ changes: edits, replies: c.bool }) }
+  'merge-edit': { id: 2 ** 20 + 3, request: sequence({ changes: edits, replies: c.bool }) },
+  'erase-replies': { id: 2 ** 20 + 4, request: c.array(c.uint8array) }
 }
 
 /** The bytes in the id of a version. */

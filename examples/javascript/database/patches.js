@@ -67,6 +67,7 @@ function encode (definition, collection, stored, patch) {
       return [{ action: actions.indexOf('merge'), position, operand: b4a.from(JSON.stringify(parts.mask)) }]
     }
     const hasActions = member?.constructor === Object && (section === tested || isComparable(definition.code, field))
+    if (section === tested && Object.keys(member ?? {}).length === 0) throw new Error(`${name} has no condition`)
     const known = actions.slice(section === tested ? actions.indexOf('eq') : 0, actions.indexOf('merge'))
     return Object.entries(hasActions ? member : { set: member }).map(([action, value]) => {
       if (!known.includes(action)) throw new Error(`There is no action ${action}; there are: ${known.join(', ')}`)
@@ -75,6 +76,11 @@ function encode (definition, collection, stored, patch) {
       return { action: actions.indexOf(action), position, operand: c.encode(encoding, { ...required, [name]: value }) }
     })
   }))
+  if (steps.length === 0 && patch['.merge']) {
+    // A change without steps would be a put, so an empty merge gets a condition that always holds.
+    const [name] = collection.key
+    return encode(definition, collection, stored, { '.if': { [name]: { eq: stored[name] } } })
+  }
   if (steps.length === 0) throw new Error('The patch has only a key')
   const change = { message: definition.encode('put-' + collection.name, record), condition: conditions.none, steps }
   return { change, isOfEdit: decode(definition, collection, record, steps).every((step) => step.isOfEdit) }

@@ -194,6 +194,13 @@ const handlers = {
     await view.setNote('rewritten', '')
   },
 
+  async 'erase-replies' (keys, { view }) {
+    for (const key of keys) {
+      const name = key.subarray(1)
+      if (key[0] === 0xfb && /^(once\/.*\/)?reply\//.test(b4a.toString(name))) await view.setNote(name, null)
+    }
+  },
+
   async reindex (_, { definition, view }) {
     for (const { id, name, fullName, isEntry } of definition.collections) {
       const after = await view.note(`reindex/${id}`)

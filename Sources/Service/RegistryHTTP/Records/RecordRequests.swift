@@ -84,11 +84,13 @@ struct RecordRequests: Sendable {
         return
       }
       batch.wasMissing = found == nil
+      // A put that does not wait is answered with its record, not with a ticket.
+      if isPut, !terms.waits { batch.declineRecords() }
       try batch.append([decided])
     }
     // The record of a put is known here, unless the put is a repeat and the node fills in fields.
     let isKnown = isPut && (collection.fills.isEmpty || !terms.call.countsOnce)
-    call.prefersRecords = terms.prefersRecords && (change.kind == .patch || isPut && !isKnown && terms.waits)
+    call.prefersRecords = terms.prefersRecords && (change.kind == .patch || isPut && !isKnown)
     func response(_ record: Value, isAsStored: Bool) throws -> HTTPResponse {
       var fields: HTTPFields = ["ETag": try form.tag(record)]
       if request.method == "POST" { fields["Location"] = try form.path(of: record) }

@@ -28,7 +28,12 @@ extension WriteBatch {
     turn.isRepeat = true
     if case .refused(let refusal) = try seen.outcome(of: id) { throw refusal }
     turn.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
-    if case .changes = request, !turn.needsRecords, !turn.prefersRecords { turn.reply = .none }
+    // A caller would take a reply that is nested too deeply to parse for a ticket.
+    if case .changes = request,
+      !turn.needsRecords && !turn.prefersRecords || Decision(Decision(reply: turn.reply).bytes) == nil
+    {
+      turn.reply = .none
+    }
     turn.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
     return false
   }
@@ -38,6 +43,9 @@ extension WriteBatch {
     get { turn.wasMissing }
     set { turn.wasMissing = newValue }
   }
+
+  /// Keeps a new write from noting the records that its caller prefers, and so from getting a ticket for them.
+  package mutating func declineRecords() { turn.prefersRecords = false }
 
   var countsOnce: Bool { turn.id != nil }
 

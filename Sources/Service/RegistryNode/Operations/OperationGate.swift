@@ -58,7 +58,7 @@ package final class OperationGate {
   }
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
-  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .mergeEdit([], replies: false)) }
+  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .eraseReplies([])) }
 
   /// Whether deletions can spare later work, and go to the trash.
   func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
@@ -90,6 +90,7 @@ package final class OperationGate {
     case .write: return common(.write)
     case .edit: return common(.edit)
     case .mergeEdit: return common(.mergeEdit)
+    case .eraseReplies: return common(.eraseReplies)
     // The second format came with `extend`.
     case .setSchema(_, let text):
       return (

@@ -177,7 +177,16 @@ final class TableReader {
     }
     var object = JSONObject()
     for (place, cell) in zip(fields.indices, cells) {
-      guard let field = fields[place] else { continue }
+      guard let field = fields[place] else {
+        // The method decides whether it takes a condition, or refuses the row.
+        let name = columns[place].text
+        var value: JSON { (try? JSON(parsingExactly: Array(cell.utf8))) ?? .string(cell) }
+        guard !cell.isEmpty, PatchSection.isMeant(by: name, value) else { continue }
+        guard object[name] == .none else { throw FormError("two columns are called \(name)") }
+        object[name] = value
+        said.removeAll { $0 == remarks[place] }
+        continue
+      }
       if cell.isEmpty || field.spelling?.missingWord(cell) != nil {
         if field.isRequired, case .list = field.cell { object[field.name] = .array([]) }
         if field.isNullable || field.isRequired, field.isText, row.emptyTexts.contains(place) {

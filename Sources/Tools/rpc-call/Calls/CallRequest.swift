@@ -10,6 +10,8 @@ struct CallRequest: Sendable {
   var body: [UInt8]
   /// The puts and deletes that it asks for, if it is for a described database.
   var changes: [NamedChange] = []
+  /// Whether it is a `write` with `"return":true`.
+  var asksForRecords = false
   /// What the user may not have meant.
   var warnings: [String] = []
   /// False when carrying the call out twice would change the result.

@@ -72,7 +72,7 @@ struct DatabaseCoding: MethodCoding {
   var furtherMembers: [String] {
     switch method {
     case .patch: PatchSection.allCases.map(\.rawValue)
-    case .write where form.isPlain || form.returns: [WrittenRecords.flag]
+    case .write: [WrittenRecords.flag]
     default: []
     }
   }
@@ -134,6 +134,7 @@ struct DatabaseCoding: MethodCoding {
     if !form.isPlain { json = form.request(changes) }
     var request = try CallRequest(body: json.utf8(), limit: RegistryMethod.maximumWriteSize)
     (request.changes, request.label) = (changes, label)
+    if case .write = method, let given { request.asksForRecords = try WrittenRecords.areAsked(in: given) }
     request.warnings = warnings + changes.flatMap(\.warnings)
     request.isRepeatable = isRepeatable && changes.allSatisfy(\.isRepeatable)
     return request

@@ -51,6 +51,8 @@ extension MethodCoding {
         (failure.code, failure.message) = (own.code.rawValue, own.text)
       }
       return .failure(failure)
+    case .success(let reply) where call.request.asksForRecords && call.request.ticket == nil && Decision(reply) == nil:
+      return .failure(.noRecords)
     case .success(let reply): return Result { () throws(CallFailure) in try answer(reply, keyText: keyText) }
     }
   }

@@ -5,6 +5,7 @@ import ToolKit
 /// The requests of a batch as one `write`.
 struct AtomicWrite {
   private var changes: [NamedChange] = []
+  private var asksForRecords = false
   /// The line that changes each record.
   private var lines: [[UInt8]: Int] = [:]
   /// The size of the request: each change adds a comma, and the first one needs none.
@@ -13,6 +14,7 @@ struct AtomicWrite {
   /// Returns why a request cannot be a part of the write; nil when it has become one.
   mutating func add(_ request: CallRequest) throws(ToolError) -> InputProblem? {
     let line = Int(request.line)
+    if request.asksForRecords { asksForRecords = true }
     for var change in request.changes {
       if let earlier = lines.updateValue(line, forKey: change.target) {
         return InputProblem(
@@ -37,10 +39,11 @@ struct AtomicWrite {
     input.tellAccount()
     var report = BatchReport(coding: lookup.coding, options: options)
     guard let first = write.changes.first else { return report.finish() }
-    let json = lookup.form.request(write.changes)
+    let json = WriteForm(returns: lookup.form.returns || write.asksForRecords).request(write.changes)
     var request = CallRequest(body: json.utf8(), changes: write.changes, line: UInt64(first.line ?? 0))
     request.label["changes"] = .integer(Int64(write.changes.count))
     request.isRepeatable = write.changes.allSatisfy(\.isRepeatable)
+    request.asksForRecords = write.asksForRecords
     let runner = try lookup.runner()
     runner.post(request)
     do { try runner.run(lookup.coding.kind, take: { try report.add($0) }) } catch let error as ToolError {

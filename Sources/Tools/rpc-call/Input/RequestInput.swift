@@ -96,8 +96,9 @@ final class RequestInput: @unchecked Sendable {
         }
         return lastNames
       }
-      remarks.say(members.remarks, line: item.line)
       label = coding.label(of: members.json, within: given)
+      if let cause = members.refusal { throw FormError(cause) }
+      remarks.say(members.remarks, line: item.line)
       if isCheck, let cause = coding.certainRefusal(of: members.json) { throw FormError(cause) }
       request = try coding.request(members.json, isStrict: false)
       request.line = UInt64(item.line)

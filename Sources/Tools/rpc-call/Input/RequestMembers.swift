@@ -1,5 +1,6 @@
 import ByteCoding
 import JSON
+import RegistryCalls
 import Tables
 
 /// A request in JSON whose members have got the names of the schema, as ``MemberName`` reads them.
@@ -9,6 +10,8 @@ struct RequestMembers {
   private(set) var doubtful: [MemberName] = []
   /// What to say about those of them that may matter.
   private(set) var remarks: [String] = []
+  /// Why even a batch must not send the request without them.
+  private(set) var refusal: String?
 
   /// - Parameter match: reads the names of an object.
   init(_ json: JSON, of coding: any MethodCoding, match: ([String], [RequestField]) -> [MemberName] = MemberName.match)
@@ -29,6 +32,9 @@ struct RequestMembers {
       if let field = name.field { renamed[field.name] = value }
       guard let remark = name.remark("field") else { continue }
       doubtful.append(name)
+      if name.field == nil, coding.kind.effect != .reads, PatchSection.isMeant(by: name.text, value) {
+        refusal = "there is no field \(name.text); only a patch takes .if and .merge, in this spelling"
+      }
       if Self.matters(name, value, fields) { remarks.append(remark) }
     }
     self.json = .object(renamed)
