@@ -56,6 +56,9 @@ struct CompactCommand: AuditedCommand {
         "the trash still holds the records and files of \(counted(trash.count, "deletion")), such as \(newest.name)")
       Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
     }
+    if keptCount == 0, (try? look(node, node.hasUnsignedChanges)) == true {
+      Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
+    }
     guard var plan = try look(node, { try Compaction(node, keeping: keptCount) }) else {
       return try report(
         try look(node) { try node.base.view(RegistryView.name).cut }, blockCount: 0, freed: 0, staleCount: 0)
@@ -63,8 +66,8 @@ struct CompactCommand: AuditedCommand {
     if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
     try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
     var obstacle = store.tendReserve() ? "run this again, now that the disk has room" : nil
-    var replies = try keptCount == 0 ? look(node, plan.outdatedReplies) : []
-    if obstacle == nil, !replies.isEmpty {
+    var replies = try look(node, plan.outdatedReplies)
+    if obstacle == nil, keptCount == 0, !replies.isEmpty {
       obstacle = try append(DatabaseOperation.eraseReplies, replies, node, directory)
       plan = try look(node) { try Compaction(node, keeping: 0) } ?? plan
       replies = try look(node, plan.outdatedReplies)
@@ -100,7 +103,7 @@ struct CompactCommand: AuditedCommand {
       Messages.warning(
         "\(counted(plan.keptWriteCount, "earlier write stays", "earlier writes stay")) with the signatures of a log")
     }
-    if !replies.isEmpty {
+    if keptCount == 0, !replies.isEmpty {
       Messages.warning("overwritten or deleted records stay in \(counted(replies.count, "reply", "replies")) to writes")
       obstacle = obstacle ?? "run this again"
     }

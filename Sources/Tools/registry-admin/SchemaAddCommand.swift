@@ -30,7 +30,7 @@ struct SchemaAddCommand: AuditedCommand {
     } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
         .usage, "\(table.source) is a description, which has its names and types",
-        hint: "give \(option) to `schema infer`")
+        hint: "give \(option) to `registry-admin schema infer FILE`")
     }
     let addition = try Description(json, name: table.source)
     try job.perform { try addition.added(to: DescriptionFile.editable($0)) }

@@ -37,7 +37,8 @@ function apply (types, { type, array }, stored, values, mask) {
   if (types.fields(type).length === 0) return values
   const result = { ...values }
   for (const { name, required, ...slot } of types.fields(type)) {
-    if (Object.hasOwn(mask, name)) result[name] = apply(types, slot, stored?.[name], values[name], mask[name])
+    const isMerged = Object.prototype.hasOwnProperty.call(mask, name)
+    if (isMerged) result[name] = apply(types, slot, stored?.[name], values[name], mask[name])
     else if (stored) result[name] = stored[name]
     else if (required) return misfit
     if (result[name] === misfit) return misfit

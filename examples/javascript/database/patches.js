@@ -141,7 +141,7 @@ function isEqual (a, b) {
   if (a instanceof Date) return Number(a) === Number(b)
   if (b4a.isBuffer(a)) return b4a.equals(a, b)
   return Array.isArray(a) === Array.isArray(b) && Object.keys(a).length === Object.keys(b).length &&
-    Object.keys(a).every((name) => Object.hasOwn(b, name) && isEqual(a[name], b[name]))
+    Object.keys(a).every((name) => Object.prototype.hasOwnProperty.call(b, name) && isEqual(a[name], b[name]))
 }
 
 module.exports = { apply, decode, encode }

@@ -1,6 +1,8 @@
 import Autobase
 import ByteCoding
+import HyperDB
 import Hyperbee
+import IndexEncoder
 import Registry
 
 extension ChangeSource {
@@ -18,6 +20,16 @@ extension ChangeSource {
     key = String("\(node.base.key)".prefix(ChangePosition.keyDigits))
     hasOneHistory = { try node.restoreMark() == nil }
     isRepeat = Repeats(node).contains
+  }
+}
+
+extension RegistryNode {
+  /// Whether a record has got another value, or was deleted, after the signed state.
+  package func hasUnsignedChanges() throws -> Bool {
+    let source = try ChangeSource(self)
+    var changes = try source.database().changes(Bounds(gte: Int64(source.signedLength)))
+    while let change = try changes.next() { if !source.isRepeat(change.sequence) { return true } }
+    return false
   }
 }
 

@@ -102,7 +102,9 @@ struct ColumnChoice {
       return
     }
     (kind, hasNegative) = (survey.isWhole ? .int : .float64, survey.hasNegative)
-    guard survey.isSpecial || survey.spelling == chosen ?? customs.given.number else { return }
+    // A load needs the decimal mark to tell whether -999.000 is the -999 that means no value.
+    let needsMark = survey.marked != nil && column.given.missing.contains { $0.utf8.last?.isDigit == true }
+    guard survey.isSpecial || needsMark || survey.spelling == chosen ?? customs.given.number else { return }
     (spelling.number, spelling.unit) = (survey.spelling, survey.unit)
     example = survey.marked.map { "\($0.cell.text) is \($0.value)" } ?? survey.unit.map { "in \($0)" }
   }

@@ -8,6 +8,11 @@ extension ColumnSpelling {
   /// - Parameter doubts: gets what to say after the name of the field, if the cell may have been meant otherwise.
   func value(_ cell: String, _ type: CellType, separator: UInt8, doubts: inout [String]) throws(FormError) -> JSON {
     if case .date = type, let time = try time(cell, doubts: &doubts) { return .integer(time) }
+    if case .number(false) = type, number == nil, separator == UInt8(ascii: ";"), cell.utf8.contains(UInt8(ascii: ".")),
+      NumberCell(cell, units: [])?.isAmbiguous == true
+    {
+      doubts.append("has no spelling: a cell like 1.234 is read as 1.234, not as 1234")
+    }
     guard case .number(let isWhole) = type, let number else { return try type.value(cell) }
     let parts = NumberCell(cell, units: unit.map { [$0] } ?? [])
     let reading = parts?.reading(number)
@@ -42,8 +47,8 @@ extension ColumnSpelling {
     // A `TableWriter` writes milliseconds only for times that have no text.
     if let count = Int64(cell), DateText.text(count) != nil {
       guard date == nil, firstYear == nil else { throw FormError("expected a date, found the number \(cell)") }
-      if 10_000..<100_000_000 ~= count || DateText.looksLikeYear(cell) {
-        doubts.append("has a number, which is read as milliseconds after 1970-01-01, not as a day or a year")
+      if 10_000..<10_000_000_000 ~= count || DateText.looksLikeYear(cell) {
+        doubts.append("has a number, which is read as milliseconds after 1970-01-01, not as seconds, a day or a year")
       }
     }
     if let time = DateCell.isoTime(cell) { return time }
@@ -66,7 +71,10 @@ extension ColumnSpelling {
     return missing.first { word in
       guard word != cell else { return true }
       guard word.utf8.last?.isDigit == true else { return false }
-      if let number = value(word) { return number == value(cell) }
+      if let number = value(word) {
+        return number == value(cell)
+          && (self.number != nil || NumberCell(cell, units: NumberCell.commonUnits)?.isAmbiguous != true)
+      }
       return cell.hasPrefix(word + " ") && cell.dropFirst(word.count + 1).allSatisfy { "0:.".contains($0) }
     }
   }

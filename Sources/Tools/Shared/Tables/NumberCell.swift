@@ -64,6 +64,12 @@ struct NumberCell {
     return true
   }
 
+  /// Whether its mark can be a decimal one or stand between thousands, as in `1.234`.
+  var isAmbiguous: Bool {
+    guard let one = reading(.point), let other = reading(.comma) else { return false }
+    return one.text != other.text
+  }
+
   func reading(_ spelling: ColumnSpelling.Number) -> Reading? {
     let (point, comma) = (UInt8(ascii: "."), UInt8(ascii: ","))
     let (decimal, other) = spelling == .point ? (point, comma) : (comma, point)

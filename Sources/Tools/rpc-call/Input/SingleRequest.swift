@@ -28,6 +28,9 @@ struct SingleRequest {
     if coding.needsRequest || input != nil {
       return try encode([S_IFREG, S_IFIFO, S_IFSOCK].contains(StandardInput.kind) ? read(coding) : .none, coding)
     }
+    if method.hasPrefix("put-"), StandardInput.kind == S_IFIFO {
+      warning = "an empty record is put, and the pipe is not read: give the record as an argument, or use --batch"
+    }
     guard StandardInput.fileStart == 0 else { return try encode(.none, coding) }
     defer { lseek(0, 0, SEEK_SET) }
     var reader = RecordReader(descriptor: 0, name: StandardInput.name, framing: .text, limit: 1 << 16)
