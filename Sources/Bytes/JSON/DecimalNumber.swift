@@ -31,7 +31,10 @@ struct DecimalNumber: Equatable {
   /// outside.
   static func text(_ value: Double) -> String {
     // Swift prints the shortest digits that read back as the same number: "12.5", "1e-07", "1.5e+22".
-    let number = DecimalNumber(value.description)
+    let shortest = value.description
+    // Both notations agree on a fraction without an exponent, which most numbers are.
+    if value != value.rounded(), !shortest.utf8.contains(UInt8(ascii: "e")) { return shortest }
+    let number = DecimalNumber(shortest)
     let exponent = number.exponent
     let sign = value < 0 ? "-" : ""
     let digits = String(decoding: number.digits, as: UTF8.self)
