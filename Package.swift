@@ -69,9 +69,9 @@ let package = Package(
     product("GraphDrawing", ["GraphDrawing", "AutobaseClassic"]),
     product("ProtomuxRPC", ["ProtomuxRPC", "Protomux", "HypercoreCrypto"]),
     product("Registry", ["Registry", "JSON"]),
-    product("RegistryNode", ["RegistryNode"]),
+    product("RegistryNode", ["RegistryNode", "ReadIndex"]),
     product("RegistryClient", ["RegistryClient", "Registry", "TypedRecords"]),
-    product("DatabaseNode", ["DatabaseNode"]),
+    product("DatabaseNode", ["DatabaseNode", "ReadIndex"]),
     product("Replication", ["Replication", "Protomux"]),
     product("Transport", ["Transport"]),
     product("StoreNode", ["StoreNode"]),
@@ -169,46 +169,44 @@ let package = Package(
 
     // Service: databases, and the registry as one of them.
     library(
-      "Service/Definitions",
+      "Service/Database/Definitions",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "HypercoreCrypto", "Hyperschema", "Hyperdispatch", "HyperDB",
         "SchemaJSON", "CMemmem",
       ]),
-    library("Service/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
-    library("Service/ReadIndex", ["Corestore", "Database", systemPackage]),
+    library("Service/Database/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
+    library("Service/Database/QueryIndex", ["Corestore", "Database", systemPackage]),
     .target(
-      name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/RegistryCalls",
-      resources: [.embedInCode("../../../examples/registry-schema.json")], swiftSettings: settings),
+      name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/Client/RegistryCalls",
+      resources: [.embedInCode("../../../../examples/registry-schema.json")], swiftSettings: settings),
     library(
-      "Service/Registry",
+      "Service/Node/Registry",
       [
         "JSON", "CompactEncoding", "IndexEncoder", "Hypercore", "Hyperbee", "Hyperschema", "Hyperdispatch", "HyperDB",
         "Autobase", "Database", "RegistryCalls",
       ]),
+    library("Service/Node/NodeCore", ["Corestore", "Hyperdrive", "Protomux", "Replication", "Registry"]),
+    library("Service/Node/ModelReplicas", ["NodeCore"]),
+    library("Service/Node/RegistryNode", ["ModelReplicas", "QueryIndex"]),
     library(
-      "Service/RegistryNode",
-      [
-        "JSON", "ByteCoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux", "Replication",
-        "Registry", "Hyperbee", "HyperDB", "Hyperdrive", "ReadIndex",
-      ]),
-    library(
-      "Service/NodeServer",
+      "Service/Node/NodeServer",
       ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging, systemPackage]),
-    library("Service/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
-    library("Service/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
-    library("Service/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
-    library("Service/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
-    library("Service/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
-    library("Service/TypedRecords", ["RegistryClient"]),
-    library("Service/DatabaseNode", ["NodeServer", "TypedRecords"]),
-    library("Service/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
-    library("Service/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
+    library("Service/Node/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
+    library("Service/Web/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
+    library("Service/Web/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
+    library("Service/Web/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
+    library("Service/Web/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
+    library("Service/Client/TypedRecords", ["RegistryClient"]),
+    library("Service/Node/DatabaseNode", ["NodeServer", "TypedRecords"]),
+    library("Service/Web/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
+    library(
+      "Service/Client/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
     .target(
       name: "RegistryHTTP",
       dependencies: [
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase",
-        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "ReadIndex", "HTTP",
-      ], path: "Sources/Service/RegistryHTTP",
+        "HyperDB", "Hyperdrive", "GraphDrawing", "SchemaJSON", "Registry", "RegistryNode", "QueryIndex", "HTTP",
+      ], path: "Sources/Service/Web/RegistryHTTP",
       resources: [.embedInCode("Page/page.html"), .embedInCode("Page/page.css")]
         + pageScripts.map { .embedInCode("Page/Script/\($0).js") }, swiftSettings: settings),
 
@@ -310,6 +308,7 @@ let package = Package(
     library("Bytes/Former/DynamicCoding", ["CompactEncoding"]),
     library("Logs/Former/ZstdFrames", ["HypercoreArchive"]),
     library("Logs/Former/StoreBackup", ["HypercoreArchive"]),
+    library("Service/Former/ReadIndex", ["QueryIndex"]),
 
     // What tests share.
     .target(
@@ -394,7 +393,7 @@ let package = Package(
         "JSON", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Registry", "RegistryNode",
         "HTTP",
       ]),
-    tests("Service/ReadIndex"),
+    tests("Service/QueryIndex"),
     tests(
       "Service/Registry",
       [
@@ -480,7 +479,8 @@ let package = Package(
         "DatabaseNode", "DHTRPC", "DynamicCoding", "ExactText", "GraphDrawing", "HyperDB", "HyperDHT", "Hyperbee",
         "Hypercore",
         "HypercoreArchive", "HypercoreCrypto", "Hyperdispatch", "Hyperdrive", "Hyperschema", "IndexEncoder", "JSON",
-        "Pipelines", "Protomux", "ProtomuxRPC", "Registry", "RegistryClient", "RegistryNode", "Replication",
+        "Pipelines", "Protomux", "ProtomuxRPC", "ReadIndex", "Registry", "RegistryClient", "RegistryNode",
+        "Replication",
         "StoreBackup", "StoreNode", "Transport", "UDX", "ZstdFrames",
       ], path: "Tests/Released",
       exclude: ["5c7c3a2", "e2594789", "3169d0c4", "6f2da5c6", "93b84b70", "README.md", "functions", "list", "record"],

@@ -29,9 +29,10 @@ import Testing
     for line in try Command("grep", ["-r", "--include=*.swift", "^@_exported ", "Sources"], folder: checkout).run()
       .lines
     {
-      // One of the folders of the file is named after its module.
+      // One of the folders of the file is named after its module. `Service` has one more level above its modules.
       let name = String(line.split(separator: " ").last ?? "")
-      for folder in line.prefix(while: { $0 != ":" }).split(separator: "/").dropFirst(2) {
+      let path = line.prefix { $0 != ":" }.split(separator: "/")
+      for folder in path.dropFirst(path[1] == "Service" ? 3 : 2) {
         passed[folder, default: []].append(name)
       }
     }

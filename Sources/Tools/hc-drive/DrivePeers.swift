@@ -22,7 +22,7 @@ final class DrivePeers {
   private let nodes: RemoteNodes
   /// The version that is read, whose logs must not follow a later truncation.
   private let pinned: FoundModel.Pinned?
-  private let lender: Lender
+  private let readThroughClient: ReadThroughClient
   /// Whether the node of the store can fetch what the peers do not give.
   private let hasNode: Bool
   private let named: [PeerAddress]
@@ -42,7 +42,7 @@ final class DrivePeers {
     (self.nodes, self.store, self.storeDirectory) = (nodes, store, storeDirectory)
     (self.pinned, hasNode, dials) = (pinned, member != nil, Dials(named: named))
     let own = member.map { StoreClients(timeoutMilliseconds: nodes.timeoutMilliseconds).way(to: $0) }
-    lender = Lender(
+    readThroughClient = ReadThroughClient(
       drive, nodes: [own].compactMap(\.self) + named.map { peer in { try nodes.client([peer], persists: false) } })
   }
 
@@ -120,7 +120,7 @@ final class DrivePeers {
       return try ranges.filter { try !log.has($0) }.map { try log.firstMissingBlock(in: $0)..<$0.upperBound }
     }
     var before = try missing()
-    while let node = lender.lend(before) {
+    while let node = readThroughClient.lend(before) {
       if !node.isOfStore {
         (failure, dials) = (nil, Dials(named: [node.server]))
         do {

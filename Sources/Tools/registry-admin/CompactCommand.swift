@@ -51,7 +51,7 @@ struct CompactCommand: AuditedCommand {
     let node =
       try isDryRun
       ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
-    if let trash = try? look(node, { try ModelNotes(node.records.bee).trash() }), let newest = trash.first {
+    if let trash = try? look(node, { try VersionTable(node.records.bee).trash() }), let newest = trash.first {
       Messages.warning(
         "the trash still holds the records and files of \(counted(trash.count, "deletion")), such as \(newest.name)")
       Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
@@ -125,7 +125,7 @@ struct CompactCommand: AuditedCommand {
   private func append(
     _ operation: ([[UInt8]]) -> DatabaseOperation, _ keys: [[UInt8]], _ node: RegistryNode, _ directory: String
   ) throws -> String? {
-    let gate = OperationGate(node)
+    let gate = FeatureGate(node)
     if let doubt = try look(node, { try gate.doubt(about: operation([])) }) { return "\(doubt)" }
     guard node.base.isWritable, !node.base.withholdsFirstNode else {
       return "compact a writer first, and then this node again"
@@ -137,10 +137,10 @@ struct CompactCommand: AuditedCommand {
       rest = rest.dropFirst(part.count)
       try node.append([gate.admit(operation(Array(part)))])
     } while !rest.isEmpty
-    var patience = Patience(
+    var patience = WaitDeadline(
       directory: directory, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))
     // Only a node that cannot write follows the order of another process.
-    let (progress, reader) = (CallProgress(), try RegistryNode(location.openNode(isReadOnly: true)))
+    let (progress, reader) = (CallState(), try RegistryNode(location.openNode(isReadOnly: true)))
     func isSigned() throws -> Bool {
       try reader.base.reload()
       try reader.base.refresh()

@@ -31,7 +31,7 @@ struct ConfirmCommand: AuditedCommand {
 
   /// - Returns: the named members, or all members in doubt when the user named none.
   private func confirm(_ node: RegistryNode) throws -> [Fixed32] {
-    guard !writers.isEmpty else { return try OperationGate(node).doubtAboutAll()?.members.map(\.key) ?? [] }
+    guard !writers.isEmpty else { return try FeatureGate(node).doubtAboutAll()?.members.map(\.key) ?? [] }
     let members = Set(try node.members().filter { !$0.member.isRemoved }.map(\.key))
     guard let local = node.localKey, members.contains(local) else { throw AutobaseError.notWritable }
     let nodes = try KnownNodes(node, nil)

@@ -87,8 +87,8 @@ struct InviteCommand: AuditedCommand {
       throw ToolError(
         .negative, "this node has no such invitation", hint: "`registry-admin invite --list` shows those that it has")
     }
-    if let user = all.items[index].user, try Newcomers(node).all().contains(user) {
-      try Newcomers(node).forget(user)
+    if let user = all.items[index].user, try PendingJoins(node).all().contains(user) {
+      try PendingJoins(node).forget(user)
     } else if let user = all.items[index].user {
       throw ToolError(
         .refused, "the invitation is used already",
@@ -101,7 +101,7 @@ struct InviteCommand: AuditedCommand {
 
   private func list(_ node: RegistryNode, to output: Output) throws {
     let (nodes, now) = (try KnownNodes(node, nil), SystemClock.milliseconds())
-    let awaited = try Newcomers(node).all()
+    let awaited = try PendingJoins(node).all()
     var table = Table(("ID", .left), ("STATE", .left), ("ROLE", .left), ("EXPIRES", .left), ("USED BY", .left))
     for item in try Invitations(of: node).items {
       let state = item.user != nil ? "used" : item.expiry <= now ? "expired" : "open"

@@ -30,7 +30,7 @@ struct StatusCommand: ParsableCommand {
     let directory = try location.resolve().path
     let store = try open(directory)
     let time = try Settings.timeoutMilliseconds(timeout, default: 60_000)
-    var patience = Patience(directory: directory, milliseconds: time)
+    var patience = WaitDeadline(directory: directory, milliseconds: time)
     var last: NodeReport?
     while true {
       // The node's answer counts towards the time limit for waiting.
@@ -94,7 +94,7 @@ struct StatusCommand: ParsableCommand {
 
 /// Limits how long a command waits. Each wait ends when the store changes, or after a moment, since the store does
 /// not show what peers announce.
-struct Patience {
+struct WaitDeadline {
   private let watcher: StoreWatcher
   private let end: ContinuousClock.Instant
   /// The least time between two looks. It grows, since a node that catches up commits hundreds of times a second.

@@ -180,7 +180,7 @@ struct RPCServe: ToolCommand {
     if let web, let path, let host {
       let hub = Hub(directory: path, uploadByteCount: http.uploadByteCount, upstream: upstream, access: web.access)
       daemon.sideServer = { loop in
-        try HTTPSide(host, extra: service) { book.counts ?? [:] }
+        try HTTPListener(host, extra: service) { book.counts ?? [:] }
           .listen(
             at: web.address, access: web.access, hub: hub, connectionCount: connectionCount, reporter, on: loop,
             widen: web.permissions.apply)

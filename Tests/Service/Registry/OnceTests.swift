@@ -78,7 +78,7 @@ import Testing
     for key in 0..<200 {
       noted.append((id(key), view.records.bee.version))
       try apply(id(key), put("\(key)"), generationLength: length)
-      var seen = SeenWrites(view.records, generationLength: length)
+      var seen = IdempotencyTable(view.records, generationLength: length)
       for (id, then) in noted.suffix(40) {
         let age = view.records.bee.version - then
         if age <= length { #expect(try seen.outcome(of: id) == .held) }
@@ -91,16 +91,18 @@ import Testing
   }
 
   @Test func termsTravelInTheName() {
-    let keyed = [CallTerms(key: WriteKey("k")), CallTerms(.settled, id: id(2), key: WriteKey("k"))]
-    for terms in [CallTerms(), CallTerms(.fresh), CallTerms(id: id(1, 7)), CallTerms(.settled, id: id(2))] + keyed {
+    let keyed = [CallOptions(key: WriteKey("k")), CallOptions(.settled, id: id(2), key: WriteKey("k"))]
+    for terms in [CallOptions(), CallOptions(.fresh), CallOptions(id: id(1, 7)), CallOptions(.settled, id: id(2))]
+      + keyed
+    {
       for name in ["put-entry", "a/b/c/d/e/f"] {
         var method = terms.method(name)
-        #expect(CallTerms(takenFrom: &method) == terms && method == name)
+        #expect(CallOptions(takenFrom: &method) == terms && method == name)
       }
     }
     for name in ["once", "fresh", "once/00/0/put-entry", "/"] {
       var method = name
-      #expect(CallTerms(takenFrom: &method) == CallTerms() && method == name)
+      #expect(CallOptions(takenFrom: &method) == CallOptions() && method == name)
     }
   }
 }

@@ -1,6 +1,6 @@
 import Autobase
 import HTTP
-import ReadIndex
+import QueryIndex
 import Registry
 import RegistryHTTP
 import RegistryNode
@@ -19,7 +19,7 @@ import Testing
     }
     try put(0..<30)
     nonisolated(unsafe) let (node, view) = (site.service.node, try site.service.node.base.view(RegistryView.name))
-    let indexer = Indexer(folder: folder.path)
+    let indexer = IndexBuilder(folder: folder.path)
     indexer.minimumBlockCount = 1
     while try indexer.step(view, to: view.length, .registry, treeHash: view.treeHash) {}
     try put(30..<36)

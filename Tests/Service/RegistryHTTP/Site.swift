@@ -43,7 +43,7 @@ final class Site {
       try RightsLine($0, hasKeys: false)
     }
     var access = Access(isOpen: isOpen, address: try address.map { try PublicAddress($0) })
-    access.permits = { Permits(RegistryRights(unnamedWriters: .none), lines) }
+    access.permits = { PermissionTable(RegistryRights(unnamedWriters: .none), lines) }
     router = Router(access: access, observer: observer, commands: ["echo"])
   }
 

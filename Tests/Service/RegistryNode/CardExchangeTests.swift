@@ -3,6 +3,8 @@ import Hypercore
 import HypercoreCrypto
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 /// Cards of faulty or malicious peers.

@@ -8,6 +8,8 @@ import Replication
 import TestSupport
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 /// The number of entries that a node keeps beside its view.

@@ -4,6 +4,8 @@ import Hypercore
 import Registry
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 /// A change of the indexers must not wait for releases that never name the new core.

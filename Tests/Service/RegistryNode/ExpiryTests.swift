@@ -25,7 +25,7 @@ import Testing
     ]
     try member.node.base.append(operations.map { $0.encoded() })
     member.driver.committed(at: cluster.now)
-    func has(_ name: String) throws -> Bool { try ModelNotes(member.node.records.bee).has(name) }
+    func has(_ name: String) throws -> Bool { try VersionTable(member.node.records.bee).has(name) }
     try cluster.run(isAhead ? Self.hour - 60_000 : Self.hour + 60_000)
     #expect(try has("left"))
     skew += 23 * Self.hour

@@ -2,6 +2,8 @@ import Autobase
 import ByteCoding
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 @Suite struct FreshnessTests {

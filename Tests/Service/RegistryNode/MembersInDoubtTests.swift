@@ -41,9 +41,9 @@ import Testing
         .putVersion(name: "m", version: []), .moveRefs(name: "m", []), .renameModel(name: "m", newName: "n"),
         .deleteVersion(name: "m", try #require(VersionID(Array(repeating: 0, count: 20)))), .noteCopies([]),
       ] {
-        #expect(keys(try OperationGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
+        #expect(keys(try FeatureGate(member.node).doubt(about: .model(operation))) == [silent], "\(operation)")
       }
-      #expect(keys(try OperationGate(member.node).doubt(about: .extend(parent: Fixed32(), text: []))) == [silent])
+      #expect(keys(try FeatureGate(member.node).doubt(about: .extend(parent: Fixed32(), text: []))) == [silent])
       for operation in [RegistryOperation.addWriter(WriterKey(silent)), .putEntry(Entry.plain)] {
         #expect(try member.driver.membersInDoubt(about: operation) == nil)
       }
@@ -87,11 +87,11 @@ import Testing
 
   @Test func anExtendedRegistryGivesNoVoteToAnEarlierRelease() throws {
     let node = try MemoryCluster(seed: 5).add().node
-    var newcomer = LiveStatus.Node(key: Fixed32(), card: nil)
+    var joiner = LiveStatus.Node(key: Fixed32(), card: nil)
     func isRefused() throws -> Bool {
-      try MemberCheck(node) { [newcomer] _ in newcomer }.refusalOfVote(for: Fixed32()) != nil
+      try MemberCheck(node) { [joiner] _ in joiner }.refusalOfVote(for: Fixed32()) != nil
     }
-    newcomer.operations = RegistryOperation.ids.filter { $0 < DatabaseOperation.Common.extend.rawValue }
+    joiner.operations = RegistryOperation.ids.filter { $0 < DatabaseOperation.Common.extend.rawValue }
     #expect(try !isRefused())
     let description: JSON = [
       "namespace": "registry",
@@ -100,7 +100,7 @@ import Testing
     let change = try SchemaChange(Description(description, name: ""), after: .registry)
     try node.base.append(#require(change.operation).encoded())
     #expect(try isRefused())
-    newcomer.operations = RegistryOperation.ids
+    joiner.operations = RegistryOperation.ids
     #expect(try !isRefused())
   }
 

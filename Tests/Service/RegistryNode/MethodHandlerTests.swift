@@ -1,6 +1,8 @@
 import Registry
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 @Suite struct MethodHandlerTests {

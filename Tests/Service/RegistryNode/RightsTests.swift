@@ -3,14 +3,16 @@ import HypercoreCrypto
 import RegistryCalls
 import Testing
 
+@testable import ModelReplicas
+@testable import NodeCore
 @testable import RegistryNode
 
 @Suite struct RightsTests {
   private static let token = String(repeating: "x", count: 16)
   private let key = Blake2b.hash([1])
 
-  private func permits(_ lines: String..., open: RegistryRights.Unnamed = .none) throws -> Permits {
-    Permits(RegistryRights(unnamedWriters: open), try lines.compactMap { try RightsLine($0, hasKeys: true) })
+  private func permits(_ lines: String..., open: RegistryRights.Unnamed = .none) throws -> PermissionTable {
+    PermissionTable(RegistryRights(unnamedWriters: open), try lines.compactMap { try RightsLine($0, hasKeys: true) })
   }
 
   @Test func linesOfOneHolderAddUp() throws {

@@ -15,7 +15,7 @@ import Testing
     #expect(try cluster.run { try first.node.base.status().indexers.count == 2 && second.node.base.isIndexer })
     try cluster.isolate(0)
     try first.put("open")
-    let progress = CallProgress()
+    let progress = CallState()
     #expect(try !progress.isSigned(by: first.node))
     try first.node.base.reload()
     #expect(try !progress.isSigned(by: first.node))

@@ -19,15 +19,15 @@ import VerifiedReader
 /// A reader and the node that it reads from, in one process.
 @Suite struct VerifiedReaderTests {
   /// No DHT, and seen states in memory.
-  final class Memory: Surroundings {
+  final class Memory: ReaderEnvironment {
     var seen: [Fixed32: SeenState] = [:]
     let fetchedCount = Atomic(0)
 
-    func connect(timeoutMilliseconds: UInt64) throws -> NodeConnections {
-      try NodeConnections(as: .random(), timeoutMilliseconds: timeoutMilliseconds)
+    func connect(timeoutMilliseconds: UInt64) throws -> ConnectionPool {
+      try ConnectionPool(as: .random(), timeoutMilliseconds: timeoutMilliseconds)
     }
     func prepare(_ loop: TransportLoop, for servers: [PeerAddress]) {}
-    func announcers(of log: Fixed32, over connections: NodeConnections, persists: Bool) -> [PeerAddress] { [] }
+    func announcers(of log: Fixed32, over connections: ConnectionPool, persists: Bool) -> [PeerAddress] { [] }
     func seenState(of key: Fixed32) -> SeenState? { seen[key] }
     func remember(_ state: SeenState, of key: Fixed32) { seen[key] = state }
     func report(_ event: ReadEvent) { if case .fetched = event { fetchedCount.add(1, ordering: .relaxed) } }
@@ -72,7 +72,8 @@ import VerifiedReader
     let client = try RemoteNodes(memory, timeoutMilliseconds: 120_000).client(node.addresses)
     let status = try client.status()
     func ask(_ view: Fixed32, at length: UInt64) throws -> [UInt8] {
-      try client.call("prove-state", ViewQuestion([TreeRead(KeyRange(), count: 20)], of: view, at: length).encoded())
+      try client.call(
+        "prove-state", ProvenReadRequest([TreeRead(KeyRange(), count: 20)], of: view, at: length).encoded())
     }
     let excerpt = try Excerpt(decoding: ask(status.viewKey, at: status.signedLength))
     #expect(try Hyperbee(excerpt).range(limit: 20).collect().count == 20)

@@ -26,7 +26,7 @@ package struct Pins {
     do {
       (versions, isHolder) = try reader.read {
         let node = try RegistryNode(reader)
-        let notes = ModelNotes(node.records.bee)
+        let notes = VersionTable(node.records.bee)
         let found = try notes.versions(pinning: log.key)
         let holders = try found.flatMap { try notes.standing($0.name, $0.id)?.holders ?? [] }
         return (found, holders.contains { $0 == node.localKey })
@@ -56,7 +56,7 @@ package struct Pins {
   package func check(deleting range: Range<UInt64>) throws {
     for (name, id, version) in versions where try blocks(of: version).contains(where: { $0.overlaps(range) }) {
       throw ToolError(
-        .refused, "the version \(ModelNotes.text(name, id)) needs these blocks",
+        .refused, "the version \(VersionTable.text(name, id)) needs these blocks",
         hint: "`hc-drive delete` deletes the version, and then they can go")
     }
   }

@@ -7,7 +7,7 @@ import Transport
 /// Makes the connections and searches that the ``Dials`` of a job ask for. Belongs to the event loop.
 final class Dialler: @unchecked Sendable {
   private let job: ReplicationJob
-  private let connections: NodeConnections
+  private let connections: ConnectionPool
   private let admits: (Fixed32) -> Bool
   private var nextSearch: UInt64 = 0
 
@@ -16,7 +16,7 @@ final class Dialler: @unchecked Sendable {
   private static let searchMilliseconds: UInt64 = TimeScale.scaled(3_000)
 
   /// - Parameter admits: whether a peer that a search finds may be dialled.
-  init(_ job: ReplicationJob, over connections: NodeConnections, admits: @escaping (Fixed32) -> Bool) {
+  init(_ job: ReplicationJob, over connections: ConnectionPool, admits: @escaping (Fixed32) -> Bool) {
     (self.job, self.connections, self.admits) = (job, connections, admits)
   }
 

@@ -25,9 +25,9 @@ package struct NetworkReplication {
   package let storeDirectory: String
   /// Prints an address that the tool listens on.
   package let announce: @Sendable (TransportAddress) -> Void
-  private let connections: NodeConnections
+  private let connections: ConnectionPool
   /// Whether the connections stay for the caller's other work.
-  private let isGuest: Bool
+  private let isLeased: Bool
   private let refusals = PeerWarnings(of: "refused peers")
 
   /// Without `connect` and `announced`, a run that is not live dials the peers that the job has already.
@@ -36,13 +36,13 @@ package struct NetworkReplication {
   package init(
     job: ReplicationJob, keyPair: KeyPair, listen: [TransportAddress], connect: [ServerArgument],
     announced: [Fixed32] = [], dht: DHTOptions, dhtPort: UInt16? = nil, allowed: Set<Fixed32>, isLive: Bool,
-    timeoutMilliseconds: Int64, storeDirectory: String, over shared: NodeConnections? = nil,
+    timeoutMilliseconds: Int64, storeDirectory: String, over shared: ConnectionPool? = nil,
     announce: @escaping @Sendable (TransportAddress) -> Void
   ) throws(ToolError) {
     let loop = if let shared { shared.loop } else { try TransportLoop.forTool() }
     connections =
-      shared ?? NodeConnections(as: keyPair, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), on: loop)
-    isGuest = shared != nil
+      shared ?? ConnectionPool(as: keyPair, timeoutMilliseconds: UInt64(clamping: timeoutMilliseconds), on: loop)
+    isLeased = shared != nil
     if listen.contains(.dht) {
       let nodes = try dht.serverNodes()
       guard nodes.isChosen else { throw .noDHT() }
@@ -219,10 +219,10 @@ package struct NetworkReplication {
   private func close() {
     connections.perform { [self] in
       job.noteLengths()
-      if isGuest { connections.leave(job) }
+      if isLeased { connections.leave(job) }
       job.close()
     }
-    guard !isGuest else { return }
+    guard !isLeased else { return }
     connections.close()
     waiting { [loop] in await loop.shutdown() }
   }

@@ -5,7 +5,7 @@ package import ToolKit
 import Transport
 import TransportToolKit
 
-extension NodeConnections.NoLoop: ToolErrorConvertible {
+extension ConnectionPool.NoLoop: ToolErrorConvertible {
   package var toolError: ToolError { ToolError(.localIO, "\(reason)", hint: OpenFiles.hint) }
 }
 

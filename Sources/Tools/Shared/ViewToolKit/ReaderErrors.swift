@@ -14,7 +14,7 @@ extension ReadFailure: ToolErrorConvertible {
         .temporary, "the nodes have an older state than was read here before: \(found)",
         hints: [
           "they may be catching up; name another node, or try again",
-          "--at LENGTH reads an older state; without \(ToolSurroundings.path(key) ?? "") any state will do",
+          "--at LENGTH reads an older state; without \(ToolEnvironment.path(key) ?? "") any state will do",
         ] + hints)
     }
     return switch self {

@@ -65,8 +65,8 @@ struct LoggedWrite {
   }
 
   private func outcome(_ blocks: Range<UInt64>, _ doubt: String?, _ view: DatabaseView) throws -> WriteOutcome {
-    func noted(_ id: WriteID, at length: UInt64) throws -> SeenWrites.Outcome? {
-      var writes = SeenWrites(try view.signed(length))
+    func noted(_ id: WriteID, at length: UInt64) throws -> IdempotencyTable.Outcome? {
+      var writes = IdempotencyTable(try view.signed(length))
       return try writes.outcome(of: id)
     }
     if let id, try isRepeat || noted(id, at: blocks.lowerBound) != nil {

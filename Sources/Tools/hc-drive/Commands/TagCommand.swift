@@ -67,7 +67,7 @@ struct TagCommand: ParsableCommand {
   }
 
   /// The nodes would ask the upstream for a new branch, and know a mirror by those of its commits.
-  private func checkBranch(ofMirror name: String, _ present: ModelNotes.Ref?, _ signed: SignedRegistry) throws {
+  private func checkBranch(ofMirror name: String, _ present: VersionTable.Ref?, _ signed: SignedRegistry) throws {
     guard
       try Mirror.commit(ofBranch: ref) == nil
         ? present == nil && !deletes : !deletes || signed.notes.commits(of: name).count == 1
@@ -79,7 +79,8 @@ struct TagCommand: ParsableCommand {
   }
 
   private func check(
-    _ target: VersionID, _ present: ModelNotes.Ref?, _ name: String, _ signed: SignedRegistry, _ access: RegistryAccess
+    _ target: VersionID, _ present: VersionTable.Ref?, _ name: String, _ signed: SignedRegistry,
+    _ access: RegistryAccess
   ) throws {
     if let present, present.isTag ? present.id != target : isFixed {
       throw ToolError(

@@ -18,7 +18,7 @@ struct VersionsCommand: ParsableCommand {
   private struct Row {
     let id: VersionID
     let version: ModelVersion
-    let standing: ModelNotes.Standing
+    let standing: VersionTable.Standing
     let size: (fileCount: Int, byteCount: UInt64)
   }
 
@@ -59,7 +59,7 @@ struct VersionsCommand: ParsableCommand {
     try signed.warnIfApart(name)
   }
 
-  private func json(_ row: Row, _ refs: [ModelNotes.Ref], copies: Int, withFiles: Bool) -> JSON {
+  private func json(_ row: Row, _ refs: [VersionTable.Ref], copies: Int, withFiles: Bool) -> JSON {
     let version = row.version
     var object = JSONObject([
       ("id", .string("\(row.id)")), ("parent", version.parent.map { .string("\($0)") } ?? .null),

@@ -17,7 +17,7 @@ final class KeptFiles {
   private var drives: [VersionID: OpenDrive] = [:]
 
   /// - Parameter head: the version of this commit.
-  init(of name: String, head: Publication.Named?, _ notes: ModelNotes, _ registry: RegistryOptions) throws {
+  init(of name: String, head: Publication.Named?, _ notes: VersionTable, _ registry: RegistryOptions) throws {
     (self.name, self.head, self.registry) = (name, head?.id, registry)
     paths = Set(exactly: head?.version.files.map(\.path) ?? [])
     for (_, id) in try notes.commits(of: name) {

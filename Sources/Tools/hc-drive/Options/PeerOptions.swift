@@ -71,7 +71,7 @@ struct PeerOptions: ParsableArguments {
   ///   not exist yet.
   func remoteNodes(as location: StoreLocation? = nil) throws -> RemoteNodes {
     RemoteNodes(
-      ToolSurroundings(dht) { try? location?.open(isReadOnly: true).keyPair(named: "replicate") },
+      ToolEnvironment(dht) { try? location?.open(isReadOnly: true).keyPair(named: "replicate") },
       timeoutMilliseconds: UInt64(clamping: try Settings.timeoutMilliseconds(timeout)))
   }
 

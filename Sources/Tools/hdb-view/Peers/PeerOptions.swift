@@ -42,7 +42,7 @@ struct Fetching {
   /// - Parameter location: keeps the fetched blocks, if the user has named a store.
   func options(_ location: StoreLocation?, isPast: Bool) throws -> RemoteRegistry.Options {
     let remote = RemoteNodes(
-      ToolSurroundings(nodes.dht, isVerbose: isVerbose),
+      ToolEnvironment(nodes.dht, isVerbose: isVerbose),
       timeoutMilliseconds: try timeoutMilliseconds(),
       directory: location?.isNamed == true ? try location?.resolve().path : nil)
     var options = RemoteRegistry.Options(nodes.peers.map(\.peer), remote)

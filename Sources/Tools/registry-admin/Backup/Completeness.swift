@@ -28,7 +28,7 @@ struct Completeness {
         try node.base.info.members > 0 && !node.isMistakenForFounder
         && (view.signedLength == 0 || store.get(key: view.key).wholeLength >= view.signedLength)
       isMember = try Refounding.keepsKey(node)
-      let notes = ModelNotes(node.records.bee)
+      let notes = VersionTable(node.records.bee)
       var last: String?
       while let name = try notes.name(after: last) {
         last = name

@@ -31,7 +31,7 @@ struct NewCluster {
       let found = try reader.read { try completeness(of: reader) }
       guard let member else {
         let old = try RegistryNode(reader)
-        let count = try ModelNotes(old.records.bee).trash().count
+        let count = try VersionTable(old.records.bee).trash().count
         let node = try Refounding.copy(old, into: store, programs: StorePrograms(of: store))
         return try describe(node, ownLogs, NewCluster(keepsKey: false, completeness: found, lostTrashCount: count))
       }

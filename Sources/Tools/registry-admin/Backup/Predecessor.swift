@@ -71,7 +71,7 @@ struct Predecessor {
     let node = try RegistryNode(store)
     guard try node.records.definition().isRegistry else { return [] }
     return try logs.compactMap { key in
-      guard let name = try node.view.get(driveKey: key)?.name, try !ModelNotes(node.records.bee).has(name),
+      guard let name = try node.view.get(driveKey: key)?.name, try !VersionTable(node.records.bee).has(name),
         !Self.isWhole(key, in: store)
       else { return nil }
       return (name, key)

@@ -28,8 +28,8 @@ extension RegistryNode {
   ///   - lost: a member that does not run any more.
   ///   - directory: the store's folder. If no node has ever run on it, no other member has the registry's logs, and
   ///     nothing is refused.
-  func gate(except lost: Fixed32? = nil, directory: String) -> OperationGate {
-    let gate = OperationGate(self, except: lost.map { [$0] } ?? [])
+  func gate(except lost: Fixed32? = nil, directory: String) -> FeatureGate {
+    let gate = FeatureGate(self, except: lost.map { [$0] } ?? [])
     gate.isOpen = !NodeLock.wasTaken(directory: directory)
     return gate
   }

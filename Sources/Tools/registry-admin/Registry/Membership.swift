@@ -29,7 +29,7 @@ struct Membership {
     /// Whether it was added as an indexer, and has no log entry yet.
     let isPending: Bool
     /// What to append; empty when the writer is as it should be.
-    let operations: [OperationGate.Admitted]
+    let operations: [FeatureGate.Admitted]
   }
 
   func perform() throws {

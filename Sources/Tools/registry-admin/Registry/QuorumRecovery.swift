@@ -18,7 +18,7 @@ extension RecoverQuorumCommand {
     var stages: [Quorum]
     /// Nil when the change was made before.
     var replacement: IndexerReplacement?
-    var operations: [OperationGate.Admitted] = []
+    var operations: [FeatureGate.Admitted] = []
     var status: AutobaseStatus
     var viewKey: Fixed32
     /// What messages call the database.
@@ -102,7 +102,7 @@ extension RecoverQuorumCommand {
     }
     guard let replacement = try node.replacement(without: lost) else { throw Self.unready }
     plan.operations = [
-      try OperationGate(node, except: lost).admit(
+      try FeatureGate(node, except: lost).admit(
         .replaceIndexers(
           replacement.indexers, systemKey: replacement.system.key, systemLength: replacement.system.length))
     ]

@@ -30,7 +30,7 @@ extension RotateCommand {
     var stages: [Quorum] = []
     var refusal: ToolError?
     /// What to append; empty if nothing.
-    var operations: [OperationGate.Admitted] = []
+    var operations: [FeatureGate.Admitted] = []
   }
 
   func perform() throws {

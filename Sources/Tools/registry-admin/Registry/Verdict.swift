@@ -20,7 +20,7 @@ struct Verdict {
   static func await(
     _ node: RegistryNode, length: UInt64, directory: String, isPossible: Bool = true
   ) throws -> Verdict {
-    var patience = Patience(directory: directory, milliseconds: isPossible ? patienceMilliseconds : 0)
+    var patience = WaitDeadline(directory: directory, milliseconds: isPossible ? patienceMilliseconds : 0)
     while true {
       let status = try node.base.status()
       let isFinal = status.writers.contains { $0.isLocal && $0.indexedLength >= length }

@@ -111,7 +111,7 @@ struct SchemaJob {
     }
     if let operation = plan.change.operation {
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
-      let admitted = try OperationGate(node).admit(operation)
+      let admitted = try FeatureGate(node).admit(operation)
       plan.additions = Addition.all(in: plan.definition, after: present)
       plan.shortage = try ProgramShortage(plan.definition, at: node)
       if !command.isDryRun, !isHeldUp(plan) {
@@ -143,7 +143,7 @@ struct SchemaJob {
   /// - Returns: the number of `reindex` operations that it appended.
   private func finish(_ change: SchemaChange, _ node: RegistryNode) throws -> Int {
     var progress = Progress("filling indexes, step", always: command.showsProgress)
-    var patience = Patience(directory: directory, milliseconds: milliseconds)
+    var patience = WaitDeadline(directory: directory, milliseconds: milliseconds)
     var (change, steps) = (change, 0)
     while true {
       let step = try node.store.read {
@@ -158,10 +158,10 @@ struct SchemaJob {
           hint: "`registry-admin schema show` prints the present description: add your changes to it, and set it again")
       case .reindex:
         guard node.base.isWritable else { throw Recovery.unwritable(node) }
-        try node.append([OperationGate(node).admit(.reindex)])
+        try node.append([FeatureGate(node).admit(.reindex)])
         steps += 1
         progress.advance()
-        patience = Patience(directory: directory, milliseconds: milliseconds)
+        patience = WaitDeadline(directory: directory, milliseconds: milliseconds)
       case .wait(let subject):
         let isRunning = NodeLock.holder(directory: directory) != nil
         if isRunning, patience.wait() { continue }

@@ -40,7 +40,7 @@ extension CallFailure {
   private static func status(of error: RPCError) -> ExitStatus {
     switch error.code {
     case .timeoutExceeded, .channelClosed, .channelDestroyed: return .temporary
-    case .unknownMethod where CallTerms(leftIn: error.message) != CallTerms(): return .incompatible
+    case .unknownMethod where CallOptions(leftIn: error.message) != CallOptions(): return .incompatible
     default: break
     }
     guard let cause = error.cause else { return .integrity }

@@ -38,5 +38,5 @@ extension CallKind {
   }
 
   /// A question that only a node answers whose state has all that was signed before.
-  init(fresh method: NodeMethod) { self.init(method: CallTerms(.fresh).method(method.rawValue), effect: .reads) }
+  init(fresh method: NodeMethod) { self.init(method: CallOptions(.fresh).method(method.rawValue), effect: .reads) }
 }

@@ -17,7 +17,7 @@ struct CallRequest: Sendable {
   /// False when carrying the call out twice would change the result.
   var isRepeatable = true
   /// With `--once`, its id and key, once the call has its place among the others.
-  var terms = CallTerms()
+  var terms = CallOptions()
   /// Whether the answer is that of an earlier run with the same key.
   var isReplayed = false
   /// The line of standard input on which the request begins, counted from 1; 0 for any other request.

@@ -260,7 +260,7 @@ final class CallRunner {
     var reply: [UInt8]
     switch result {
     case .failure(var error):
-      if error.cause?.context == CallTerms.replayedContext {
+      if error.cause?.context == CallOptions.replayedContext {
         window[number].isReplayed = true
         error.cause?.context = nil
       }

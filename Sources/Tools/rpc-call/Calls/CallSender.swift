@@ -23,7 +23,7 @@ struct CallSender: Sendable {
     // In one task, so that they leave together.
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
-        let terms = CallTerms(consistency, id: batch.terms[index].id, key: sendsKey ? batch.terms[index].key : nil)
+        let terms = CallOptions(consistency, id: batch.terms[index].id, key: sendsKey ? batch.terms[index].key : nil)
         client.call(terms.method(method), body, timeoutMilliseconds: limit) {
           mailbox.post(.finished(numbers[index], connection: connection, $0), from: loop)
         }

@@ -60,7 +60,7 @@ struct CallWindow {
   struct Batch {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
-    var terms: [CallTerms] = []
+    var terms: [CallOptions] = []
     var deadline = UInt64.max
     var isRepeatable = true
     /// The number after the last call that was looked at.

@@ -55,7 +55,7 @@ struct RunTerms {
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
     guard mayBeOfTerms(error), !isOutdated(error, on: connection) else { return false }
-    if sendsKey, CallTerms(leftIn: error.message).key != nil {
+    if sendsKey, CallOptions(leftIn: error.message).key != nil {
       sendsKey = false
     } else if consistency == .settled {
       (consistency, asksForSignatures) = (.local, true)

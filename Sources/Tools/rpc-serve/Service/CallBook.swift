@@ -15,7 +15,7 @@ final class CallBook {
     host.calls.afterBatch = log?.flush
   }
 
-  private func note(_ call: RegistryService.Call, _ result: NodeCalls.Answer) {
+  private func note(_ call: RegistryService.Call, _ result: RequestScheduler.Answer) {
     var (method, code) = (call.method, "OK")
     if case .failure(let failure) = result {
       // Anybody can make up names, and each label would stay for ever.

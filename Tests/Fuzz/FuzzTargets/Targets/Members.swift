@@ -15,7 +15,7 @@ extension FuzzTarget {
         _ = SignedState(head)
         try require(try Excerpt(decoding: head.encoded()).blocks == head.blocks, "an excerpt is not read as written")
       },
-      Shape(Contact.self), Shape(ViewQuestion.self),
+      Shape(Contact.self), Shape(ProvenReadRequest.self),
       Shape(Invitation.self) { try require(try Invitation(token: $0.token) == $0, "a token names another invitation") },
     ],
     vectors: [], maximumByteCount: 8_192)

@@ -73,7 +73,7 @@ extension FuzzTarget {
         )
         return .accepted
       },
-      Shape(ModelVersion.self), Shape(ModelNotes.Standing.self),
+      Shape(ModelVersion.self), Shape(VersionTable.Standing.self),
     ],
     vectors: ["02-protomux-rpc", "04-hyperdispatch", "04-proposal", "04-hyperdb", "07-models", "09-trash"])
 }

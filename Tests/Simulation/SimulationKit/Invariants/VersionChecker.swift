@@ -78,7 +78,7 @@ final class VersionChecker {
     }
   }
 
-  private static func standings(_ process: NodeProcess) throws -> [(id: VersionID, standing: ModelNotes.Standing)] {
+  private static func standings(_ process: NodeProcess) throws -> [(id: VersionID, standing: VersionTable.Standing)] {
     try process.models { notes in try ModelLoad.names.joined().flatMap(notes.standings) }
   }
 
@@ -146,7 +146,7 @@ final class VersionChecker {
   }
 
   /// A node with a limit may have a version by chance, since others need the same blocks.
-  private func wrongHolder(of version: Version, _ standing: ModelNotes.Standing, _ members: [Fixed32]) -> String? {
+  private func wrongHolder(of version: Version, _ standing: VersionTable.Standing, _ members: [Fixed32]) -> String? {
     for node in world.trusted {
       guard let key = node.localKey, members.contains(key) else { continue }
       let (isListed, has) = (standing.holders.contains(key), isReadable(version, at: node))
@@ -159,7 +159,7 @@ final class VersionChecker {
   }
 
   /// Looks for blocks of a deleted version that no other one needs.
-  private func leftover(of version: Version, beside standings: [VersionID: ModelNotes.Standing]) -> String? {
+  private func leftover(of version: Version, beside standings: [VersionID: VersionTable.Standing]) -> String? {
     guard version.mayBeDeleted else { return nil }
     let others = versions.map { ($0.id, $0.state) }
       .filter { standings[$0] != nil && $1.version.drive == version.state.version.drive }.map(\.1)

@@ -65,14 +65,14 @@ final class ModelLoad {
 
   // MARK: Deleting and renaming
 
-  private func change(at node: SimulatedNode, _ choose: @escaping (ModelNotes) throws -> ModelOperation?) {
+  private func change(at node: SimulatedNode, _ choose: @escaping (VersionTable) throws -> ModelOperation?) {
     node.post("is asked to change a model") { [self] process in
       guard let operation = try? process.models(choose), case .success = process.submit(operation) else { return }
       world.note("\(node.name) stores \(operation.kind.name)")
     }
   }
 
-  private func deletion(_ notes: ModelNotes) throws -> ModelOperation? {
+  private func deletion(_ notes: VersionTable) throws -> ModelOperation? {
     let versions = try Self.names.joined().flatMap { name in
       let main = try notes.ref(name, ModelOperation.main)?.id
       return try notes.standings(of: name).filter { $0.id != main }.map { (name, $0.id) }
@@ -80,7 +80,7 @@ final class ModelLoad {
     return versions.randomElement(using: &generator).map { .deleteVersion(name: $0, $1) }
   }
 
-  private func renaming(_ notes: ModelNotes) throws -> ModelOperation? {
+  private func renaming(_ notes: VersionTable) throws -> ModelOperation? {
     guard let pair = Self.names.randomElement(using: &generator) else { return nil }
     let from = try notes.has(pair[0]) ? 0 : 1
     return .renameModel(name: pair[from], newName: pair[1 - from])

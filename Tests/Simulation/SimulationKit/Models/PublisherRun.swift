@@ -25,7 +25,7 @@ final class PublisherRun {
   private var publication: Publication?
   private var holding = Holding.none
   /// The move whose signatures it waits for.
-  private var signing: (ticket: [UInt8], progress: CallProgress)?
+  private var signing: (ticket: [UInt8], progress: CallState)?
   private var state: DriveState?
   private var isAsking = false
   /// The fewest indexers that the node has known meanwhile.
@@ -111,7 +111,7 @@ final class PublisherRun {
     case .move(let operation, _):
       do throws(RegistryFailure) {
         let (ticket, progress) =
-          if let signing { signing } else { (try process.submit(operation).get(), CallProgress()) }
+          if let signing { signing } else { (try process.submit(operation).get(), CallState()) }
         signing = (ticket, progress)
         var call = RegistryService.Call(caller: Fixed32(), method: NodeMethod.outcome.rawValue, value: ticket)
         call.progress = progress
@@ -154,15 +154,15 @@ final class PublisherRun {
     world.nodes.filter { durableTimes[$0.index] ?? .max <= world.scheduler.now && state?.isStored(on: $0) == true }
   }
 
-  private func signedNotes(_ process: NodeProcess) throws -> ModelNotes {
+  private func signedNotes(_ process: NodeProcess) throws -> VersionTable {
     let view = try process.node.base.reading { try process.node.base.view(RegistryView.name) }
     let log: any ReadableLog = try view.signedLength == 0 ? MemoryLog() : process.store.get(key: view.key)
     let entries = RegistryView(log)
-    return ModelNotes((try entries.at(min(view.signedLength, log.length)) ?? entries).records.bee)
+    return VersionTable((try entries.at(min(view.signedLength, log.length)) ?? entries).records.bee)
   }
 
-  private func holders(_ process: NodeProcess) throws -> Holders {
+  private func holders(_ process: NodeProcess) throws -> ReplicaHolders {
     let members = try process.node.base.members().filter { !$0.member.isRemoved }.map(\.key)
-    return Holders([], members: members, indexerCount: process.node.base.info.indexers.count)
+    return ReplicaHolders([], members: members, indexerCount: process.node.base.info.indexers.count)
   }
 }

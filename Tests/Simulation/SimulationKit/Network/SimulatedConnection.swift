@@ -15,7 +15,7 @@ final class SimulatedConnection: MuxCarrier {
   let incarnation: Int
   var isOpen = true
   /// Nil until the owner has opened the connection.
-  var pass: Gate.Pass?
+  var pass: ConnectionGate.Pass?
   /// The replication stream; nil for a stranger.
   var stream: ReplicationStream?
   /// The exchange of cards, in which nodes describe themselves and others.

@@ -21,12 +21,12 @@ final class NodeProcess {
   private(set) lazy var wiring: any Wiring =
     owner.world.datagrams.map { TopicWiring(self, $0, generator) } ?? AddressWiring(self, generator)
   private let generator: SeededGenerator
-  private let calls: NodeCalls
-  private let gate: Gate
+  private let calls: RequestScheduler
+  private let gate: ConnectionGate
   /// When the gate of a private registry next looks at its decisions, as a server's does every second.
   private var reviewTime: UInt64?
   /// The calls that have arrived in this step.
-  private var asked: [NodeCalls.LateCall] = []
+  private var asked: [RequestScheduler.LateCall] = []
   private var answers: [() -> Void] = []
 
   init(_ owner: SimulatedNode) throws {
@@ -48,9 +48,9 @@ final class NodeProcess {
     driver = NodeDriver(
       node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
     generator = SeededGenerator(seed: owner.generator.next())
-    calls = NodeCalls(driver, service, writeMilliseconds: 10_000) { [unowned owner] in owner.milliseconds }
+    calls = RequestScheduler(driver, service, writeMilliseconds: 10_000) { [unowned owner] in owner.milliseconds }
     if owner.world.isPrivate, owner.index == 0 { try node.adopt(node.privacy().turned(private: true)) }
-    gate = try Gate(driver, owner.world.readers, ownKeys: [])
+    gate = try ConnectionGate(driver, owner.world.readers, ownKeys: [])
     // It dials these, as with `--peer`.
     gate.vouched = Set(owner.world.nodes[..<owner.index].map(\.publicKey))
     reviewTime = owner.world.isPrivate ? 0 : nil
@@ -86,9 +86,9 @@ final class NodeProcess {
   }
 
   /// Makes a call that may wait for signatures or for a majority, and hands over its reply.
-  func ask(_ call: RegistryService.Call, reply: @escaping (NodeCalls.Answer) -> Void) {
+  func ask(_ call: RegistryService.Call, reply: @escaping (RequestScheduler.Answer) -> Void) {
     var call = call
-    call.progress = call.progress ?? CallProgress()
+    call.progress = call.progress ?? CallState()
     asked.append(
       calls.late(call, reply: reply) { [unowned self, call] in
         owner.post("is asked again", isRoutine: true) { $0.ask(call, reply: reply) }
@@ -105,8 +105,8 @@ final class NodeProcess {
   }
 
   /// Reads the versions of the view, including its unsigned tip.
-  func models<R>(_ body: (ModelNotes) throws -> R) throws -> R {
-    try node.base.reading { try body(ModelNotes(node.records.bee)) }
+  func models<R>(_ body: (VersionTable) throws -> R) throws -> R {
+    try node.base.reading { try body(VersionTable(node.records.bee)) }
   }
 
   // MARK: The loop

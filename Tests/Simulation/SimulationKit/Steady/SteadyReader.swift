@@ -16,10 +16,10 @@ final class SteadyReader {
 
   static func call(_ consistency: Consistency) -> RegistryService.Call {
     RegistryService.Call(
-      right: .read, method: CallTerms(consistency).method("get-counter"), value: (["name": "total"] as JSON).utf8())
+      right: .read, method: CallOptions(consistency).method("get-counter"), value: (["name": "total"] as JSON).utf8())
   }
 
-  static func value(_ answer: NodeCalls.Answer?) -> Int64? {
+  static func value(_ answer: RequestScheduler.Answer?) -> Int64? {
     (try? JSON(parsing: answer?.get() ?? []))?["value"]?.integer
   }
 

@@ -162,13 +162,13 @@ package final class SteadyWorld {
   /// Sends one step to two nodes at once, as a caller does whose first node is slow.
   private func repeatIncrement(at node: SimulatedNode) {
     sentCount += 1
-    let method = CallTerms(id: WriteID(key: generator.bytes(8), method: "increment", request: [])).method("increment")
+    let method = CallOptions(id: WriteID(key: generator.bytes(8), method: "increment", request: [])).method("increment")
     let call = RegistryService.Call(caller: Fixed32(), method: method, value: (["name": "total"] as JSON).utf8())
     var isAcknowledged = false
     for node in [node, world.nodes.randomElement(using: &generator) ?? node] {
       node.post("is asked to increment once") { [unowned self] process in
         var call = call
-        call.progress = CallProgress()
+        call.progress = CallState()
         process.call(call) { [unowned self] length in
           if length != nil, !exchange(&isAcknowledged, with: true) { acknowledgedCount += 1 }
         }

@@ -54,13 +54,13 @@ import Transport
     let stranger = try await server.client()
     let writer = try await server.client(alice)
     let administrator = try await server.client(root)
-    let newcomer = WriterKey(RpcServeTests.keyPair(9).publicKey).encoded()
+    let joiner = WriterKey(RpcServeTests.keyPair(9).publicKey).encoded()
     await expectRefusal("NOT_AUTHORIZED") { try await stranger.put(.named("a")) }
-    await expectRefusal("NOT_AUTHORIZED") { _ = try await stranger.call("add-writer", newcomer) }
-    await expectRefusal("NOT_AUTHORIZED") { _ = try await writer.call("add-writer", newcomer) }
+    await expectRefusal("NOT_AUTHORIZED") { _ = try await stranger.call("add-writer", joiner) }
+    await expectRefusal("NOT_AUTHORIZED") { _ = try await writer.call("add-writer", joiner) }
     try await writer.put(.named("b"))
     try await administrator.put(.named("c"))
-    _ = try await administrator.call("add-writer", newcomer)
+    _ = try await administrator.call("add-writer", joiner)
     #expect(try await stranger.get("a") == nil)
     #expect(try await stranger.get("b") != nil)
     #expect(try await stranger.status().writers?.count == 2)

@@ -1,0 +1,54 @@
+package import JSON
+package import ProtomuxRPC
+package import RegistryCalls
+
+/// What a program has asked of all its calls.
+package struct ClientOptions: Sendable {
+  package var consistency = Consistency.local
+  /// Of writes that count once.
+  package var once: (key: String, onReplay: @Sendable () -> Void)?
+  /// The id under that key, for a request to which the caller has added stored values.
+  package var resolvedID: WriteID?
+
+  package init() {}
+
+  /// Makes a call under these terms. A name that has terms already stays as it is.
+  ///
+  /// - Parameter send: calls a method by its name with the terms.
+  /// - Returns: nil for the repeat of a write.
+  package func call<Reply>(
+    _ name: String, _ request: @autoclosure () -> [UInt8], waits: Bool = false, isReplay: (Reply) -> Bool,
+    send: (String) async throws(RPCError) -> Reply
+  ) async throws(RPCError) -> Reply? {
+    guard !name.contains("/") else { return try await send(name) }
+    guard RegistryMethod.writes(name) else { return try await send(CallOptions(consistency).method(name)) }
+    var terms = CallOptions(waits ? .settled : .local)
+    guard let (key, onReplay) = once else { return try await send(terms.method(name)) }
+    (terms.id, terms.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
+    if let resolvedID { terms.key = WriteKey(resolved: resolvedID) }
+    do {
+      let reply = try await send(terms.method(name))
+      guard isReplay(reply) else { return reply }
+      onReplay()
+      return nil
+    } catch {
+      if error.cause?.context == CallOptions.replayedContext { onReplay() }
+      guard error.code == .unknownMethod, CallOptions(leftIn: error.message).key != nil else { throw error }
+      terms.key = nil
+      return try await send(terms.method(name))
+    }
+  }
+
+  package func call(
+    _ name: String, json request: JSON, waits: Bool = false, send: (String) async throws(RPCError) -> JSON
+  ) async throws(RPCError) -> JSON {
+    var decision: Decision?
+    func isReplay(_ reply: JSON) -> Bool {
+      decision = Decision(reply)
+      return decision?.isReplay == true
+    }
+    // Each process lists a dictionary in another order, and must still come to the same id.
+    let reply = try await call(name, request.sortedByName.utf8(), waits: waits, isReplay: isReplay, send: send)
+    return reply ?? decision?.shown ?? .null
+  }
+}

@@ -1,0 +1,68 @@
+package import JSON
+package import ProtomuxRPC
+package import RegistryCalls
+import Synchronization
+package import Transport
+
+/// A node, in this process or at the end of a connection.
+package protocol CallTarget {
+  func answer(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8]
+}
+
+extension RPCClient: CallTarget {
+  package func answer(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
+    try await callUnlessCancelled(method, request)
+  }
+}
+
+/// Makes the calls of one program to one node with JSON, also those of methods that are binary. It keeps the node's definition.
+package final class JSONCalls: Sendable {
+  private let last = Mutex<Definition?>(nil)
+
+  package init() {}
+
+  /// The one that the node has last described. A newer one only adds to it.
+  package var definition: Definition? { last.withLock { $0 } }
+
+  /// - Parameter name: may have terms.
+  package func call(_ name: String, _ request: JSON, to node: any CallTarget) async throws(RPCError) -> JSON {
+    var bare = name
+    _ = CallOptions(takenFrom: &bare)
+    var binary = RegistryMethod.named(bare)
+    // Another database may have a collection `entry`.
+    if binary != nil, NodeMethod(rawValue: bare) == nil {
+      if definition == nil { try await describe(node) }
+      if definition?.isRegistry == false { binary = nil }
+    }
+    let reply = try await node.answer(name, Self.bytes(of: request, for: binary))
+    if bare == NodeMethod.describe.rawValue { keep(reply) }
+    return try Self.json(of: reply, from: binary)
+  }
+
+  private func describe(_ node: any CallTarget) async throws(RPCError) {
+    do { keep(try await node.answer(NodeMethod.describe.rawValue, [])) } catch {
+      guard error.code == .unknownMethod else { throw error }
+      assumeRegistry()
+    }
+  }
+
+  /// For a node that describes nothing. Only a registry is that old, or of the workshop.
+  package func assumeRegistry() { last.withLock { $0 = .registry } }
+
+  private func keep(_ text: [UInt8]) {
+    guard definition?.text != text, let new = try? Definition(text: text) else { return }
+    last.withLock { $0 = new }
+  }
+
+  private static func bytes(of request: JSON, for binary: RegistryMethod?) throws(RPCError) -> [UInt8] {
+    do { return try binary?.bytes(ofRequest: request) ?? request.utf8() } catch {
+      throw .requestFailed(RPCError.Cause("\(error)", code: FailureCode.badRequest.rawValue))
+    }
+  }
+
+  private static func json(of reply: [UInt8], from binary: RegistryMethod?) throws(RPCError) -> JSON {
+    do { return try binary?.json(ofReply: reply) ?? (reply.isEmpty ? .null : JSON(parsingExactly: reply)) } catch {
+      throw RPCError(.decodeError, "the server's reply cannot be read: \(error)")
+    }
+  }
+}

@@ -1,0 +1,151 @@
+import ByteCoding
+import Glibc
+package import HypercoreCrypto
+package import ProtomuxRPC
+package import RegistryCalls
+package import Replication
+import Synchronization
+package import Transport
+
+/// Calls one of several nodes of a database, and the next one when that is gone or cut off. Its methods block, and several threads may
+/// use it at once.
+package final class NodeClient: @unchecked Sendable {
+  /// A node has answered a call with an error.
+  package struct Refusal: Error {
+    /// Nil for the node of the caller's own store.
+    package let server: PeerAddress?
+    package let caller: KeyPair
+    package let method: String
+    package let error: RPCError
+
+    package init(server: PeerAddress?, caller: KeyPair, method: String, error: RPCError) {
+      (self.server, self.caller, self.method, self.error) = (server, caller, method, error)
+    }
+
+    package var code: FailureCode? { FailureCode(error.cause?.code ?? error.code?.rawValue) }
+    /// In the node's words.
+    package var reason: String { error.cause?.message ?? error.message }
+  }
+
+  package enum NoAnswer: Error {
+    case unreachable(TransportError)
+    /// The call may have been carried out. The server is nil for the node of the caller's own store.
+    case silent(PeerAddress?, RPCError)
+
+    /// It is the least useful reason of several: the other nodes may answer later.
+    package var isWrongKey: Bool {
+      if case .unreachable(.secureStream(.unexpectedRemoteKey)) = self { true } else { false }
+    }
+  }
+
+  package let servers: [PeerAddress]
+  package let connections: ConnectionPool
+
+  private let socket: AnyObject?
+  private let persists: Bool
+  private let onFailover: (NoAnswer) -> Void
+  private let rotation: Mutex<ServerRotation>
+  // These belong to the event loop.
+  private var last: (line: NodeConnection?, count: Int) = (nil, 0)
+  private var served: StoreReplicator?
+
+  /// - Parameters:
+  ///   - socket: keeps the address of the node of the caller's own store valid.
+  ///   - persists: whether to repeat a dial of the only server that only timed out.
+  ///   - onFailover: hears why one of several servers is left.
+  package init(
+    _ servers: [PeerAddress], over connections: ConnectionPool, socket: AnyObject? = nil, persists: Bool = true,
+    onFailover: @escaping (NoAnswer) -> Void = { _ in }
+  ) {
+    (self.servers, self.connections, self.socket, self.onFailover) = (servers, connections, socket, onFailover)
+    self.persists = persists && servers.count == 1
+    rotation = Mutex(ServerRotation(count: servers.count, startingAt: 0))
+  }
+
+  package var server: PeerAddress { servers[rotation.withLock(\.current)] }
+  package var timeoutMilliseconds: UInt64 { connections.timeoutMilliseconds }
+  package var isOfStore: Bool { socket != nil }
+  package var place: String { Self.place(of: isOfStore ? nil : server) }
+
+  /// A node, for messages.
+  package static func place(of server: PeerAddress?) -> String { server?.place ?? "the node of this store" }
+
+  /// Increases when a call takes another connection, whose node may not have heard of the earlier calls.
+  package var connectionCount: Int { connections.perform { [self] in last.count } }
+
+  /// Offers the logs of a store to each node that is called from now on. The store then belongs to the event loop.
+  package func serve(_ store: StoreReplicator) { connections.perform { [self] in served = store } }
+
+  /// Leaves the node for the next one.
+  package func moveOn() { rotation.withLock { $0.failed(isFinal: false) } }
+
+  /// Makes a call that may be made twice.
+  ///
+  /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
+  package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] { try begin(method, request)() }
+
+  /// Sends such a call, and returns a function that waits for its reply. Calls in between share its round trip.
+  package func begin(_ method: String, _ request: [UInt8] = []) -> () throws -> [UInt8] {
+    let (asked, first) = (server, send(method, request, within: timeoutMilliseconds))
+    return { [self] in try finish(method, request, asked == server ? first : nil) }
+  }
+
+  private typealias Attempt = (line: NodeConnection, result: () -> Result<[UInt8], RPCError>?)
+
+  private func finish(_ method: String, _ request: [UInt8], _ first: Attempt?) throws -> [UInt8] {
+    var (problems, refusals, first): ([NoAnswer], [Refusal], Attempt?) = ([], [], first)
+    repeat {
+      let (line, result) = first.take() ?? send(method, request, within: timeoutMilliseconds)
+      do { return try connections.wait(for: result).get() } catch {
+        let named = isOfStore ? nil : server
+        guard [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
+          let refusal = Refusal(server: named, caller: connections.keyPair, method: method, error: error)
+          guard refusal.code == .noMajority else { throw refusal }
+          refusals.append(refusal)
+          moveOn()
+          continue
+        }
+        let problem: NoAnswer = connections.perform {
+          if case .unreachable(let reason) = line.state { return .unreachable(reason) }
+          line.close()
+          return .silent(named, error)
+        }
+        problems.append(problem)
+        moveOn()
+        if servers.count > 1 { onFailover(problem) }
+      }
+    } while problems.count + refusals.count < servers.count
+    if let refusal = refusals.first { throw refusal }
+    throw problems.first { !$0.isWrongKey } ?? problems[0]
+  }
+
+  private func send(_ method: String, _ request: [UInt8], within milliseconds: UInt64) -> Attempt {
+    connections.perform { [self] in
+      let line = connections.line(to: server, persists: persists)
+      line.whenDialled { [self] in
+        guard !line.isOver else { return }
+        if last.line !== line { last = (line, last.count + 1) }
+        if let served { line.replicate(served) }
+      }
+      return (line, line.call(method, request, timeoutMilliseconds: milliseconds))
+    }
+  }
+
+  package func status() throws -> Status { try Status(decoding: call(NodeMethod.status.rawValue)) }
+
+  /// The status after a fresh read: the node's signed state has all that was signed before this call.
+  package func freshStatus() throws -> Status {
+    try Status(decoding: call(CallOptions(.fresh).method(NodeMethod.status.rawValue)))
+  }
+
+  /// Returns when the node says that all it has is signed, when it cannot say so, or when the time is over.
+  package func awaitSignatures(within milliseconds: UInt64) {
+    _ = connections.wait(for: send(RegistryMethod.waitSigned, [], within: milliseconds).result)
+  }
+
+  /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of
+  /// earlier releases answer at once.
+  package static func pause(since start: UInt64, milliseconds: UInt64 = 5) {
+    usleep(1_000 * UInt32(milliseconds - min(milliseconds, TransportLoop.now - start)))
+  }
+}

@@ -1,0 +1,204 @@
+public import ByteCoding
+public import HypercoreCrypto
+public import JSON
+public import ProtomuxRPC
+public import RegistryCalls
+public import Transport
+
+/// A connection to a node of a registry, or of another database.
+///
+/// All methods throw an `RPCError`: that of the server, for example with the code `NOT_AUTHORIZED`, or `timeoutExceeded` and
+/// `channelClosed`, after which it is unknown whether the call was carried out. That is unknown, too, when they end because
+/// their task is cancelled. The error's `kind` tells these apart.
+///
+/// # RegistryClient
+///
+/// Calls the methods of a registry that `rpc-serve` serves, with the types of ``Registry``.
+///
+/// ```swift
+/// let registry = try await RegistryClient.connect(to: PeerAddress("KEY@registry.example:7000")!)
+/// for try await entry in registry.entries(ListRequest(owner: "me")) { print(entry.name) }
+/// ```
+public struct RegistryClient: Sendable {
+  /// The connection, for calls of other methods.
+  public let connection: RPCClient
+
+  package private(set) var terms = ClientOptions()
+  package let jsonCalls = JSONCalls()
+
+  /// Makes a client on an existing connection.
+  public init(_ connection: RPCClient) { self.connection = connection }
+
+  /// Connects to a node.
+  ///
+  /// - Parameter keyPair: proves who calls. A node accepts changes only from callers that its operator has named, with
+  ///   `rpc-serve --allow-write`.
+  public static func connect(
+    to node: PeerAddress, keyPair: KeyPair = .random(), on loop: TransportLoop = .shared
+  ) async throws(TransportError) -> RegistryClient {
+    RegistryClient(try await RPCClient.connect(to: node, keyPair: keyPair, on: loop))
+  }
+
+  /// A client on the same connection whose reads show such a state.
+  public func reading(_ consistency: Consistency) -> RegistryClient {
+    var client = self
+    client.terms.consistency = consistency
+    return client
+  }
+
+  /// A client on the same connection whose writes count once: the same write with the same key, at any node, has no further effect.
+  public func once(_ key: String) -> RegistryClient { once(key) {} }
+
+  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> RegistryClient {
+    var client = self
+    client.terms.once = (key, onReplay)
+    return client
+  }
+
+  /// Adds an entry, or replaces the one with its name.
+  public func put(_ entry: Entry) async throws(RPCError) { _ = try await send("put-entry", entry.encoded()) }
+
+  /// Puts an entry unless the registry holds exactly that entry already.
+  public func ensure(_ entry: Entry) async throws(RPCError) {
+    _ = try await send("ensure-entry", entry.encoded())
+  }
+
+  /// Deletes the entry with a name, if there is one.
+  public func delete(_ name: String) async throws(RPCError) {
+    _ = try await send("delete-entry", EntryName(name).encoded())
+  }
+
+  /// Gives an entry another name. It has no effect if another node takes that name first.
+  public func rename(_ name: String, to newName: String) async throws(RPCError) {
+    _ = try await send("rename-entry", Renaming(name, to: newName).encoded())
+  }
+
+  /// Returns when all that the node has stored so far is final and signed. No later write, at any node, can then come
+  /// before it in the order.
+  ///
+  /// - Throws: also an error with the code `NOT_SIGNED` when that takes the node longer than 30 seconds.
+  public func waitUntilSigned() async throws(RPCError) { try await waitUntilSigned(.null) }
+
+  /// The entry with a name; nil when there is none.
+  public func get(_ name: String) async throws(RPCError) -> Entry? {
+    try await call("get-entry", EntryName(name), EntryResult.self).entry
+  }
+
+  /// The entry of a drive; nil when there is none.
+  public func get(driveKey: Fixed32) async throws(RPCError) -> Entry? {
+    try await call("get-entry-by-drive-key", DriveKey(driveKey), EntryResult.self).entry
+  }
+
+  /// One page of entries.
+  public func list(_ request: ListRequest = ListRequest()) async throws(RPCError) -> ListResponse {
+    try await call("list-entries", request, ListResponse.self)
+  }
+
+  /// All entries that a request selects, page by page.
+  public func entries(_ request: ListRequest = ListRequest()) -> Entries { Entries(client: self, request: request) }
+
+  /// The state of the node and its registry.
+  public func status() async throws(RPCError) -> Status {
+    try decode(await send("status", []), Status.self)
+  }
+
+  /// Lets the node with this local key write. Needs the right `admin`.
+  public func addWriter(_ key: Fixed32) async throws(RPCError) {
+    _ = try await connection.callUnlessCancelled("add-writer", WriterKey(key).encoded())
+  }
+
+  /// Takes the right to write from the node with this local key. Needs the right `admin`.
+  public func removeWriter(_ key: Fixed32) async throws(RPCError) {
+    _ = try await connection.callUnlessCancelled("remove-writer", WriterKey(key).encoded())
+  }
+
+  /// The same, with `force` also if the node differs, or too few indexers would be up to sign.
+  public func addWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
+    _ = try await connection.callUnlessCancelled("add-writer", MemberRequest(key, isForced: force).encoded())
+  }
+
+  /// The same, with `force` also if the node has the last copy of a version, or too few indexers would be up to sign.
+  public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
+    _ = try await connection.callUnlessCancelled("remove-writer", MemberRequest(key, isForced: force).encoded())
+  }
+
+  /// Calls a method with JSON, such as `get-order` of a database of your own. A binary one is translated.
+  ///
+  /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
+  @discardableResult
+  public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
+    try await terms.call(method, json: request) { (name) throws(RPCError) in
+      try await jsonCalls.call(name, request, to: connection)
+    }
+  }
+
+  /// Returns when a write is final and holds.
+  ///
+  /// - Parameter reply: what ``call(_:json:)`` has returned for it. Any node knows a ticket; for null, ask the same one.
+  /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
+  public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
+    let (method, request) = Self.call(awaiting: reply)
+    _ = try await connection.callUnlessCancelled(method, request, timeoutMilliseconds: 60_000)
+  }
+
+  /// The call that a node answers when the write with this reply is final.
+  package static func call(awaiting reply: JSON) -> (method: String, request: [UInt8]) {
+    reply.isNull || Decision(reply) != nil
+      ? (NodeMethod.waitSigned.rawValue, []) : (NodeMethod.outcome.rawValue, reply.utf8())
+  }
+
+  /// Closes the connection.
+  public func close() { connection.close() }
+
+  private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
+    try await terms.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
+      try await connection.callUnlessCancelled(name, request)
+    } ?? []
+  }
+
+  private func call<Reply: CompactDecodable>(
+    _ method: String, _ request: some CompactEncodable, _ reply: Reply.Type
+  ) async throws(RPCError) -> Reply {
+    try decode(await send(method, request.encoded()), reply)
+  }
+
+  private func decode<Reply: CompactDecodable>(_ bytes: [UInt8], _ reply: Reply.Type) throws(RPCError) -> Reply {
+    do { return try Reply(decoding: bytes) } catch {
+      throw RPCError(.decodeError, "the server's reply cannot be read: \(error)")
+    }
+  }
+}
+
+extension RegistryClient {
+  /// The entries of all pages.
+  public struct Entries: AsyncSequence, Sendable {
+    let client: RegistryClient
+    let request: ListRequest
+
+    public func makeAsyncIterator() -> Iterator { Iterator(client: client, request: request) }
+
+    public struct Iterator: AsyncIteratorProtocol {
+      let client: RegistryClient
+      /// The request of the next page; nil after the last one.
+      var request: ListRequest?
+      var page: ArraySlice<Entry> = []
+
+      init(client: RegistryClient, request: ListRequest) {
+        self.client = client
+        self.request = request
+      }
+
+      public mutating func next() async throws(RPCError) -> Entry? {
+        while page.isEmpty {
+          guard var next = request else { return nil }
+          let reply = try await client.list(next)
+          page = reply.entries[...]
+          next.after = reply.next
+          request = reply.next == nil ? nil : next
+        }
+        return page.removeFirst()
+      }
+    }
+  }
+}

@@ -1,0 +1,182 @@
+public import JSON
+public import RegistryCalls
+
+/// Fields by their names: the key of a record, or the first fields of a key or an index.
+public typealias RecordKey = [String: any Encodable & Sendable]
+
+/// The records of one collection. Unless told otherwise, reads show the node's present state, with writes that are not signed yet.
+public struct Records<Record: Codable & Sendable>: Sendable {
+  let database: ConfiguredAccess
+  let name: String
+
+  init(_ database: some DatabaseAccess, _ name: String) {
+    (self.database, self.name) = (ConfiguredAccess(database), name)
+  }
+
+  /// The same records, whose reads show such a state.
+  public func reading(_ consistency: Consistency) -> Records { Records(database.reading(consistency), name) }
+
+  /// The same records, whose writes count once: the same write with the same key, at any node, has no further effect.
+  public func once(_ key: String) -> Records { Records(database.once(key), name) }
+
+  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> Records {
+    Records(database.once(key, onReplay: onReplay), name)
+  }
+
+  func withShape<R>(_ wait: WriteWait = .stored, _ body: (Shape) throws -> R) async throws -> R {
+    try await database.withDefinition(wait) { try body(Shape(collection: name, in: $0)) }
+  }
+
+  /// The record with a key; nil when there is none.
+  public func get(_ key: RecordKey) async throws -> Record? {
+    let reply = try await database.read("get-\(name)", withShape { try $0.json(key) })
+    return reply.isNull ? nil : try await withShape { try $0.value(reply, as: Record.self) }
+  }
+
+  /// Adds a record, or replaces the one with its key. Fields that the type lacks lose their values, unless the condition is
+  /// ``RecordChange/Condition/unchanged(_:)``.
+  @discardableResult
+  public func put(
+    _ record: Record, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
+  ) async throws -> JSON {
+    if let condition { return try await database.commit([.put(record, in: name, if: condition)], wait) }
+    return try await database.send("put-\(name)", withShape(wait) { try $0.json(record) }, wait)
+  }
+
+  /// The same, which waits until the write is signed.
+  ///
+  /// - Returns: the record with the fields that the node has filled in.
+  public func put<Stored: Decodable>(_ record: Record, returning type: Stored.Type) async throws -> Stored {
+    try await write("put", withShape(.signed) { try $0.json(record) }, returning: type)
+  }
+
+  func write<Stored: Decodable>(_ verb: String, _ record: JSON, returning type: Stored.Type) async throws -> Stored {
+    let request: JSON = ["changes": [[verb: .string(name), "record": record]], WrittenRecords.flag: true]
+    let reply = try await database.reply(after: database.send(NodeMethod.write.rawValue, request, .signed))
+    guard let stored = reply["records"]?[0] else { throw RecordError(WrittenRecords.missingText) }
+    return try await withShape { try $0.value(stored, as: type) }
+  }
+
+  /// Changes the record with a key, and keeps the fields that the type lacks. If another write comes first, `body` runs again.
+  ///
+  /// - Returns: the new record.
+  /// - Throws: what `body` throws, and an error with the code `NO_SUCH_RECORD`.
+  @discardableResult
+  public func update(
+    _ key: RecordKey, wait: WriteWait = .signed, _ body: (inout Record) throws -> Void
+  ) async throws -> Record {
+    try await database.update(withShape { try $0.json(key) }, in: name, wait, body)
+  }
+
+  /// Deletes the record with a key, if there is one.
+  @discardableResult
+  public func delete(
+    _ key: RecordKey, if condition: RecordChange.Condition? = nil, wait: WriteWait = .stored
+  ) async throws -> JSON {
+    if let condition { return try await database.commit([.delete(key, in: name, if: condition)], wait) }
+    return try await database.send("delete-\(name)", withShape { try $0.json(key) }, wait)
+  }
+
+  /// The records within bounds, in the order of their keys or of an index. They are fetched page by page.
+  public func list(
+    index: String? = nil, eq: RecordKey? = nil, gt: RecordKey? = nil, gte: RecordKey? = nil, lt: RecordKey? = nil,
+    lte: RecordKey? = nil, reverse: Bool = false
+  ) -> List {
+    List(records: self) { shape in
+      var query = JSONObject([("reverse", .bool(reverse))])
+      query["index"] = index.map { .string($0) }
+      for case (let name, let bound?) in [("eq", eq), ("gt", gt), ("gte", gte), ("lt", lt), ("lte", lte)] {
+        query[name] = try shape.json(bound)
+      }
+      return query
+    }
+  }
+
+  public struct List: AsyncSequence, Sendable {
+    let records: Records
+    var maximumCount = Int.max
+    let query: @Sendable (Shape) throws -> JSONObject
+
+    /// Only the first records of this list.
+    public func limit(_ count: Int) -> List {
+      List(records: records, maximumCount: Swift.max(0, Swift.min(count, maximumCount)), query: query)
+    }
+
+    /// Only the records that fulfil these, too. The node uses an index if one fits.
+    public func `where`(_ conditions: FieldCondition...) -> List {
+      changing { query, shape in
+        query["where"] = .array(
+          try (query["where"]?.array ?? [])
+            + conditions.map { [.string($0.field), .string($0.comparison.sign), try $0.json(shape)] })
+      }
+    }
+
+    /// Only the records in which all these words occur, whatever their case.
+    public func search(_ words: String) -> List { changing { query, _ in query["search"] = .string(words) } }
+
+    /// The same records in the order of some fields; `reverse` of the list turns it round.
+    public func sorted(by fields: String...) -> List {
+      changing { query, _ in query["sort"] = .array(fields.map { .string($0) }) }
+    }
+
+    /// The records as they were at the position of ``Records/changes(after:)``, so that its changes follow them exactly.
+    public func at(_ position: String) -> List { changing { query, _ in query["at"] = .string(position) } }
+
+    /// How the node would find the records.
+    public func explain() async throws -> JSON { try await ask(after: .null) { ["explain": .object($0)] } }
+
+    private func changing(_ change: @escaping @Sendable (inout JSONObject, Shape) throws -> Void) -> List {
+      List(records: records, maximumCount: maximumCount) { shape in
+        var object = try query(shape)
+        try change(&object, shape)
+        return object
+      }
+    }
+
+    /// The number of records, which the node counts.
+    public func count() async throws -> Int {
+      var (sum, after) = (0, JSON?.some(.null))
+      while let place = after, sum < maximumCount {
+        let reply = try await ask(after: place) { ["count": .object($0)] }
+        (sum, after) = (sum + Int(reply["count"]?.integer ?? 0), reply["next"])
+      }
+      return Swift.min(sum, maximumCount)
+    }
+
+    fileprivate func ask(after place: JSON, _ request: (inout JSONObject) -> JSON) async throws -> JSON {
+      var query = try await records.withShape(.stored, query)
+      if !place.isNull { query["after"] = place }
+      return try await records.database.read("list-\(records.name)", request(&query))
+    }
+
+    public func makeAsyncIterator() -> Iterator { Iterator(list: self, rest: maximumCount) }
+
+    public struct Iterator: AsyncIteratorProtocol {
+      let list: List
+      /// How many more records are wanted.
+      var rest: Int
+      var page: ArraySlice<JSON> = []
+      /// Where the next page begins: null at first, and nil after the last one.
+      var after: JSON? = JSON.null
+
+      public mutating func next() async throws -> Record? {
+        try Task.checkCancellation()
+        while page.isEmpty {
+          guard let place = after, rest > 0 else { return nil }
+          let reply = try await list.ask(after: place) { [rest] query in
+            // Without an index, each sorted page costs as much as the whole list.
+            if rest < Query.defaultLimit || query["sort"] != nil {
+              query["limit"] = .integer(Int64(Swift.min(rest, Query.maximumLimit)))
+            }
+            return .object(query)
+          }
+          page = (reply["records"]?.array ?? [])[...]
+          (after, rest) = (reply["next"], rest - page.count)
+        }
+        let json = page.removeFirst()
+        return try await list.records.withShape { try $0.value(json, as: Record.self) }
+      }
+    }
+  }
+}

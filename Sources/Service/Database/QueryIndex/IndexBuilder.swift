@@ -1,0 +1,134 @@
+package import ByteCoding
+import Corestore
+package import Database
+import Glibc
+import Hyperbee
+package import Hypercore
+import IndexEncoder
+import SystemPackage
+
+/// Keeps the files of an index in a folder. Anybody may delete them at any time: open files stay readable, and the next
+/// start makes anew what is missing or damaged. Use it on one thread.
+///
+/// New blocks become a run, and a run is merged with the one before when it has a third of its size. So there are few runs,
+/// and each row is written a few times.
+package final class IndexBuilder {
+  package struct NoRoom: Error, CustomStringConvertible {
+    package var description: String { "the disk has no room to spare" }
+  }
+
+  /// Fewer blocks are left to the ``IndexTip``.
+  package var minimumBlockCount: UInt64 = 512
+  package var maximumBatchByteCount = 16 << 20
+
+  package private(set) var index = QueryIndex()
+  private let folder: String
+  private var cut: Cut?
+
+  /// Takes the runs that follow each other from the first block on.
+  package init(folder: String) {
+    self.folder = folder
+    let found = names.compactMap { try? Run(path: "\(folder)/\($0)") }.filter { !$0.origin.blocks.isEmpty }
+    while let next = found.filter({ $0.origin.blocks.lowerBound == index.length }).max(by: {
+      $0.origin.blocks.count < $1.origin.blocks.count
+    }) {
+      index.runs.insert(next, at: 0)
+    }
+    sweep()
+  }
+
+  /// Does the next piece of work.
+  ///
+  /// - Parameter length: up to which the view is signed.
+  /// - Returns: false when there was none.
+  package func step(
+    _ log: any ReadableLog, to length: UInt64, _ definition: Definition, cut: Cut = .none,
+    treeHash: (UInt64) throws -> Fixed32
+  ) throws -> Bool {
+    let isValid = try index.runs.allSatisfy { run in
+      let origin = run.origin
+      return try !run.isDamaged && origin.definition == definition.hash && origin.blocks.upperBound <= length
+        && treeHash(origin.blocks.upperBound) == origin.treeHash
+    }
+    // Older runs have values that the operator has given up.
+    let isCutSince = exchange(&self.cut, with: cut) ?? cut != cut || cut.lacks(stateAt: index.length)
+    if !isValid || isCutSince && !index.runs.isEmpty {
+      index = QueryIndex()
+    } else if index.runs.isEmpty, cut.state > 1 {
+      index.runs = [try firstRun(of: Hyperbee(log).at(cut.state), definition, treeHash(cut.state))]
+    } else if index.runs.count > 1, 3 * index.runs[0].byteCount >= index.runs[1].byteCount {
+      try merge()
+    } else if length >= index.length + minimumBlockCount {
+      var batch = RowBatch(from: index.length, definition)
+      try batch.read(Hyperbee(log), to: length, byteCount: maximumBatchByteCount)
+      let hash = try treeHash(batch.blocks.upperBound)
+      index.runs.insert(try write(batch.blocks, batch.byteCount) { try batch.run(treeHash: hash, in: $0) }, at: 0)
+    } else {
+      return false
+    }
+    sweep()
+    return true
+  }
+
+  /// The blocks before a cut are gone, so their run is made from the tree.
+  private func firstRun(of state: Hyperbee, _ definition: Definition, _ treeHash: Fixed32) throws -> Run {
+    var entries = try state.range(KeyRange(lt: [DatabaseView.notePrefix]))
+    let origin = Run.Origin(definition: definition.hash, blocks: 1..<state.version, treeHash: treeHash)
+    return try write(origin.blocks, 300 * state.count()) {
+      try Run(origin, in: $0) { try entries.next().map { try Row(put: $0, definition) } }
+    }
+  }
+
+  private func merge() throws {
+    // All that would be merged one after the other, at once.
+    var (count, size) = (1, index.runs[0].byteCount)
+    while count < index.runs.count, 3 * size >= index.runs[count].byteCount {
+      (count, size) = (count + 1, size + index.runs[count].byteCount)
+    }
+    let (runs, hasOlder) = (Array(index.runs[..<count]), count < index.runs.count)
+    let (last, blocks) = (runs[0].origin, runs[count - 1].origin.blocks.lowerBound..<index.length)
+    var rows = try RowScan(runs)
+    let merged = try write(blocks, size) {
+      try Run(Run.Origin(definition: last.definition, blocks: blocks, treeHash: last.treeHash), in: $0) {
+        try rows.next(withDeleted: hasOlder)
+      }
+    }
+    index.runs.replaceSubrange(..<count, with: [merged])
+  }
+
+  private func write(_ blocks: Range<UInt64>, _ byteCount: Int, _ make: (FileDescriptor) throws -> Run) throws -> Run {
+    mkdir(folder, 0o700)
+    guard Room.spare(folder) ?? .max > 2 * byteCount else { throw NoRoom() }
+    let path = "\(folder)/\(Self.name(blocks))"
+    unlink(path)
+    do {
+      return try make(
+        FileDescriptor.open(
+          path, .readWrite, options: [.create, .exclusiveCreate, .closeOnExec], permissions: .ownerReadWrite))
+    } catch {
+      unlink(path)
+      throw error
+    }
+  }
+
+  private static func name(_ blocks: Range<UInt64>) -> String { "\(blocks.lowerBound)-\(blocks.upperBound)" }
+
+  private var names: [String] {
+    guard let directory = opendir(folder) else { return [] }
+    defer { closedir(directory) }
+    var names: [String] = []
+    while let entry = readdir(directory) {
+      names.append(
+        withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) })
+    }
+    return names.filter { name in
+      let parts = name.split(separator: "-")
+      return parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
+    }
+  }
+
+  private func sweep() {
+    let used = index.runs.map { Self.name($0.origin.blocks) }
+    for name in names where !used.contains(name) { unlink("\(folder)/\(name)") }
+  }
+}

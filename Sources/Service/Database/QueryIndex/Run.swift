@@ -1,0 +1,210 @@
+import ByteCoding
+import Glibc
+import HypercoreCrypto
+import Synchronization
+import SystemPackage
+
+/// The last change of each key in some blocks of the view, in the order of the keys. It never changes. From any thread.
+///
+/// Its file has the ``Chunk``s, then its origin and their places, the hash of these, and their size in 8 bytes. Nothing waits for the disk:
+/// the hashes show what a crash has left incomplete.
+final class Run: Sendable {
+  struct Damage: Error {}
+
+  /// Which blocks of which view a run stands for, and by which definition its records were read.
+  struct Origin: Equatable {
+    let definition: Fixed32
+    let blocks: Range<UInt64>
+    /// Of the view up to the end of these blocks.
+    let treeHash: Fixed32
+  }
+
+  struct Place {
+    let firstKey: [UInt8]
+    let (offset, byteCount, abbreviationCount, textCount, count): (Int, Int, Int, Int, Int)
+    let trigrams: Trigrams
+    let hash: Fixed32
+  }
+
+  private enum Source {
+    /// With the sums of each chunk, and of its sketches and its texts alone.
+    case file(FileDescriptor, [(whole: ChunkChecksum, abbreviations: ChunkChecksum, text: ChunkChecksum)])
+    case memory([Chunk])
+  }
+
+  private static let chunkByteCount = 24 << 10
+  private static let format = "hypertools index 2"
+
+  let origin: Origin
+  let places: [Place]
+  private let source: Source
+  private let damage = Atomic(false)
+
+  var byteCount: Int { places.last.map { $0.offset + $0.byteCount } ?? 0 }
+  var isDamaged: Bool { damage.load(ordering: .relaxed) }
+
+  /// - Parameter file: where to write; the run closes it. Nil for a run in memory.
+  init(_ origin: Origin, in file: FileDescriptor?, rows next: () throws -> Row?) throws {
+    var (places, chunks, rows, size) = ([Place](), [Chunk](), [Row](), 0)
+    var source: Source?
+    func endChunk() throws {
+      guard let first = rows.first, case let chunk = Chunk(rows) else { return }
+      places.append(
+        Place(
+          firstKey: Array(first.key), offset: places.last.map { $0.offset + $0.byteCount } ?? 0,
+          byteCount: chunk.bytes.count, abbreviationCount: chunk.abbreviationCount, textCount: chunk.textCount,
+          count: chunk.count,
+          trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount)),
+          hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
+      if let file { try file.writeAll(chunk.bytes) } else { chunks.append(chunk) }
+      rows.removeAll(keepingCapacity: true)
+      size = 0
+    }
+    do {
+      while let row = try next() {
+        rows.append(row)
+        size += row.byteCount
+        if size >= Self.chunkByteCount { try endChunk() }
+      }
+      try endChunk()
+      if let file, case let directory = Self.directory(origin, places) {
+        try file.writeAll(
+          directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
+        // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
+        source = try Self.check(places, in: file)
+      }
+    } catch {
+      try? file?.close()
+      throw error
+    }
+    (self.origin, self.places, self.source) = (origin, places, source ?? .memory(chunks))
+  }
+
+  /// Reads and checks all of a file.
+  init(path: String) throws {
+    let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
+    do {
+      let end = Int(try file.seek(offset: 0, from: .end)) - 40
+      let tail = try Self.read(file, at: end, count: 40)
+      let size = Int(clamping: tail.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 32, as: UInt64.self) })
+      let directory = try Self.read(file, at: end - min(size, end + 1), count: size)
+      guard Blake2b.hash(directory).bytes == Array(tail[..<32]) else { throw Damage() }
+      let (origin, places) = try Self.decode(directory)
+      (self.origin, self.places, source) = (origin, places, try Self.check(places, in: file))
+    } catch {
+      try? file.close()
+      throw error
+    }
+  }
+
+  deinit { if case .file(let file, _) = source { try? file.close() } }
+
+  private static func check(_ places: [Place], in file: FileDescriptor) throws -> Source {
+    let sums = try places.map { place in
+      let bytes = try read(file, at: place.offset, count: place.byteCount)
+      guard Blake2b.hash(bytes) == place.hash else { throw Damage() }
+      let abbreviations = bytes.dropLast(place.textCount).suffix(place.abbreviationCount)
+      return (
+        whole: ChunkChecksum(bytes[...]), abbreviations: ChunkChecksum(abbreviations),
+        text: ChunkChecksum(bytes.suffix(place.textCount))
+      )
+    }
+    return .file(file, sums)
+  }
+
+  private static func directory(_ origin: Origin, _ places: [Place]) -> [UInt8] {
+    Writer.bytes { writer in
+      writer.string(format)
+      for hash in [origin.definition, origin.treeHash] { writer.fixed32(hash) }
+      for number in [origin.blocks.lowerBound, UInt64(origin.blocks.count), UInt64(places.count)] {
+        writer.uint(number)
+      }
+      for place in places {
+        writer.buffer(place.firstKey)
+        for number in [place.offset, place.byteCount, place.abbreviationCount, place.textCount, place.count] {
+          writer.uint(UInt64(number))
+        }
+        writer.buffer(place.trigrams.bits)
+        writer.fixed32(place.hash)
+      }
+    }
+  }
+
+  private static func decode(_ directory: [UInt8]) throws -> (Origin, [Place]) {
+    var reader = Reader(directory.span.bytes)
+    guard try reader.string() == format else { throw Damage() }
+    let (definition, treeHash, start) = (try reader.fixed32(), try reader.fixed32(), try reader.uint())
+    let origin = Origin(definition: definition, blocks: start..<start + (try reader.uint()), treeHash: treeHash)
+    var places: [Place] = []
+    for _ in 0..<(try reader.count(minimumSize: 37)) {
+      places.append(
+        Place(
+          firstKey: try reader.buffer(), offset: Int(try reader.uint()), byteCount: Int(try reader.uint()),
+          abbreviationCount: Int(try reader.uint()), textCount: Int(try reader.uint()), count: Int(try reader.uint()),
+          trigrams: Trigrams(bits: try reader.buffer()), hash: try reader.fixed32()))
+    }
+    return (origin, places)
+  }
+
+  private static func read(_ file: FileDescriptor, at offset: Int, count: Int) throws -> [UInt8] {
+    guard offset >= 0 else { throw Damage() }
+    let bytes = [UInt8](unsafeUninitializedCapacity: count) { buffer, filled in
+      filled = max(0, pread(file.rawValue, buffer.baseAddress, count, offset))
+    }
+    guard bytes.count == count else { throw Damage() }
+    return bytes
+  }
+
+  // MARK: Reading
+
+  func chunk(_ index: Int) throws(Damage) -> Chunk {
+    switch source {
+    case .memory(let chunks): return chunks[index]
+    case .file(let file, let sums):
+      let place = places[index]
+      let bytes = try read(file, at: place.offset, count: place.byteCount, sums[index].whole)
+      return try checked(
+        Chunk(bytes, count: place.count, abbreviationCount: place.abbreviationCount, textCount: place.textCount))
+    }
+  }
+
+  /// The sketches of all rows of a chunk.
+  func abbreviations(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
+    let place = places[index]
+    switch source {
+    case .memory(let chunks): return chunks[index].allAbbreviations
+    case .file(let file, let sums):
+      let offset = place.offset + place.byteCount - place.textCount - place.abbreviationCount
+      return try read(file, at: offset, count: place.abbreviationCount, sums[index].abbreviations)[...]
+    }
+  }
+
+  /// The texts of all rows of a chunk.
+  func text(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
+    let place = places[index]
+    switch source {
+    case .memory(let chunks): return chunks[index].bytes.suffix(place.textCount)
+    case .file(let file, let sums):
+      let offset = place.offset + place.byteCount - place.textCount
+      return try read(file, at: offset, count: place.textCount, sums[index].text)[...]
+    }
+  }
+
+  private func read(_ file: FileDescriptor, at offset: Int, count: Int, _ sums: ChunkChecksum) throws(Damage) -> [UInt8]
+  {
+    try checked((try? Self.read(file, at: offset, count: count)).flatMap { ChunkChecksum($0[...]) == sums ? $0 : nil })
+  }
+
+  private func checked<Part>(_ part: Part?) throws(Damage) -> Part {
+    if let part { return part }
+    damage.store(true, ordering: .relaxed)
+    throw Damage()
+  }
+
+  /// How many chunks begin with this key or an earlier one.
+  func chunkCount(upTo key: ArraySlice<UInt8>) -> Int {
+    key.withUnsafeBytes { key in
+      places.indices.firstPlace { place in places[place].firstKey.withUnsafeBytes { compare($0, key) > 0 } }
+    }
+  }
+}

@@ -1,0 +1,441 @@
+import Autobase
+package import ByteCoding
+package import Corestore
+import Hyperbee
+import Hypercore
+import HypercoreCrypto
+import Hyperdrive
+import JSON
+package import NodeCore
+import Registry
+package import Replication
+
+/// Keeps the files of models on a node: it fetches them, tells the other members which versions it has, checks them now
+/// and then, and deletes what the registry no longer needs (docs/adr/0033).
+///
+/// It goes by the signed view alone, so no other order of log entries can take back what it acts on. A copy that the
+/// view lists is never deleted: the node first says that it gives the copy up, and the common order refuses that if too
+/// few would be left. All work is done in short turns on the thread of the node.
+package final class ReplicaManager {
+  package struct Settings: Sendable {
+    /// How many bytes of files the node keeps; nil for all.
+    package var limit: UInt64?
+    /// The time between two turns while there is work, in milliseconds.
+    package var paceMilliseconds: UInt64 = 20
+    /// The least time between two rounds of checks, in milliseconds.
+    package var restMilliseconds: UInt64 = 60_000
+
+    package init() {}
+  }
+
+  /// Called with a line for the operator, and a word for programs.
+  package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
+  /// Called when ``nextDeadline`` has come nearer.
+  package var onWake: () -> Void = {}
+  /// Called for each block of a copy that has turned out damaged or missing.
+  package var onDamage: () -> Void = {}
+
+  /// After any commit, the keeper looks at the view at most this often, unless a caller waits.
+  private static let lookMilliseconds: UInt64 = 20
+  /// About 2 ms; see ``FetchJob/step(_:)``.
+  private static let workPerTurn = 128
+
+  package let logs: DriveLogs
+  package private(set) var nextDeadline: UInt64?
+  private let sharing: SharingPolicy
+  private let replicator: StoreReplicator
+  private let cards: HeartbeatService
+  private var models: SignedModels
+  /// Nil as long as the node has nothing to do with drives, as most have not.
+  private var replicas: LocalReplicas?
+  private var leases = ReplicaLeases()
+  private var held = LongPolls()
+  private var expiry = Expiry()
+  private var ages = RetentionClock()
+  private let uses: UseExchange
+  private var mainDriveSync: MainDriveSync
+  /// When to decide again what to keep, and the earliest time for that.
+  private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
+  /// What a plan depends on, beside the view.
+  private var membership = (isWritable: false, indexers: [Fixed32]())
+  private var suspects: Set<DamagedBlock> = []
+  /// The logs of which a reader has missed blocks.
+  private var doubted: Set<Fixed32> = []
+  private var failure: String?
+  private var (now, lastTurn): (UInt64, UInt64) = (0, 0)
+
+  private var node: RegistryNode { sharing.node }
+  private var keepsFiles: Bool { sharing.sharesDrives }
+  private var catalog: VersionCatalog { models.catalog }
+
+  package init(_ sharing: SharingPolicy, _ replicator: StoreReplicator, _ cards: HeartbeatService) {
+    (self.sharing, self.replicator, self.cards) = (sharing, replicator, cards)
+    (logs, models) = (DriveLogs(replicator), SignedModels(sharing))
+    mainDriveSync = MainDriveSync(restMilliseconds: sharing.settings.restMilliseconds)
+    uses = UseExchange(sharing.node, cards.exchange)
+    cards.exchange.onClock = { [weak self] in self?.membersChanged() }
+    cards.exchange.onOpen = { [weak self] in self?.uses.greet($0) }
+    cards.exchange.onUses = { [weak self] in
+      self?.uses.hear($0, from: $1)
+      self?.wake(at: self?.uses.nextDeadline)
+    }
+    logs.onChange = { [weak self] drive in
+      if self?.replicas?.doubtIfLonger(drive) == true { self?.replan() }
+      self?.wake(at: 0)
+    }
+    // An owner who truncates a drive must not take the blocks of its versions from the nodes.
+    logs.forkLimit = { [unowned self] log, drive in
+      catalog.versions(of: drive).lazy.map { log == drive ? $0.version.list.fork : $0.version.contents.fork }.min()
+        ?? .max
+    }
+  }
+
+  // MARK: What happens
+
+  private func wake(at time: UInt64?) {
+    guard let time = time.map({ max($0, lastTurn + sharing.settings.paceMilliseconds) }),
+      time < nextDeadline ?? .max
+    else { return }
+    nextDeadline = time
+    onWake()
+  }
+
+  private func replan() {
+    planning.time = planning.earliest
+    wake(at: planning.earliest)
+  }
+
+  /// The store or the view may have changed.
+  package func look(at now: UInt64) {
+    self.now = now
+    if keepsFiles { models.plain.noteChange(at: now) }
+    wake(at: max(now, lastTurn + Self.lookMilliseconds / (held.nextDeadline == nil ? 1 : 4)))
+  }
+
+  /// A member has come or gone.
+  package func membersChanged() {
+    guard let replicas else { return }
+    replicas.queue.retrySoon()
+    replan()
+  }
+
+  /// A peer has opened a log, or tried to.
+  package func heard(of log: Fixed32, on stream: ReplicationStream, isStored: Bool) {
+    guard logs.heard(of: log, on: stream), keepsFiles else { return }
+    replicas?.queue.retrySoon { discoveryKey(of: $0) == log }
+    if isStored { models.plain.noteChange(at: now) } else { models.plain.offered(log, at: now) }
+    wake(at: 0)
+  }
+
+  package func closed(_ stream: ReplicationStream) { if logs.closed(stream) { look(at: now) } }
+
+  /// What is in the trash goes only to the nodes that keep it, too.
+  package func shares(_ log: Fixed32, on stream: ReplicationStream) -> Bool {
+    keepsFiles && catalog.pins(discoveryKey: log)
+      && (!catalog.isOnlyInTrash(discoveryKey: log) || logs.hasNode(at: stream))
+  }
+
+  /// Looks again at all that the node has of a log's drive.
+  package func damaged(_ log: Fixed32) {
+    // What the reader has found must be counted before it is repaired.
+    if let folder = try? node.store.fileFolder() { DamagedBlock.noted(in: folder.store).forEach(suspect) }
+    doubted.insert(log)
+    wake(at: 0)
+  }
+
+  /// Checks a block in the next turn, if it belongs to a copy.
+  package func suspect(_ block: DamagedBlock) {
+    guard keepsFiles else { return }
+    suspects.insert(block)
+    wake(at: 0)
+  }
+
+  /// The drives of which the node has a whole version.
+  package var drivesOfVersions: Set<Fixed32> { Set(replicas?.keptVersions.map(\.drive) ?? []) }
+
+  /// Stores the times that only the memory has.
+  package func stop(at now: UInt64) {
+    guard replicas != nil, !node.store.isWrittenByOthers else { return }
+    var work = Self.workPerTurn
+    ages.saveSoon()
+    if (try? readView(&work)) == true { try? ages.step(models, of: node, cards.clocks(at: now), at: now) }
+    uses.nextDeadline.map(uses.save)
+  }
+
+  // MARK: A turn
+
+  /// - Returns: whether the node has appended to its log.
+  package func expire(at now: UInt64) -> Bool {
+    guard let time = nextDeadline, time <= now else { return false }
+    (self.now, lastTurn, nextDeadline) = (now, now, nil)
+    defer {
+      held.answer(at: now)
+      wake(at: held.nextDeadline)
+    }
+    guard !node.store.isWrittenByOthers else {
+      wake(at: now + Self.lookMilliseconds)
+      return false
+    }
+    do {
+      let hasAppended = try turn()
+      failure = nil
+      return hasAppended
+    } catch let error as StoreError where error.category == .temporary {
+      wake(at: now)
+    } catch {
+      // Blocks of the view come by themselves after a fast-forward.
+      if !(error is LogError || error is RegistryNodeError || error is LongWork || error is MembersInDoubt) {
+        failure = "\(error)"
+      }
+      wake(at: now + 1_000)
+    }
+    return false
+  }
+
+  private func turn() throws -> Bool {
+    var work = Self.workPerTurn
+    let isCurrent = try readView(&work)
+    guard let replicas = try openReplicas() else { return false }
+    defer { logs.commit() }
+    if isCurrent { try examineSuspects(replicas) }
+    let ended = leases.expire(at: now) { [catalog] in catalog.isOnlyInTrash(discoveryKey: discoveryKey(of: $0)) }
+    replicas.changedDrives.formUnion(ended)
+    let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
+    if before != membership { replicas.open.formUnion(catalog.byID.keys) }
+    if !ended.isEmpty || before != membership { replan() }
+    if isCurrent, node.base.isWritable, try replicas.makeRoom(catalog, leases, at: now, holders) { planning.time = now }
+    var corrections: [ModelOperation.Copy] = []
+    if isCurrent, planning.time ?? .max <= now {
+      let holders = catalog.items.isEmpty ? nil : try holders()
+      let count = try replicas.decide(models, leases, holders, at: now)
+      if let holders, node.base.isWritable { corrections = try replicas.corrections(catalog, holders) }
+      replicas.settle(catalog, leases)
+      expiry.nextDeadline = now
+      planning = (corrections.isEmpty ? nil : now + 1_000, now + UInt64(count) / 20)
+    }
+    var operations = corrections.isEmpty ? [] : [ModelOperation.noteCopies(corrections)]
+    if isCurrent { operations += try expired() }
+    uses.save(at: now)
+    if isCurrent, keepsFiles { operations += try mainDriveSync.step(catalog, at: node, now: now) }
+    try leases.step(logs, in: node.store, at: now)
+    if keepsFiles { try replicas.claim(leases.lentDrives, catalog) }
+    replicas.queue.step(at: now, work: &work)
+    replicas.collectChanges(at: now)
+    if keepsFiles, isCurrent, planning.time == nil, models.plain.isSurveyed {
+      wake(at: try replicas.sweep(models, leases).map { now + $0 })
+    }
+    if let drive = try replicas.scrub(at: now) { repair(drive) }
+    if replicas.hasDeleted.take() != nil { try replicator.logsChanged() }
+    for time in [
+      replicas.nextDeadline, leases.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
+      keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline,
+    ] { wake(at: time) }
+    if replicas.queue.isBusy || !isCurrent { wake(at: now) }
+    // While a member may not know an operation, the next plan tries again.
+    guard !operations.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
+      case let known = try operations.filter({ try gate.doubt(about: .model($0)) == nil }), !known.isEmpty
+    else { return false }
+    try node.store.write {
+      try node.base.advance()
+      try node.append(known.map { try gate.admit(.model($0)) })
+    }
+    return true
+  }
+
+  private func examineSuspects(_ replicas: LocalReplicas) throws {
+    for block in suspects {
+      if let drive = try replicas.examine(block, catalog) { repair(drive) }
+      suspects.remove(block)
+    }
+    for log in exchange(&doubted, with: []) {
+      replicas.doubt(log)
+      replan()
+    }
+  }
+
+  private func repair(_ drive: Fixed32) {
+    onNotice("My copy of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
+    onDamage()
+    replicas?.doubt(drive)
+    replan()
+  }
+
+  private func expired() throws -> [ModelOperation] {
+    let clocks = cards.clocks(at: now)
+    try ages.step(models, of: node, clocks, at: now)
+    guard expiry.nextDeadline ?? .max <= now else { return [] }
+    return try node.base.reading {
+      try expiry.operations(catalog, VersionTable(node.records.bee), ages, clocks, at: now)
+    }
+  }
+
+  /// With the cards that the node has heard, as for calls: it stores none of a member whose log it lacks.
+  private var gate: FeatureGate { FeatureGate(node) { [cards] in cards.exchange.table[$0]?.card } }
+
+  private func openReplicas() throws -> LocalReplicas? {
+    guard replicas == nil, keepsFiles && models.isOpen || !catalog.items.isEmpty || leases.hasReadThroughs else {
+      return replicas
+    }
+    let replicas = try LocalReplicas(sharing, logs)
+    replicas.onChange = { [unowned self] task, state in
+      if case .failed(let cause) = state { onNotice("I cannot keep \(task.text): \(cause)", "copy-failed") }
+      mainDriveSync.open.insert(task.drive)
+      replan()
+    }
+    replicas.open = Set(catalog.byID.keys)
+    self.replicas = replicas
+    return replicas
+  }
+
+  /// - Returns: whether the keeper knows all that is signed.
+  private func readView(_ work: inout Int) throws -> Bool {
+    let before = models.plain.drives
+    defer {
+      let changed = models.takeChanged()
+      replicas?.open.formUnion(changed.ids)
+      replicas?.changedDrives.formUnion(changed.drives)
+      mainDriveSync.open.formUnion(changed.drives)
+      replicas?.queue.retrySoon(changed.drives.contains)
+      if !changed.drives.isEmpty || models.plain.drives != before { replan() }
+    }
+    do {
+      let done = try models.read(at: now, logs, work: &work)
+      if !done.offers { wake(at: now + Self.lookMilliseconds) }
+      if !done.versions { wake(at: now) }
+      return done.versions
+    } catch LogError.blockNotAvailable(let index, let length) {
+      let core = keepsFiles ? models.viewKey.flatMap { replicator.core(discoveryKey(of: $0)) } : nil
+      if let core, index < core.log.length, try !core.log.has(index) {
+        core.get(index) { [weak self] _ in self?.wake(at: 0) }
+      }
+      throw LogError.blockNotAvailable(index: index, length: length)
+    }
+  }
+
+  private func holders() throws -> ReplicaHolders {
+    try node.base.reading {
+      ReplicaHolders(
+        cards.nodes(at: now), members: try node.members().filter { !$0.member.isRemoved }.map(\.key),
+        indexerCount: node.base.info.indexers.count)
+    }
+  }
+
+  package func status(at now: UInt64) -> ReplicaStatus? {
+    self.now = now
+    guard let replicas, !catalog.items.isEmpty || !models.plain.drives.isEmpty else { return nil }
+    return ReplicaStatus(catalog, replicas, try? holders(), failure: failure)
+  }
+
+  // MARK: Calls
+
+  /// Answers the methods about files and their times (docs/formats/models.md §4).
+  ///
+  /// - Parameters:
+  ///   - caller: tells one connection from others. Many readers may have one key.
+  ///   - isOfStore: whether the caller works on the store of this node.
+  ///   - later: gets the answer if the caller lets the node wait for a better one.
+  /// - Returns: nil in that case.
+  package func answer(
+    _ method: NodeMethod, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64,
+    later: @escaping (Result<[UInt8], RegistryFailure>) -> Void
+  ) -> Result<[UInt8], RegistryFailure>? {
+    self.now = now
+    if method == .uses { return isOfStore ? .success(noteUses(request)) : .failure(.unknownMethod(method.rawValue)) }
+    guard keepsFiles || method == .ages || isOfStore && method == .lendBlocks else {
+      return .failure(.refused("The node keeps no files: it runs without --drives", .noDrives))
+    }
+    var reader = Reader(request.span.bytes)
+    let question: () throws -> (reply: [UInt8], isOpen: Bool)
+    do throws(DecodingError) {
+      if method == .lendBlocks {
+        let readThrough = try request.isEmpty ? nil : ReadThroughRequest(from: &reader)
+        held.endReadThrough(of: caller)
+        wake(at: now)
+        question = { [unowned self] in
+          let answer = try lend(readThrough, to: caller, isWhole: isOfStore)
+          return ([answer.rawValue], answer == .notYet)
+        }
+      } else if method == .ages {
+        let length = try reader.uint()
+        var keys: [[UInt8]] = []
+        for _ in 0..<(try reader.count(minimumSize: VersionID.byteCount)) { keys.append(try reader.buffer()) }
+        question = { [unowned self, keys] in (try measure(keys, upTo: length), false) }
+      } else {
+        let id = VersionID(try reader.buffer())
+        question = { [unowned self] in
+          let reply = try hold(id)
+          return (reply.json.utf8(), !reply.isEnough && reply.obstacle == nil)
+        }
+      }
+    } catch { return .failure(.undecodable("\(error)")) }
+    func look() -> (answer: LongPolls.Answer, isOpen: Bool) {
+      do {
+        let (reply, isOpen) = try question()
+        return (.success(reply), isOpen)
+      } catch {
+        let failure = RegistryFailure(error)
+        return (.failure(failure), FailureCode(failure.code) == .notYet)
+      }
+    }
+    // Callers of earlier releases name no time.
+    let ((answer, isOpen), patience) = (look(), (try? reader.uint()) ?? 0)
+    guard isOpen,
+      held.add(for: patience, at: now, reader: method == .lendBlocks ? caller : nil, look: look, reply: later)
+    else { return answer }
+    wake(at: held.nextDeadline)
+    return nil
+  }
+
+  private func measure(_ keys: [[UInt8]], upTo length: UInt64) throws -> [UInt8] {
+    guard ages.length >= length else {
+      throw RegistryFailure.refused("The node is still reading the latest changes", .notYet)
+    }
+    let clocks = cards.clocks(at: now)
+    return Writer.bytes { writer in for key in keys { writer.uint(ages.age(of: key, clocks, at: now)) } }
+  }
+
+  private func noteUses(_ request: [UInt8]) -> [UInt8] {
+    guard let new = try? LastUses(decoding: request) else { return uses.all.encoded() }
+    uses.hear(new)
+    wake(at: uses.nextDeadline)
+    return []
+  }
+
+  private func hold(_ id: VersionID?) throws -> HoldReply {
+    guard let id, let item = catalog.byID[id]?.first(where: { !$0.key.isInTrash }),
+      let queue = replicas?.queue
+    else {
+      throw RegistryFailure.refused("The version is not signed yet", .notYet)
+    }
+    let holders = try holders()
+    // Anybody may call, and must not be able to fill a small disk with versions that are safe elsewhere.
+    if !item.standing.isFinished || holders.isShort(item.standing), leases.hold(id, of: item.version.drive, at: now) {
+      replicas?.open.insert(id)
+      queue.retrySoon { $0 == item.version.drive }
+      replan()
+    }
+    if !holders.isShort(item.standing) { leases.release(id, at: now) }
+    let cores = [item.version.drive, item.version.contents.key].compactMap { replicator.core(discoveryKey(of: $0)) }
+    var reply = HoldReply(
+      item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.turnCount)
+    reply.isAlone = !catalog.unfinished.contains { $0.name == item.key.name && $0.id != id }
+    return reply
+  }
+
+  private func lend(
+    _ request: ReadThroughRequest?, to reader: Fixed32, isWhole: Bool
+  ) throws -> ReadThroughRequest.Answer {
+    if let answer = leases.answer(request, of: reader, at: now) { return answer }
+    if let drive = leases.endReadThrough(of: reader) { replicas?.unswept.insert(drive) }
+    guard let request else { return .ready }
+    let isNamed =
+      try catalog.byDrive[request.drive]?.contains { !$0.key.isInTrash } == true
+      || node.base.reading { try node.records.definition().isRegistry && node.view.get(driveKey: request.drive) != nil }
+    guard isNamed, logs.hasPeer(for: request.drive, besides: reader) else { return .lacking }
+    guard try leases.lend(request, to: reader, in: node.store, isWhole: isWhole, at: now) else { return .notYet }
+    wake(at: now)
+    // A reader of this store asks for blocks of a copy when it has found them damaged.
+    if isWhole, !request.blocks.isEmpty { damaged(request.drive) }
+    return .notYet
+  }
+}

@@ -1,0 +1,115 @@
+import ByteCoding
+import Hyperbee
+import HypercoreCrypto
+import Registry
+
+/// The versions of the signed view, without their lists of files.
+struct VersionCatalog {
+  struct Key: Hashable, Comparable {
+    let name: ExactText
+    let id: VersionID
+
+    static func < (a: Key, b: Key) -> Bool { a.id != b.id ? a.id < b.id : a.name < b.name }
+    var text: String { VersionTable.text(name.text, id) }
+    var isInTrash: Bool { TrashItem.isPlace(name.text) }
+  }
+
+  final class Item {
+    let key: Key
+    /// Has no files.
+    let version: ModelVersion
+    /// The beginning of each file's hash, and its size. Only a node with a limit needs them.
+    let sizes: [(hash: Int, byteCount: UInt64)]
+    let byteCount: UInt64
+    fileprivate(set) var standing: VersionTable.Standing
+
+    init(_ key: Key, _ version: ModelVersion, sizes: [(hash: Int, byteCount: UInt64)], standing: VersionTable.Standing)
+    {
+      var bare = version
+      (bare.files, bare.message) = ([], "")
+      (self.key, self.version, self.sizes, byteCount, self.standing) = (key, bare, sizes, version.byteCount, standing)
+    }
+  }
+
+  private(set) var items: [Key: Item] = [:]
+  private(set) var byDrive: [Fixed32: [Item]] = [:]
+  /// Several models can have one version, and so can the trash.
+  private(set) var byID: [VersionID: [Item]] = [:]
+  private(set) var unfinished: Set<Key> = []
+  /// By their places.
+  private(set) var trash: [ExactText: TrashItem] = [:]
+  /// How many versions pin each log, by its discovery key, and how many of them are in the trash.
+  private var pinCounts: [Fixed32: (all: Int, deleted: Int)] = [:]
+  private(set) var cursor = ViewCursor(VersionTable.range)
+  /// The versions that have changed, and their drives.
+  var changed = (ids: Set<VersionID>(), drives: Set<Fixed32>())
+  private let keepsSizes: Bool
+
+  init(keepsSizes: Bool) { self.keepsSizes = keepsSizes }
+
+  func pins(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey] != nil }
+  func isOnlyInTrash(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey].map { $0.all == $0.deleted } == true }
+  func versions(of drive: Fixed32) -> [Item] { byDrive[drive] ?? [] }
+
+  /// - Returns: whether it has reached `length`.
+  mutating func advance(in signed: Hyperbee, to length: UInt64, work: inout Int) throws -> Bool {
+    var cursor = cursor
+    defer { self.cursor = cursor }
+    return try cursor.advance(in: signed, to: length, work: &work) { key, value in
+      switch VersionTable.subject(of: key) {
+      case (let name, .version(let id))?: set(Key(name: ExactText(name), id: id), value)
+      case (let name, .standing(let id))?:
+        // The version comes first in the order of the keys.
+        let key = Key(name: ExactText(name), id: id)
+        guard let value, let item = items[key] else { return }
+        item.standing = try VersionTable.Standing(decoding: value)
+        noteChange(of: item)
+      case (let name, .ref(ModelOperation.main))?:
+        let id = value.flatMap { VersionID($0.dropLast()) }
+        if let drive = id.flatMap({ items[Key(name: ExactText(name), id: $0)] })?.version.drive {
+          changed.drives.insert(drive)
+        }
+      case (let place, .deletion)?: trash[ExactText(place)] = try value.map { try TrashItem(decoding: $0) }
+      default: break
+      }
+    }
+  }
+
+  private mutating func set(_ key: Key, _ bytes: [UInt8]?) {
+    let old = items.removeValue(forKey: key)
+    if let old { index(old, by: -1) }
+    guard let version = bytes.flatMap({ try? ModelVersion(decoding: $0) }) else { return }
+    let sizes = version.files.prefix(keepsSizes ? .max : 0).map { file in
+      (file.hash.bytes.prefix(8).reduce(0) { $0 &<< 8 | Int($1) }, file.byteCount)
+    }
+    let item = Item(key, version, sizes: sizes, standing: old?.standing ?? VersionTable.Standing())
+    items[key] = item
+    index(item, by: 1)
+  }
+
+  private mutating func noteChange(of item: Item) {
+    changed.ids.insert(item.key.id)
+    changed.drives.insert(item.version.drive)
+    if items[item.key]?.standing.isFinished == false {
+      unfinished.insert(item.key)
+    } else {
+      unfinished.remove(item.key)
+    }
+  }
+
+  private mutating func index(_ item: Item, by step: Int) {
+    func change(_ list: inout [Item]?) {
+      var items = list.take() ?? []
+      if step > 0 { items.append(item) } else { items.removeAll { $0 === item } }
+      list = items.isEmpty ? nil : items
+    }
+    let drive = item.version.drive
+    noteChange(of: item)
+    change(&byDrive[drive])
+    change(&byID[item.key.id])
+    for log in [drive, item.version.contents.key].map({ discoveryKey(of: $0) }) {
+      let (all, deleted) = pinCounts[log] ?? (0, 0)
+      pinCounts[log] = all + step > 0 ? (all + step, deleted + (item.key.isInTrash ? step : 0)) : nil
+    }
+  }
+}

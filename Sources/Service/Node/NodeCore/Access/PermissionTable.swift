@@ -1,0 +1,40 @@
+import ByteCoding
+package import HypercoreCrypto
+package import RegistryCalls
+
+/// Who may do what at one moment: callers by their keys, and HTTP clients by their tokens.
+///
+/// Each token stands for a key pair that only this process knows, with which its writes are made. So one rule decides
+/// about all writes, however they come.
+package struct PermissionTable: Sendable {
+  package struct Bearer: Sendable {
+    package let token: String
+    package let keyPair: KeyPair
+    package fileprivate(set) var grant: Grant
+  }
+
+  package private(set) var rights: RegistryRights
+  /// By a keyed hash, so that the time of a search tells nothing about a token.
+  private var bearers: [Fixed32: Bearer] = [:]
+  private static let secret = Fixed32.random().bytes
+
+  package init(_ rights: RegistryRights = RegistryRights(unnamedWriters: .none), _ lines: [RightsLine] = []) {
+    self.rights = rights
+    for line in lines {
+      switch line.holder {
+      case .key(let key): self.rights.add(line.grant, for: key)
+      case .token(let token):
+        let seed = Self.seed(token)
+        var bearer = bearers[seed] ?? Bearer(token: token, keyPair: KeyPair(seed: seed), grant: line.grant)
+        self.rights.add(line.grant, for: bearer.keyPair.publicKey)
+        bearer.grant = self.rights.grants[bearer.keyPair.publicKey] ?? line.grant
+        bearers[seed] = bearer
+      }
+    }
+  }
+
+  private static func seed(_ token: String) -> Fixed32 { Blake2b.hash(Array(token.utf8), key: secret) }
+
+  package func bearer(of token: String) -> Bearer? { bearers[Self.seed(token)] }
+  package var allBearers: [Bearer] { Array(bearers.values) }
+}

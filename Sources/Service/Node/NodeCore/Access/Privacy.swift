@@ -1,0 +1,54 @@
+import Autobase
+package import ByteCoding
+import Corestore
+import Hypercore
+
+/// Whether a registry is private. Members pass it on in their cards, and the one that has seen most changes is right.
+package struct Privacy: Sendable, Hashable, Comparable {
+  /// How often it was changed. A registry begins as a public one.
+  let changeCount: UInt32
+
+  package init() { changeCount = 0 }
+  init(changeCount: UInt32) { self.changeCount = changeCount }
+
+  package var isPrivate: Bool { changeCount % 2 == 1 }
+
+  package static func < (a: Privacy, b: Privacy) -> Bool { a.changeCount < b.changeCount }
+
+  /// The highest count is odd, so a registry that has reached it stays private.
+  package func turned(private wanted: Bool) -> Privacy {
+    wanted == isPrivate || changeCount == .max ? self : Privacy(changeCount: changeCount + 1)
+  }
+}
+
+extension Privacy: CompactCodable {
+  package func encode(into writer: inout Writer) { writer.uint(UInt64(changeCount)) }
+  package init(from reader: inout Reader) throws(DecodingError) { changeCount = UInt32(clamping: try reader.uint()) }
+}
+
+extension RegistryNode {
+  private static let privacyKey = "hypertools/privacy"
+
+  package func privacy() throws -> Privacy { try kept(Self.privacyKey) ?? Privacy() }
+
+  /// Stores it, unless the store knows of more changes.
+  package func adopt(_ privacy: Privacy) throws {
+    // The secrets may be read-only, or the disk full. A running node tries again.
+    try? saveIdentity(privacy)
+    guard try self.privacy() < privacy else { return }
+    try store.write { try keep(max(self.privacy(), privacy), as: Self.privacyKey) }
+  }
+
+  /// What is kept beside the founder's log, where a node that is restored from a backup finds it, too.
+  package func kept<Value: CompactDecodable>(_ name: String) throws -> Value? {
+    let logs = store.namespace(Self.namespace)
+    let bytes = try store.read {
+      try logs.has(key: base.key) ? logs.get(key: base.key, isReadOnly: true).userData(name) : nil
+    }
+    return try bytes.map { try Value(decoding: $0) }
+  }
+
+  package func keep(_ value: some CompactEncodable, as name: String) throws {
+    try store.namespace(Self.namespace).get(key: base.key).setUserData(name, value.encoded())
+  }
+}

@@ -1,0 +1,359 @@
+package import Autobase
+public import ByteCoding
+public import HypercoreCrypto
+public import Protomux
+
+/// Tells the nodes of a registry about each other, and which of them are up.
+///
+/// Every node writes a card (``NodeCard``) and renews it every few seconds while it has peers. Peers pass on cards
+/// that are newer than those the other side has, so that nodes hear of each other without a direct connection. A node
+/// counts as up when this node heard of it recently by its own clock; no other clock counts.
+///
+/// Protocol `hypertools/cards`, id = discovery key of the registry, one channel per connection. The OPEN message
+/// carries the capability of the registry's key (`SharedCapability`), so that only peers that know the key get cards.
+/// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
+/// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
+/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
+/// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
+/// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer; 7 and 8 are
+/// the same by way of other nodes. `CardMessage` has the further types, and `Greeting` what follows the capability.
+///
+/// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
+/// from there.
+///
+/// This class does no I/O and reads no clock.
+public final class CardExchange {
+  public struct Settings: Sendable, Hashable {
+    public var renewalMilliseconds: UInt64 = 2_000
+    /// How long a node counts as up after it was last heard of.
+    public var silenceMilliseconds: UInt64 = 10_000
+    /// How long to wait for news of a node through other peers after its last connection ended.
+    public var lossMilliseconds: UInt64 = 5_000
+    /// For a node that sends no cards: how long after this node wrote an entry a vote for that entry shows that the
+    /// other node is up. Also how long changes may wait for votes before an operator must act.
+    public var voteMilliseconds: UInt64 = 60_000
+    public var maximumStrangerCount = 64
+    /// The most signatures to check for one peer between two renewals.
+    public var maximumCheckCount = 4_096
+
+    public init() {}
+  }
+
+  public static let protocolName = "hypertools/cards"
+
+  let settings: Settings
+  private let registry: Fixed32
+  private var author: CardAuthor?
+  package private(set) var table = CardTable()
+  package private(set) var peers: [CardPeer] = []
+  private(set) var isolated: [CardPeer] = []
+  var clock: () -> UInt64 = { 0 }
+  /// Called when a peer has told its time for the first time.
+  package var onClock: () -> Void = {}
+  package var onOpen: (CardPeer) -> Void = { _ in }
+  package var onUses: (LastUses, CardPeer) -> Void = { _, _ in }
+  package var clones: CloneCheck?
+  package var restores: RestoreCheck?
+  package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
+  private var renewalTime: UInt64?
+  private var lastRenewalTime: UInt64?
+  /// When the first of the current peers connected; nil without peers.
+  package private(set) var listeningSince: UInt64?
+  /// Returns the members. Called only when the table is full.
+  var members: () -> Set<Fixed32> = { [] }
+  private var knownMembers: Set<Fixed32>?
+  /// Returns the offer of this node; nil while it cannot be made.
+  package var makeOffer: () -> Offer? = { nil }
+  /// The offers of the peers, each link in only one of them, and who is not up.
+  package private(set) var company = Company()
+  package var onCompany: () -> Void = {}
+  package var makeAnswer: (_ question: UInt64) -> Freshness.Answer? = { _ in nil }
+  package var onAnswer: (_ now: UInt64) -> Void = { _ in }
+  /// What the next card of this node says about its addresses and its privacy.
+  package var contact = Contact()
+  /// The same for ``NodeCard/parting``.
+  var parting: Checkout?
+  var makeCapabilities: () -> NodeCapabilities? = { nil }
+  /// Since when nodes are up without a connection to this one, by their logs.
+  private var detourTimes: [Fixed32: UInt64] = [:]
+  private var relay = QuorumReadRelay()
+
+  /// - Parameter author: writes the cards of this node; nil for a node that only listens.
+  init(registry: Fixed32, author: CardAuthor?, settings: Settings) {
+    self.registry = registry
+    self.author = author
+    self.settings = settings
+  }
+
+  func remember(_ card: NodeCard) {
+    table.put(card, isNews: false, now: 0)
+    table.saved(card.writer)
+  }
+
+  /// The cards with a statement that the store does not hold yet.
+  var unsaved: [NodeCard] {
+    table.writers.compactMap { table[$0] }.filter { !$0.isSaved }.map(\.card)
+  }
+
+  /// What this node's cards confirm about members that write none.
+  var confirmations: Confirmations {
+    get { author?.confirmations ?? Confirmations() }
+    set { author?.confirmations = newValue }
+  }
+
+  /// Notes that the store holds the card.
+  func saved(_ card: NodeCard) { table.saved(card.writer) }
+
+  // MARK: Connections
+
+  package var channelKey: PairKey { PairKey(Self.protocolName, discoveryKey(of: registry).bytes) }
+
+  /// Opens the channel on a connection whose handshake is complete.
+  ///
+  /// - Parameters:
+  ///   - role: our role on the secure stream.
+  ///   - handshakeHash: 64 bytes that identify the connection.
+  ///   - remotePublicKey: the key that the other side has proved.
+  /// - Returns: the object that handles the channel's events, or nil when the channel cannot be opened.
+  public func attach(
+    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32? = nil
+  ) -> CardPeer? {
+    attach(carrier, role: role, handshakeHash: handshakeHash, remotePublicKey: remotePublicKey, isStranger: false)
+  }
+
+  /// - Parameter isStranger: whether only to take cards.
+  package func attach(
+    _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32?, isStranger: Bool
+  ) -> CardPeer? {
+    // A stranger gets no logs anyway, and must show its card whatever its cluster is.
+    let rest = isStranger || greeting == Greeting() ? [] : greeting.encoded()
+    let capability = SharedCapability.make(role, secret: registry, handshakeHash: handshakeHash)
+    guard let channel = try? carrier.mux.open(channelKey, handshake: capability.bytes + rest) else { return nil }
+    carrier.setNeedsFlush()
+    let peer = CardPeer(
+      self, carrier: carrier, channel: channel, remotePublicKey: remotePublicKey,
+      expected: SharedCapability.make(role.opposite, secret: registry, handshakeHash: handshakeHash))
+    if isStranger { peer.standing = .stranger }
+    peers.append(peer)
+    return peer
+  }
+
+  func opened(_ peer: CardPeer, now: UInt64) {
+    listeningSince = listeningSince ?? now
+    if earliestRenewalTime <= now { renew(now) }
+    renewalTime = renewalTime ?? now + settings.renewalMilliseconds
+    makeOffer().map(peer.send)
+    peer.send(table, now: now)
+    clones?.accepted(peer, now: now)
+    onOpen(peer)
+  }
+
+  func isolate(_ peer: CardPeer) {
+    peers.removeAll { $0 === peer }
+    isolated.append(peer)
+  }
+
+  func closed(_ peer: CardPeer, now: UInt64) {
+    peers.removeAll { $0 === peer }
+    isolated.removeAll { $0 === peer }
+    guard peer.isOpen, peer.isolation == nil else { return }
+    defer { noteCompany(now) }
+    if let key = peer.remotePublicKey, !isOpen(with: key) {
+      table.lost(server: key, now: now)
+    }
+    guard !peers.contains(where: \.isOpen) else { return }
+    (renewalTime, listeningSince) = (nil, nil)
+  }
+
+  // MARK: Cards
+
+  /// Handles a card that a peer sent.
+  ///
+  /// - Parameter mayCheck: whether one more signature may be checked for this peer.
+  /// - Returns: the sequence that the peer is known to have.
+  func received(_ sealed: SealedCard, isNews: Bool, now: UInt64, mayCheck: () -> Bool) -> UInt64 {
+    if let known = table[sealed.writer], known.card.sealed.sequence >= sealed.sequence {
+      if isNews, known.card.sealed == sealed { table.heard(sealed.writer, now: now) }
+      return sealed.sequence
+    }
+    guard mayCheck(), let card = NodeCard(sealed, registry: registry) else { return sealed.sequence }
+    if card.writer == author?.writer {
+      // This node wrote the card before a restart. The next card must have a higher sequence, and is due soon.
+      author?.sequence = sealed.sequence
+      // Or a clone has.
+      if isNews { clones?.announce(now: now) }
+      renewalTime = renewalTime.map { min($0, earliestRenewalTime) }
+    } else if table[card.writer] != nil || makeRoom(for: card.writer, now) {
+      table.put(card, isNews: isNews, now: now)
+    }
+    return sealed.sequence
+  }
+
+  /// Makes room for the card of an unknown node. There is always room for members.
+  private func makeRoom(for writer: Fixed32, _ now: UInt64) -> Bool {
+    guard table.entries.count >= settings.maximumStrangerCount else { return true }
+    let members = knownMembers ?? members()
+    knownMembers = members
+    if members.contains(writer) { return true }
+    let strangers = table.writers.filter { !members.contains($0) && $0 != author?.writer }
+    guard strangers.count >= settings.maximumStrangerCount else { return true }
+    guard let silent = strangers.first(where: { presence(of: $0, now: now) == .silent }) else { return false }
+    table.remove(silent)
+    return true
+  }
+
+  /// Limits how often cards are renewed, whatever else asks for a renewal.
+  private var earliestRenewalTime: UInt64 { lastRenewalTime.map { $0 + settings.renewalMilliseconds / 4 } ?? 0 }
+
+  private func renew(_ now: UInt64) {
+    lastRenewalTime = now
+    if let card = author?.write(contact, parting: parting, capabilities: makeCapabilities()) {
+      table.put(card, isNews: true, now: now)
+    }
+  }
+
+  /// Returns the cards with a statement that has not been reported yet.
+  package func introduce() -> [NodeCard] { table.introduce() }
+
+  /// The members that fell silent or were heard of again since the last call.
+  func changes(at now: UInt64) -> [(card: NodeCard, isSilent: Bool)] {
+    let changed = table.writers.compactMap { table[$0] }.filter { entry in
+      let presence = presence(of: entry.card.writer, now: now)
+      return entry.isToldSilent ? presence == .up : presence == .silent
+    }
+    guard !changed.isEmpty else { return [] }
+    for entry in changed { table.told(entry.card.writer, isSilent: !entry.isToldSilent) }
+    let members = members()
+    return changed.filter { members.contains($0.card.writer) }.map { ($0.card, !$0.isToldSilent) }
+  }
+
+  // MARK: Time
+
+  /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
+  package var nextDeadline: UInt64? { renewalTime }
+
+  /// Renews the card of this node, and passes on the cards that arrived since the last renewal.
+  func expire(at now: UInt64) {
+    guard let time = renewalTime, time <= now else { return }
+    renewalTime = now + settings.renewalMilliseconds
+    knownMembers = nil
+    relay.forgetOldWays()
+    renew(now)
+    let offer = makeOffer()
+    for peer in peers {
+      offer.map(peer.send)
+      peer.send(table, now: now)
+    }
+    noteCompany(now)
+    detourTimes = Dictionary(
+      uniqueKeysWithValues: table.writers.filter { isIndirect($0, now) }.map { ($0, detourTimes[$0] ?? now) })
+  }
+
+  func noteCompany(_ now: UInt64) {
+    var (new, links) = (Company(), Set<[UInt8]>())
+    new.offers = peers.compactMap(\.offer)
+    for index in new.offers.indices { new.offers[index].links.removeAll { !links.insert($0).inserted } }
+    new.absent = table.writers.filter { presence(of: $0, now: now) != .up }
+    if exchange(&company, with: new) != new { onCompany() }
+  }
+
+  // MARK: Signatures and marks
+
+  package func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(.signatures) { $0.raw(signatures) } } }
+
+  /// Also has the peers pass the question on, unless this node and those that answer it are a majority.
+  package func ask(_ number: UInt64, of indexers: [Fixed32], now: UInt64) {
+    for peer in peers { peer.ask(number, now: now) }
+    let near = Set(peers.filter { $0.isResponsive(now) }.compactMap(\.remotePublicKey))
+    guard let asker = author?.writer,
+      indexers.count(where: { $0 == asker || table[$0].map { near.contains($0.card.server) } == true })
+        <= indexers.count / 2
+    else { return }
+    for peer in peers { peer.send(.farQuestion) { $0.value(QuorumReadRelay.Question(asker: asker, number: number)) } }
+  }
+
+  func received(_ question: QuorumReadRelay.Question, from source: CardPeer) {
+    guard question.asker != author?.writer, relay.admit(question, from: source) else { return }
+    for peer in peers where peer !== source { peer.send(.farQuestion) { $0.value(question) } }
+    guard let own = makeAnswer(question.number), let answer = author?.sign(own, for: question.asker) else { return }
+    source.send(.farAnswer) { $0.value(answer) }
+  }
+
+  func received(_ answer: QuorumReadRelay.Answer, now: UInt64) {
+    if answer.question.asker != author?.writer {
+      relay.way(back: answer.question)?.send(.farAnswer) { $0.value(answer) }
+    } else if let card = table[answer.writer]?.card, relay.take(answer, of: card, registry: registry) {
+      onAnswer(now)
+    }
+  }
+
+  /// The last signatures that each connected writer has told.
+  package var signatures: [Fixed32: [UInt8]] { byWriter({ $0.signatures.isEmpty ? nil : $0.signatures }) { $1 } }
+
+  package var answers: [Fixed32: Freshness.Answer] {
+    func newer(_ a: Freshness.Answer, _ b: Freshness.Answer) -> Freshness.Answer { a.question > b.question ? a : b }
+    return byWriter(\.answer, choosing: newer).merging(relay.answers, uniquingKeysWith: newer)
+  }
+
+  /// What the clocks of the connected writers show now.
+  func clocks(at now: UInt64) -> [Fixed32: UInt64] {
+    byWriter(
+      { peer in
+        peer.clock.flatMap {
+          now < $0.heardTime + settings.silenceMilliseconds ? $0.time + now - min(now, $0.heardTime) : nil
+        }
+      }, choosing: max)
+  }
+
+  /// Only its card says which connections are a writer's.
+  private func byWriter<T>(_ told: (CardPeer) -> T?, choosing choose: (T, T) -> T) -> [Fixed32: T] {
+    var all: [Fixed32: T] = [:]
+    for peer in peers {
+      guard let value = told(peer) else { continue }
+      for (writer, entry) in table.entries where entry.card.server == peer.remotePublicKey {
+        all[writer] = all[writer].map { choose($0, value) } ?? value
+      }
+    }
+    return all
+  }
+
+  // MARK: Asking
+
+  var isMember: Bool { author.map { members().contains($0.writer) } ?? false }
+
+  /// The connections on which the channel has not been rejected.
+  package var peerCount: Int { peers.count }
+
+  /// Whether the peer with this server key has proved that it knows the registry's key.
+  package func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
+
+  /// The servers that are private, and do not let this node in.
+  package var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
+
+  /// Whether a member does not let this node in, and no other peer does.
+  package var isShutOut: Bool {
+    guard case let doors = closedDoors, !doors.isEmpty, !peers.contains(where: { $0.hasLetIn && $0.standing == .equal })
+    else { return false }
+    return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
+  }
+
+  private func isIndirect(_ writer: Fixed32, _ now: UInt64) -> Bool {
+    guard writer != author?.writer, presence(of: writer, now: now) == .up else { return false }
+    return !peers.contains { $0.isOpen && $0.standing == .equal && $0.remotePublicKey == table[writer]?.card.server }
+  }
+
+  /// How this node hears of another one; nil unless that is up.
+  func route(to writer: Fixed32, now: UInt64) -> LiveStatus.Node.Route? {
+    guard isIndirect(writer, now) else { return presence(of: writer, now: now) == .up ? .direct : nil }
+    return now >= (detourTimes[writer] ?? now) + settings.voteMilliseconds ? .cutOff : .indirect
+  }
+
+  package func makesOffers(_ server: Fixed32?) -> Bool {
+    peers.contains { $0.offer != nil && $0.remotePublicKey == server }
+  }
+
+  public func presence(of writer: Fixed32, now: UInt64) -> NodePresence {
+    if writer == author?.writer { return .up }
+    return table.presence(of: writer, now: now, listeningSince: listeningSince, settings)
+  }
+}

@@ -1,0 +1,288 @@
+import Autobase
+package import ByteCoding
+import HypercoreCrypto
+public import Protomux
+
+public final class CardPeer {
+  package enum Standing {
+    case equal
+    /// This side is private, and only takes the cards of the other one.
+    case stranger
+    /// The other side does that.
+    case barred
+  }
+
+  /// Why the other side gets neither logs nor cards for as long as the connection lasts.
+  package enum Isolation { case clone, otherCluster }
+
+  package private(set) var isolation: Isolation?
+  /// Ends the connection.
+  package var disconnect: () -> Void = {}
+  /// Nil from an earlier release, and from a private node that does not let this one in.
+  private(set) var greeting: Greeting?
+  private(set) var restoreMark: RestoreMark?
+  /// What the operator was told about an isolated peer.
+  private(set) var finding: (wait: NodeWait, needsOperator: Bool)?
+  private(set) var heardTime: UInt64 = 0
+  /// Whether the other side takes this one for a possible clone.
+  private(set) var isHoldingBack = false
+  /// What its clock has last shown, and when that was by the steady clock of this node.
+  private(set) var clock: (time: UInt64, heardTime: UInt64)?
+  /// Whether only its first message can show which cluster it is of.
+  private var isUndecided = false
+
+  /// Set it before the first event.
+  package var standing = Standing.equal
+  /// The channel. Its events go to this object.
+  public let channel: MuxChannel
+  /// Whether the other side has opened the channel and proved that it knows the registry's key.
+  public private(set) var isOpen = false
+  private(set) var isClosed = false
+  /// Whether the other side has sent what a stranger does not get. An open channel alone may be barred a moment later.
+  private(set) var hasLetIn = false
+  /// The public key that the other side has proved; nil when the caller did not supply it.
+  package let remotePublicKey: Fixed32?
+
+  private unowned let exchange: CardExchange
+  private unowned let carrier: any MuxCarrier
+  private let expected: Fixed32
+  /// The newest sequence that the other side is known to have, by writer.
+  private var known: [Fixed32: UInt64] = [:]
+  /// Signatures checked for the other side since the last renewal.
+  private var checkedCount = 0
+  /// The newest offer of the other side; nil if it makes none.
+  private(set) var offer: Offer?
+  private(set) var sentOffer: Offer?
+  private(set) var signatures: [UInt8] = []
+  private(set) var answer: Freshness.Answer?
+  /// Since when a question has had no answer.
+  private var questionTime: UInt64?
+
+  private static let answerMilliseconds: UInt64 = 1_000
+
+  init(
+    _ exchange: CardExchange, carrier: any MuxCarrier, channel: MuxChannel, remotePublicKey: Fixed32?, expected: Fixed32
+  ) {
+    self.exchange = exchange
+    self.carrier = carrier
+    self.channel = channel
+    self.remotePublicKey = remotePublicKey
+    self.expected = expected
+  }
+
+  public func owns(_ event: MuxEvent) -> Bool {
+    switch event {
+    case .offered: false
+    case .opened(let channel, _), .message(let channel, _, _), .closed(let channel, _): channel == self.channel
+    }
+  }
+
+  /// Handles an event of the channel.
+  ///
+  /// - Throws: an error that must end the connection.
+  public func handle(_ event: MuxEvent, now: UInt64) throws(ProtomuxError) {
+    switch event {
+    case .offered: return
+    case .opened(_, let handshake): try opened(handshake, now)
+    case .message(_, let type, let payload): try received(type, payload, now)
+    case .closed: closed(now: now)
+    }
+  }
+
+  public func closed(now: UInt64) {
+    guard !isClosed else { return }
+    isClosed = true
+    exchange.closed(self, now: now)
+    isOpen = false
+  }
+
+  private func opened(_ handshake: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
+    let capability: Fixed32
+    do { capability = try Fixed32(decoding: handshake.span.bytes) } catch { throw .decoding(error) }
+    guard constantTimeEqual(capability, expected) else {
+      carrier.mux.close(channel)
+      carrier.setNeedsFlush()
+      return closed(now: now)
+    }
+    (isOpen, heardTime) = (true, now)
+    if standing == .stranger {
+      try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { _ in }
+      carrier.setNeedsFlush()
+      return exchange.opened(self, now: now)
+    }
+    greeting = try? Greeting(decoding: Array(handshake.dropFirst(32)))
+    let isolation = exchange.isolation(of: self, now: now)
+    isUndecided = isolation == nil && greeting == nil && exchange.restores?.mark != nil
+    if !isUndecided { decide(isolation, now) }
+  }
+
+  private func decide(_ isolation: Isolation?, _ now: UInt64) {
+    (self.isolation, isUndecided) = (isolation, false)
+    guard isolation != nil else { return exchange.opened(self, now: now) }
+    exchange.isolate(self)
+    review(now: now)
+  }
+
+  /// Call it every second while the peer is isolated.
+  package func review(now: UInt64) { if !isClosed { exchange.review(self, now: now) } }
+
+  /// - Parameter needsOperator: false for what any stranger can cause, which must not make a node unhealthy.
+  func report(_ reason: NodeStatus.Reason, _ text: String, needsOperator: Bool = true) {
+    if finding == nil { exchange.onNotice("I wait for " + text, reason.rawValue) }
+    finding = (NodeWait(reason, text), needsOperator)
+  }
+
+  private func carries(_ type: CardMessage) -> Bool {
+    switch isolation {
+    case nil: !isUndecided
+    case .clone: type == .run || type == .heldBack
+    case .otherCluster: type == .restoreMark || type == .offer
+    }
+  }
+
+  private func received(_ type: UInt64, _ payload: ArraySlice<UInt8>, _ now: UInt64) throws(ProtomuxError) {
+    guard isOpen, !isClosed, let type = CardMessage(rawValue: type) else { return }
+    if isUndecided {
+      if type == .barred { standing = .barred }
+      if type == .offer { offer = try? Offer(message: Array(payload)) }
+      decide(exchange.restores?.isOfOtherCluster(self) == true ? .otherCluster : nil, now)
+    }
+    guard carries(type) else { return }
+    (hasLetIn, heardTime) = (type != .barred, now)
+    switch type {
+    case .remembered, .news: try receiveCards(payload, areNews: type == .news, now)
+    case .barred:
+      if standing == .equal { standing = .barred }
+      exchange.onCompany()
+    case _ where standing != .equal: break
+    case .signatures:
+      // A signature has 64 bytes, and a registry three views.
+      guard payload.count <= 4_096 else { return }
+      signatures = Array(payload)
+      exchange.onCompany()
+    case .offer:
+      guard var new = try? Offer(message: Array(payload)) else { return }
+      if new.links.isEmpty { new.links = offer?.links ?? [] }
+      let isFirst = Swift.exchange(&offer, with: new) == nil
+      if isolation == nil { exchange.noteCompany(now) } else if isFirst { review(now: now) }
+    case .run: exchange.clones?.received(payload, from: self, now: now)
+    case .heldBack:
+      var reader = Reader(payload.span.bytes)
+      isHoldingBack = true
+      if let length = try? reader.uint() { exchange.clones?.heldBack(by: self, withLength: length) }
+    case .clock:
+      var reader = Reader(payload.span.bytes)
+      let isFirst = Swift.exchange(&clock, with: (try? reader.uint()).map { (min($0, 1 << 50), now) }) == nil
+      if isFirst { exchange.onClock() }
+    case .uses: (try? LastUses(decoding: Array(payload))).map { exchange.onUses($0, self) }
+    case .restoreMark: restoreMark = restoreMark ?? (try? RestoreMark(decoding: Array(payload)))
+    case .question:
+      var reader = Reader(payload.span.bytes)
+      guard let question = try? reader.uint(), let answer = exchange.makeAnswer(question) else { return }
+      send(.answer) { $0.value(answer) }
+    case .answer:
+      (answer, questionTime) = (try? Freshness.Answer(decoding: Array(payload)), nil)
+      exchange.onAnswer(now)
+    case .farQuestion:
+      (try? QuorumReadRelay.Question(decoding: Array(payload))).map { exchange.received($0, from: self) }
+    case .farAnswer: (try? QuorumReadRelay.Answer(decoding: Array(payload))).map { exchange.received($0, now: now) }
+    }
+  }
+
+  func ask(_ question: UInt64, now: UInt64) {
+    questionTime = questionTime ?? now
+    send(.question) { $0.uint(question) }
+  }
+
+  /// A connection that drops all packets stays open for a minute.
+  func isResponsive(_ now: UInt64) -> Bool {
+    isOpen && standing == .equal && now < (questionTime ?? now) + Self.answerMilliseconds
+  }
+
+  private func receiveCards(_ payload: ArraySlice<UInt8>, areNews: Bool, _ now: UInt64) throws(ProtomuxError) {
+    let cards: [SealedCard]
+    do {
+      var reader = Reader(payload.span.bytes)
+      cards = try reader.array(minimumSize: SealedCard.minimumSize)
+    } catch {
+      throw .decoding(error)
+    }
+    for card in cards {
+      known[card.writer] = exchange.received(card, isNews: areNews, now: now) { [self] in
+        checkedCount += 1
+        return checkedCount <= exchange.settings.maximumCheckCount
+      }
+    }
+  }
+
+  func send(_ offer: Offer) {
+    guard isOpen, !isClosed, standing == .equal, carries(.offer),
+      case let before = Swift.exchange(&sentOffer, with: offer),
+      before != offer
+    else { return }
+    var new = offer
+    if offer.links == before?.links { new.links = [] }
+    // Peers would not take a chain that does not fit into a frame either.
+    send(.offer) { $0.raw(new.message) }
+  }
+
+  /// Sends what only a peer gets that is let in.
+  package func send(_ type: CardMessage, _ payload: (inout Writer) -> Void) {
+    guard isOpen, !isClosed, standing == .equal, carries(type) else { return }
+    try? carrier.mux.send(type: type.rawValue, on: channel, encode: payload)
+    carrier.setNeedsFlush()
+  }
+
+  func send(_ table: CardTable, now: UInt64) {
+    checkedCount = 0
+    guard isOpen, !isClosed, standing != .stranger, carries(.news) else { return }
+    if greeting != nil { send(.clock) { $0.uint(exchange.clock()) } }
+    // Forget what peers know about writers that this node has forgotten.
+    known = known.filter { table[$0.key] != nil }
+    var batches: [CardMessage: [SealedCard]] = [:]
+    for writer in table.writers {
+      guard let entry = table[writer], known[writer].map({ $0 < entry.card.sealed.sequence }) != false else { continue }
+      let isNews = entry.heardTime.map { $0 + exchange.settings.renewalMilliseconds >= now } == true
+      batches[isNews ? .news : .remembered, default: []].append(entry.card.sealed)
+      known[writer] = entry.card.sealed.sequence
+    }
+    for type in [CardMessage.remembered, .news] {
+      guard let cards = batches[type] else { continue }
+      // A list that does not fit into a frame is dropped: no registry needs thousands of cards.
+      try? carrier.mux.send(type: type.rawValue, on: channel) { $0.array(cards) }
+      carrier.setNeedsFlush()
+    }
+  }
+}
+
+/// The types of the channel's messages.
+package enum CardMessage: UInt64 {
+  /// Cards from an earlier run, or of nodes that were heard of some time ago.
+  case remembered = 0
+  /// Cards written a moment ago.
+  case news = 1
+  /// An `Offer`. One without links keeps those of the one before.
+  case offer = 2
+  /// Has no content.
+  case barred = 3
+  /// `Autobase.toldSignatures`.
+  case signatures = 4
+  /// The number of a `QuorumRead`.
+  case question = 5
+  /// A `Freshness.Answer`.
+  case answer = 6
+  /// A `QuorumReadRelay.Question`.
+  case farQuestion = 7
+  /// A `QuorumReadRelay.Answer`.
+  case farAnswer = 8
+  /// A number of hops, and a `CloneCheck.Notice`.
+  case run = 9
+  /// A `RestoreMark`.
+  case restoreMark = 10
+  /// The sender's time, in milliseconds since 1970.
+  case clock = 11
+  /// `LastUses`.
+  case uses = 12
+  /// To a possible clone: the length of its log at the sender.
+  case heldBack = 13
+}

@@ -1,0 +1,38 @@
+import Autobase
+package import ByteCoding
+import HypercoreCrypto
+
+/// Which peers a node isolates: they get no logs and no cards, since their history would mix with another one.
+extension CardExchange {
+  var greeting: Greeting { Greeting(run: clones?.run, restore: restores?.mark?.id) }
+
+  /// Decides about a peer by its greeting.
+  func isolation(of peer: CardPeer, now: UInt64) -> CardPeer.Isolation? {
+    if let theirs = peer.greeting, theirs.restore != greeting.restore { return .otherCluster }
+    return clones?.suspects(peer, now: now) == true ? .clone : nil
+  }
+
+  /// Call it now and then for each isolated peer.
+  func review(_ peer: CardPeer, now: UInt64) {
+    guard peer.isolation == .otherCluster else { return clones?.review(peer, now: now) ?? () }
+    // An earlier release would move to the offered state.
+    if peer.greeting != nil, peer.sentOffer?.state.isEmpty != false {
+      if let mark = restores?.mark { peer.send(.restoreMark) { $0.value(mark) } }
+      makeOffer().map(peer.send)
+    }
+    restores?.review(peer)
+  }
+
+  /// Whether a connection with this server has named its run, and was accepted.
+  package func hasRun(of server: Fixed32) -> Bool {
+    peers.contains { $0.remotePublicKey == server && $0.greeting?.run != nil }
+  }
+
+  /// What the operator should know of isolated connections.
+  package var isolationWaits: [NodeWait] {
+    let held = NodeWait(
+      .peers, "its peers to accept it: a moment ago, they heard of this member on another disk or machine")
+    return isolated.compactMap(\.finding).filter(\.needsOperator).map(\.wait)
+      + (peers.contains(where: \.isHoldingBack) ? [held] : [])
+  }
+}

@@ -1,0 +1,134 @@
+import Autobase
+package import ByteCoding
+import Corestore
+package import Hypercore
+import HypercoreCrypto
+
+/// Keeps a cluster that was restored from a backup apart from the one that made the backup
+/// (docs/adr/0050-clones-and-restored-clusters.md).
+///
+/// Nodes with different marks exchange only these and their offers. A node takes the mark of a peer if it gives nothing up by that,
+/// or if its operator has named a checkpoint in that cluster.
+package final class RestoreCheck {
+  private(set) var mark: RestoreMark?
+  package var onAdoption: () -> Void = {}
+  /// Since when members have had no card.
+  private var unknownSince: [Fixed32: UInt64] = [:]
+  private var hasToldOfWithholding = false
+  private let node: RegistryNode
+  private unowned let exchange: CardExchange
+
+  init(_ node: RegistryNode, _ exchange: CardExchange) {
+    (self.node, self.exchange, mark) = (node, exchange, try? node.restoreMark())
+  }
+
+  /// Whether a peer without a greeting is of another cluster, by its first message. Earlier releases have no marks.
+  func isOfOtherCluster(_ peer: CardPeer) -> Bool {
+    guard let mark else { return false }
+    guard let offer = peer.offer, !offer.state.isEmpty else {
+      return wasRemoved(peer) || peer.standing != .barred && !expectsUnmarkedPeers
+    }
+    return !Self.cores(of: offer).contains(mark.core.key)
+  }
+
+  /// Whether to keep a log with a second history from a peer without the mark, which could carry it to the earlier cluster.
+  package func withholds(_ log: Hypercore, from server: Fixed32?, isAsked: Bool, _ shared: SharedLogs) -> Bool {
+    guard let source = mark?.source, log.key == source || log.manifest?.signerLogs.contains(source) == true,
+      !exchange.peers.contains(where: { $0.remotePublicKey == server && $0.greeting?.restore == mark?.id }),
+      !shared.contains(discoveryKey(of: source)), !expectsUnmarkedPeers
+    else { return false }
+    if isAsked, !Swift.exchange(&hasToldOfWithholding, with: true) {
+      exchange.onNotice(
+        "I keep a log from before the restore from a peer, since it would harm the cluster that made the backup; if that "
+          + "cluster is gone for good, --share \(KeyIdentifier.encode(source)) lets all peers have such logs",
+        "unshared")
+    }
+    return true
+  }
+
+  /// Whether the operator has added a JavaScript node, or one of an earlier release. A drill needs none.
+  private var expectsUnmarkedPeers: Bool {
+    // A node that catches up passes through the members from before the restore.
+    guard let mark, node.base.length >= mark.core.start, case let members = exchange.members(),
+      mark.source.map(members.contains) != true
+    else { return false }
+    let now = exchange.clock()
+    return members.contains { member in
+      if let card = exchange.table[member]?.card { return card.capabilities?.place == nil }
+      // The card of a new member may be on its way.
+      let since = min(unknownSince[member] ?? now, now)
+      unknownSince[member] = since
+      return member != node.localKey && now >= since + exchange.settings.lossMilliseconds
+    }
+  }
+
+  /// Joins the cluster of an isolated peer, or reports it.
+  func review(_ peer: CardPeer) {
+    if peer.greeting == nil, peer.offer?.state.isEmpty != false, !isOfOtherCluster(peer) { return peer.disconnect() }
+    guard let server = peer.remotePublicKey, peer.finding == nil else { return }
+    let (name, offer) = ("the peer " + KeyIdentifier.encode(server), peer.offer ?? Offer())
+    guard let theirs = peer.restoreMark, isLater(theirs, offer) else {
+      // A new node has no mark either, and is about to take this one.
+      guard peer.greeting?.restore == nil || peer.offer != nil, !offer.state.isEmpty || peer.greeting == nil else {
+        return
+      }
+      return peer.report(
+        .otherCluster,
+        "\(name) to leave: it is not of this cluster, which was restored from a backup, so they exchange nothing; "
+          + "if this is a drill, stop this node"
+          + (offer.state.isEmpty ? "; if that is a new node, add it by its local key" : ""),
+        needsOperator: wasRemoved(peer))
+    }
+    var logs: WriterLogs?
+    let isProven = (try? Anchor.base(node.base.key).trail(offer.checkedLinks, [], &logs))?[theirs.core.key] != nil
+    // If the store fails, the next review tries again.
+    guard let joins = try? node.base.reading({ try joins(theirs, offer, of: server, isProven: isProven) }) else {
+      return
+    }
+    if joins {
+      guard !node.store.isWrittenByOthers, (try? node.adopt(theirs)) != nil else { return }
+      mark = theirs
+      onAdoption()
+      exchange.onNotice("I join the cluster of \(name), which was restored from a backup", "restored-cluster")
+      for peer in exchange.peers + exchange.isolated { peer.disconnect() }
+    } else if isProven {
+      peer.report(
+        .otherCluster,
+        "\(name) to leave: its cluster was restored from a backup of this one, so they exchange nothing; if that is a drill, "
+          + "stop it; to give up all that was written here since the backup, start this node with `registry-admin run "
+          + "--system \(KeyIdentifier.encode(theirs.core.key))`")
+    }
+  }
+
+  /// No node goes back: it has a second history of one member's log, which would ruin that log in the earlier cluster.
+  private func isLater(_ theirs: RestoreMark, _ offer: Offer) -> Bool {
+    mark.map { $0.core.start < theirs.core.start && Self.cores(of: offer).contains($0.core.key) } ?? true
+  }
+
+  private func joins(_ theirs: RestoreMark, _ offer: Offer, of server: Fixed32, isProven: Bool) throws -> Bool {
+    let (base, core) = (node.base, theirs.core.key)
+    if try base.info.members == 0 && node.joined()?.server == server { return true }
+    if let checkpoint = try base.checkpoint() {
+      var logs: WriterLogs?
+      let later = try Anchor.core(theirs.core).trail(offer.checkedLinks, [], &logs)
+      return checkpoint == core || isProven && later[checkpoint] != nil
+    }
+    // It may have joined as an earlier release.
+    guard base.info.members == 0 else { return try Self.cores(of: base.offer()).contains(core) }
+    // A node that has lost its database still knows the other members.
+    let members = node.identity.members
+    return isProven
+      && (members.isEmpty ? exchange.company.offers.allSatisfy(\.state.isEmpty) : members.contains(server))
+  }
+
+  private static func cores(of offer: Offer) -> [Fixed32] {
+    offer.checkedLinks.map(\.key) + [try? Excerpt(decoding: offer.state).key].compactMap(\.self)
+  }
+
+  private func wasRemoved(_ peer: CardPeer) -> Bool {
+    let isSo = try? node.base.reading {
+      try node.members().contains { try $0.member.isRemoved && node.card(of: $0.key)?.server == peer.remotePublicKey }
+    }
+    return isSo == true
+  }
+}

@@ -1,0 +1,61 @@
+import Autobase
+package import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+
+/// Says that a cluster comes from `restore --new-cluster`. Each of its nodes stores the mark.
+package struct RestoreMark {
+  /// The first system core of the new cluster. Its only signer has signed the mark.
+  let core: Manifest
+  /// The member whose backup it was. Its log, and the views that it signs, now have a second history.
+  let source: Fixed32?
+  private let signature: [UInt8]
+
+  /// Names the mark to peers that have not yet proved that they know the registry's key.
+  var id: Fixed32 { discoveryKey(of: core.key) }
+
+  init(_ core: Manifest, source: Fixed32, signedBy keyPair: KeyPair) {
+    (self.core, self.source, signature) = (core, source, keyPair.sign(Self.signable(core, source)))
+  }
+
+  private static func signable(_ core: Manifest, _ source: Fixed32?) -> [UInt8] {
+    namespace("hypertools/restored", 0).bytes + core.key.bytes + (source?.bytes ?? [])
+  }
+}
+
+extension RestoreMark: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.value(core)
+    writer.raw(signature)
+    if let source { writer.fixed32(source) }
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (core, signature) = (try reader.value(), try reader.fixed64())
+    source = try? reader.fixed32()
+    guard core.signers.count == 1,
+      verifySignature(signature, of: Self.signable(core, source), publicKey: core.signers[0].publicKey)
+    else { throw .invalid("The mark of a restored cluster has a wrong signature") }
+  }
+}
+
+extension RegistryNode {
+  private static let markKey = "hypertools/restored"
+
+  package func restoreMark() throws -> RestoreMark? { try kept(Self.markKey) }
+
+  func adopt(_ mark: RestoreMark) throws {
+    try store.write { try keep(mark, as: Self.markKey) }
+    // The secrets may be read-only.
+    try? saveIdentity(nil)
+  }
+
+  /// Call it when the node has just made itself the only indexer of a restored registry.
+  package func markAsRestored(from source: Fixed32) throws {
+    guard let keyPair = base.local?.keyPair, let core = try store.get(key: base.systemKey).manifest else {
+      throw AutobaseError.notWritable
+    }
+    try adopt(RestoreMark(core, source: source, signedBy: keyPair))
+  }
+}

@@ -1,0 +1,134 @@
+package import Autobase
+package import ByteCoding
+package import Definitions
+import Hypercore
+import HypercoreCrypto
+import Registry
+
+/// Decides about a change of the members, for calls, invitations and commands alike. It refuses what every node would ignore
+/// (docs/formats/databases.md §9.4), and, unless forced, what would stop the signing or lose files.
+package struct MemberCheck {
+  package enum Change: String, Sendable {
+    case add = "add-writer"
+    case addPlain = "add-plain-writer"
+    case remove = "remove-writer"
+  }
+
+  package var isForced = false
+  /// Whether the node of a writer is known to be down.
+  package var isSilent: (Fixed32) -> Bool = { _ in false }
+  /// Lets a removal pass when blocks are missing that show who has which files. By default the caller must wait for them.
+  package var onUnknownCopies: (() -> Void)?
+  private let node: RegistryNode
+  private let known: (Fixed32) throws -> LiveStatus.Node?
+
+  /// - Parameter known: what a node has said of itself. The store has that only of members.
+  package init(_ node: RegistryNode, known: @escaping (Fixed32) throws -> LiveStatus.Node?) {
+    (self.node, self.known) = (node, known)
+  }
+
+  /// The operations that make the change; none if the writer is as it should be.
+  ///
+  /// - Throws: ``MemberRefusal``, ``RegistryNodeError/membersUnknown(block:length:)``.
+  package func operations(_ change: Change, _ key: Fixed32) throws -> [DatabaseOperation] {
+    let (member, isPlain) = (try node.presentMember(key), try node.isPlainWriter(key))
+    let indexers = node.base.info.indexers.map(\.key)
+    if change != .remove, member == nil { try requireWriterKey(key) }
+    switch change {
+    case .add where member?.isIndexer == true: return []
+    case .add:
+      if !isForced, let refusal = try refusalOfVote(for: key) { throw refusal }
+      try requireRoom(for: key)
+      // The vote of a plain writer that has written counts at once.
+      if isPlain, member?.length ?? 0 > 0 { try requireMajority(of: indexers + [key], change, key) }
+      return [.addWriter(key.bytes)]
+    case .addPlain where isPlain: return []
+    case .addPlain where node.base.info.pendingIndexers.contains(key): throw MemberRefusal(.votePending, key)
+    case .addPlain:
+      guard indexers.contains(key) else { return [.addPlainWriter(key.bytes)] }
+      try requireDispensable(key, change)
+      // An indexer that was withdrawn and wrote all the same must be added before it can lose its vote.
+      return (member?.isIndexer == true ? [] : [.addWriter(key.bytes)]) + [.addPlainWriter(key.bytes)]
+    case .remove:
+      if !isPlain { try requireDispensable(key, change) }
+      if !isForced, let refusal = try refusalOfLoss(of: key) { throw refusal }
+      return [.removeWriter(key.bytes)]
+    }
+  }
+
+  /// A node prints several keys, and people mix them up.
+  package func requireWriterKey(_ key: Fixed32) throws {
+    guard try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) else { return }
+    throw MemberRefusal(.otherKey, key)
+  }
+
+  package func requireRoom(for key: Fixed32, inPlaceOf old: Fixed32? = nil) throws {
+    let removal = old.map { [RegistryOperation.removeWriter(WriterKey($0))] } ?? []
+    guard let excess = try TooManyIndexers(after: removal + [.addWriter(WriterKey(key))], in: node) else { return }
+    throw MemberRefusal(.tooMany(excess), key)
+  }
+
+  package func refusalOfVote(for key: Fixed32) throws -> MemberRefusal? {
+    let joiner = try known(key)
+    if joiner?.parting != nil { return MemberRefusal(.viewDiffers, key) }
+    // Since 0.4.0, a new node waits for its programs by itself. The vote of one that has written counts at once.
+    let waits = joiner?.operations?.contains(ModelOperation.Kind.redirect.rawValue) == true
+    if let file = node.records.programs(missingIn: joiner?.programs).first,
+      try !waits || node.base.member(key)?.length ?? 0 > 0
+    {
+      return MemberRefusal(.missingProgram(file), key)
+    }
+    // Such a node ignores the extension, and may not have applied anything yet that would show it.
+    guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
+      joiner?.operations?.contains(DatabaseOperation.Common.extend.rawValue) == false
+    else { return nil }
+    return MemberRefusal(.tooOld, key)
+  }
+
+  /// Why a member must not leave yet. A silent one may: nobody can fetch anything from it.
+  package func refusalOfLoss(of key: Fixed32) throws -> MemberRefusal? {
+    let held: [(name: String, id: VersionID, standing: VersionTable.Standing)]
+    do { held = try VersionTable(node.records.bee).versions(heldBy: key) } catch LogError.blockNotAvailable
+      where onUnknownCopies != nil || isSilent(key)
+    {
+      if !isSilent(key) { onUnknownCopies?() }
+      return nil
+    }
+    guard !held.isEmpty, !isSilent(key) else { return nil }
+    let others = try node.members().filter { !$0.member.isRemoved && $0.key != key && !isSilent($0.key) }
+    let last = held.filter { item in
+      item.standing.isFinished && !others.contains { item.standing.holders.contains($0.key) }
+    }
+    return last.first.map { MemberRefusal(.lastCopy(of: VersionTable.text($0.name, $0.id), more: last.count - 1), key) }
+  }
+
+  private func requireDispensable(_ key: Fixed32, _ change: Change) throws {
+    switch try node.removalRefusal(of: key) {
+    case .notAWriter: throw MemberRefusal(node.base.activeIndexers.contains(key) ? .alreadyLeaving : .notAWriter, key)
+    case .lastIndexer: throw MemberRefusal(.lastIndexer(change), key)
+    case .tooFewLeft, nil:
+      try requireMajority(of: node.base.info.indexers.map(\.key).filter { $0 != key }, change, key)
+    }
+  }
+
+  private func requireMajority(of indexers: [Fixed32], _ change: Change, _ key: Fixed32) throws {
+    let (silent, needed) = (indexers.filter { $0 != node.localKey && isSilent($0) }, indexers.count / 2 + 1)
+    guard indexers.count - silent.count < needed, !isForced else { return }
+    throw MemberRefusal(.noMajority(change, silent: silent, needed: needed), key)
+  }
+}
+
+extension RegistryNode {
+  /// The record of a writer that is not removed.
+  package func presentMember(_ key: Fixed32?) throws -> Member? {
+    try members().first { $0.key == key && !$0.member.isRemoved }?.member
+  }
+
+  package func isWriter() throws -> Bool { try presentMember(localKey) != nil }
+
+  /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.
+  package func isPlainWriter(_ key: Fixed32) throws -> Bool {
+    try !base.info.pendingIndexers.contains(key) && !base.info.indexers.contains { $0.key == key }
+      && presentMember(key) != nil
+  }
+}

@@ -1,0 +1,41 @@
+/// One of the three processes that a node can run as, instead of one.
+package enum NodeStage: String, CaseIterable, Sendable {
+  /// Exchanges blocks and cards with peers, and has the node's addresses.
+  case peers
+  /// Orders and applies log entries, votes and signs.
+  case order
+  /// Answers callers.
+  case calls
+
+  /// The command that runs the stage.
+  package var command: String {
+    switch self {
+    case .peers: "hc-log replicate --live --base"
+    case .order: "ab-linearize follow --namespace registry"
+    case .calls: "rpc-serve --calls-only"
+    }
+  }
+
+  /// Whether the stage takes an option of `registry-admin run`.
+  package func takes(_ option: String) -> Bool {
+    switch option {
+    case "-s", "--store", "--storage", "--sync", "-q", "--quiet", "--errors", "--color", "--colour", "--json": true
+    case "--ack-interval", "--ack-threshold", "--write-delay": self == .order
+    case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd":
+      self == .peers
+    // The stage for peers lets in those who have a right, and the stage for calls decides what they may do.
+    case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",
+      "--verbose":
+      self != .order
+    default: self == .calls
+    }
+  }
+
+  package var absence: String { "the stage \(rawValue), which is not running: `\(command)` starts it" }
+
+  /// The file in the store's folder that the stage locks, and in which it keeps its ``StageNote``.
+  package func path(in directory: String) -> String { directory + "/node." + rawValue }
+
+  /// The process that runs the stage on a store; nil when none does.
+  package func holder(directory: String) -> Int32? { NodeLock.holder(of: path(in: directory)) }
+}

@@ -1,0 +1,153 @@
+import Autobase
+package import ByteCoding
+package import Definitions
+import HypercoreCrypto
+package import Registry
+
+/// The one way by which operations get into a node's log. It refuses those that a member may not know: programs other than
+/// ours crash on them, and again after each start, since they stay in the logs (ADR 22).
+///
+/// It remembers its findings, so make one for each transaction.
+package final class FeatureGate {
+  /// An operation that has passed.
+  package struct Admitted {
+    package let operation: DatabaseOperation
+    fileprivate init(_ operation: DatabaseOperation) { self.operation = operation }
+  }
+
+  /// Whether to refuse nothing: the caller decides for itself, or no other node has ever had the logs.
+  package var isOpen = false
+  /// Decides about deletions and removals instead: see ``RegistryService/membersInDoubt``.
+  package var judge: ((RegistryOperation) throws -> MembersInDoubt?)?
+  private let node: RegistryNode
+  private let card: ((Fixed32) throws -> NodeCard?)?
+  private let lost: Set<Fixed32>
+  private var found: [UInt64: [MembersInDoubt.Member]] = [:]
+
+  /// - Parameters:
+  ///   - lost: members that do not run any more.
+  ///   - card: returns the last card of a member, where that may be newer than the one in the store.
+  package init(_ node: RegistryNode, except lost: Set<Fixed32> = [], card: ((Fixed32) throws -> NodeCard?)? = nil) {
+    (self.node, self.lost, self.card) = (node, lost, card)
+  }
+
+  /// Call it when the members may have changed.
+  package func forget() { found = [:] }
+
+  /// - Throws: ``MembersInDoubt``.
+  package func admit(_ operation: DatabaseOperation) throws -> Admitted {
+    try doubt(about: operation).map { throw $0 }
+    return Admitted(operation)
+  }
+
+  package func doubt(about operation: DatabaseOperation) throws -> MembersInDoubt? {
+    guard !isOpen, let (id, name) = Self.requirement(of: operation) else { return nil }
+    if let judge, case .removeWriter(let bytes) = operation, let key = Fixed32(bytes) {
+      return try judge(.removeWriter(WriterKey(key)))
+    }
+    if let judge, case .change = operation, found[id] == nil {
+      found[id] = try judge(.deleteEntry(EntryName("")))?.members ?? []
+    }
+    var members = try found[id] ?? members(unsureOf: id)
+    found[id] = members
+    // A member that is removed before its first log entry takes no part yet.
+    if case .removeWriter(let bytes) = operation, let key = Fixed32(bytes), (try? node.base.member(key))?.length == 0 {
+      members.removeAll { $0.key == key }
+    }
+    return members.isEmpty ? nil : MembersInDoubt(operation: name, members: members)
+  }
+
+  /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
+  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .eraseReplies([])) }
+
+  /// Whether deletions can spare later work, and go to the trash.
+  package func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
+
+  /// Whether the card of a member shows a release that knows no `WriteKey`. Those came with the operation `rewrite`.
+  package func hasEarlierRelease() throws -> Bool {
+    try doubt(about: .rewrite([]))?.members.contains { try card?($0.key) ?? node.card(of: $0.key) != nil } == true
+  }
+
+  private static let trash = DatabaseOperation.model(.emptyTrash(name: "", time: 0))
+
+  /// The members because of which writes are refused whose callers have asked for nothing special.
+  package func doubtAboutPlainCalls() throws -> MembersInDoubt? {
+    try doubt(about: isRegistry ? .model(.noteCopies([])) : .reindex)
+  }
+
+  private var isRegistry: Bool { (try? node.records.definition().isRegistry) != false }
+
+  /// The id that members must know; nil for what the JavaScript workshop knows, and for what a definition declares.
+  private static func requirement(of operation: DatabaseOperation) -> (id: UInt64, name: String)? {
+    func common(_ id: DatabaseOperation.Common) -> (UInt64, String) { (id.rawValue, id.name) }
+    switch operation {
+    case .change(let change) where change.deletedModel != nil:
+      return (RegistryOperation.deleteEntry(EntryName("")).id, "delete-entry")
+    case .addWriter, .change, .program: return nil
+    case .addPlainWriter: return common(.addPlainWriter)
+    case .removeWriter: return common(.removeWriter)
+    case .replaceIndexers: return common(.replaceIndexers)
+    case .write: return common(.write)
+    case .edit: return common(.edit)
+    case .mergeEdit: return common(.mergeEdit)
+    case .eraseReplies: return common(.eraseReplies)
+    // The second format came with `extend`.
+    case .setSchema(_, let text):
+      return (
+        Definition.isOfFirstFormat(text) ? DatabaseOperation.Common.setSchema.rawValue : common(.extend).0,
+        common(.setSchema).1
+      )
+    case .extend: return common(.extend)
+    case .reindex: return common(.reindex)
+    case .once: return common(.once)
+    case .rewrite: return common(.rewrite)
+    // The operations about versions came together, and so did those after them.
+    case .model(let operation):
+      let last: ModelOperation.Kind =
+        operation.kind.rawValue < ModelOperation.Kind.asSeen.rawValue ? .noteCopies : .showMain
+      return (max(last.rawValue, operation.kind.rawValue), operation.kind.name)
+    }
+  }
+
+  private func members(unsureOf id: UInt64) throws -> [MembersInDoubt.Member] {
+    var members = Set(node.base.info.indexers.map(\.key))
+    do {
+      members.formUnion(try node.members().filter { !$0.member.isRemoved }.map(\.key))
+    } catch RegistryNodeError.membersUnknown {
+      // The list of members has not arrived yet, so no member is known to be removed.
+      members.formUnion(node.base.info.pendingIndexers)
+    }
+    members = members.filter { $0 != node.localKey && !lost.contains($0) }
+    guard !members.isEmpty else { return [] }
+    let confirmations = try node.confirmations()
+    return try members.sorted(by: <).compactMap { member in
+      guard !confirmations.knows(member, id) else { return nil }
+      let card = try card?(member) ?? node.card(of: member)
+      // No program can follow another database without knowing the operations that all of them had from the start.
+      let isKnown = card?.operations.contains(id) ?? (!isRegistry && id < DatabaseOperation.Common.once.rawValue)
+      return isKnown ? nil : MembersInDoubt.Member(key: member, name: card?.name)
+    }
+  }
+}
+
+extension RegistryNode {
+  /// Appends and applies operations as one atomic batch.
+  ///
+  /// - Returns: the new length of the node's log.
+  @discardableResult
+  package func append(_ operations: [FeatureGate.Admitted]) throws -> UInt64 {
+    if !operations.isEmpty { try requireFitForVote() }
+    return try base.append(operations.map { try $0.operation.encoded() })
+  }
+
+  /// The first log entry of a new indexer gives it its vote.
+  func requireFitForVote() throws {
+    guard base.withholdsFirstNode else { return }
+    if try DivergenceReport(self).isOwnViewOdd { throw AutobaseError.notWritable }
+    if let name = records.programs(missingIn: application.programs?.list).first {
+      throw CannotApply.program("the node gets its vote, and writes, only once it has programs/\(name)")
+    }
+    throw RegistryFailure.missingBlock(
+      "The node is still fetching or checking the view, and gets its vote only after that")
+  }
+}

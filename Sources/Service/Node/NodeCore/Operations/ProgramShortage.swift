@@ -1,0 +1,40 @@
+import Autobase
+package import ByteCoding
+package import Definitions
+import Registry
+
+/// The members that are not ready for the programs which a new schema names. Each would stop at the first call of one.
+package struct ProgramShortage: Sendable {
+  /// With the `NAME@VERSION` of what each of them lacks, or has with another hash than the pinned one.
+  package private(set) var lacking: [(member: Fixed32, names: [String])] = []
+  /// The members that do not say which programs they have, as those in JavaScript, of earlier releases, or never heard of.
+  package private(set) var untold: [Fixed32] = []
+
+  /// Cards are renewed every two seconds, and stored as often. So long may it take until a new file shows.
+  package static let lagMilliseconds: Int64 = 6_000
+
+  /// - Parameter card: the newest card of a member, if that is not the stored one.
+  package init(
+    _ next: Definition, at node: RegistryNode, card: ((Fixed32) throws -> NodeCard?)? = nil
+  ) throws {
+    let present = try node.records.definition().programs
+    let new = next.programs.filter { one in !present.contains { $0.fileName == one.fileName && $0.pin == one.pin } }
+    let members = try new.isEmpty ? [] : node.members().filter { !$0.member.isRemoved }.map(\.key)
+    // An only member takes no call that it cannot apply.
+    guard members.count > 1 else { return }
+    for key in members {
+      let list =
+        try key == node.localKey ? node.application.programs?.list : (card ?? node.card)(key)?.capabilities?.programs
+      guard let list else {
+        untold.append(key)
+        continue
+      }
+      let names = list.missing(of: new)
+      if !names.isEmpty { lacking.append((key, names)) }
+    }
+  }
+
+  package func text(_ name: (Fixed32) -> String) -> String {
+    lacking.map { "\(name($0.member)) lacks \($0.names.joined(separator: ", "))" }.joined(separator: "; ")
+  }
+}

@@ -1,0 +1,86 @@
+import Autobase
+package import ByteCoding
+import Hypercore
+package import HypercoreCrypto
+import Registry
+
+/// Says which members compute other views, and from which operation on.
+struct DivergenceReport {
+  private let node: RegistryNode
+  private let dissent: Dissent?
+  private let record: DivergenceRecord
+
+  init(_ node: RegistryNode) throws {
+    (self.node, dissent, record) = (node, try node.base.dissent(), try node.viewRecord())
+  }
+
+  /// Whether the node is known to compute another view than the majority.
+  var isOwnViewOdd: Bool { record.parting != nil || dissent?.isOutnumbered == true && !node.base.isIndexer }
+
+  /// Whether the node has reason to ask for a vote.
+  var isFitToVote: Bool { !isOwnViewOdd && record.state == .sound }
+
+  /// - Parameter members: what the other members say of themselves.
+  func waits(_ members: [LiveStatus.Node], _ name: (Fixed32) -> String) -> [NodeWait] {
+    let signers = dissent?.signers ?? []
+    func names(_ keys: [Fixed32]) -> String { keys.map(name).joined(separator: ", ") }
+    func place(_ entry: Checkout?, _ signer: Fixed32?) -> String {
+      (entry.map { node.text(of: $0, name) } ?? signer.flatMap { parting(from: $0, name) }).map { ", first at \($0)" }
+        ?? ""
+    }
+    var waits: [NodeWait] = []
+    if isOwnViewOdd {
+      let others = node.base.activeIndexers.filter { $0 != node.localKey }
+      waits.append(
+        NodeWait(
+          .diverged,
+          "the same rules as \(names(others)): this node computes another view than they sign\(place(record.parting, signers.first)); "
+            + "give it their programs, or after an upgrade run `registry-admin recompute`", from: others))
+    } else if dissent?.isOutnumbered == true {
+      waits.append(
+        NodeWait(
+          .noAgreement,
+          "a majority that agrees: the view differs from that of \(names(signers))\(place(nil, signers.first)); give all "
+            + "members the same deterministic programs", from: signers))
+    } else if record.state != .sound {
+      waits.append(NodeWait(.replay, "the check that it computes the view that it has taken over"))
+    }
+    var odd = members.compactMap { member in member.parting.map { (key: member.key, entry: Optional($0)) } }
+    if !isOwnViewOdd, dissent?.isOutnumbered == false {
+      odd += signers.filter { key in !odd.contains { $0.key == key } }.map { ($0, nil) }
+    }
+    return waits
+      + odd.map { key, entry in
+        NodeWait(
+          .oddMember,
+          "\(name(key)) to compute the same view: it differs\(place(entry, key)); compare the programs of the two nodes",
+          from: [key])
+      }
+  }
+
+  /// Signatures only enclose the place. Within it, the operations of programs are the suspects, if there are any.
+  private func parting(from signer: Fixed32, _ name: (Fixed32) -> String) -> String? {
+    guard let range = node.base.parting(from: signer), let definition = try? node.records.definition(),
+      let batches = try? node.base.appliedBatches(in: range, limit: 256)
+    else { return nil }
+    let all = batches.flatMap { batch in
+      batch.values.map { (entry: Checkout(key: batch.writer, length: $0.length), $0.value) }
+    }
+    let ofPrograms = all.filter {
+      definition.parts(of: $0.1).contains { if case .program = try? definition.operation($0) { true } else { false } }
+    }
+    let suspects = ofPrograms.isEmpty ? all : ofPrograms
+    return suspects.first.map { node.text(of: $0.entry, name) + (suspects.count > 1 ? " or soon after" : "") }
+  }
+}
+
+extension RegistryNode {
+  /// A log entry for people, with the name of its operation.
+  package func text(of entry: Checkout, _ name: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> String {
+    let operation = (try? base.storage.isStored(entry.key) && entry.length > 0 ? base.value(of: entry) : nil).flatMap {
+      value in
+      (try? records.definition()).flatMap { $0.shown($0.parts(of: value).first ?? value)?.name }
+    }
+    return (operation.map { "the operation \($0) in " } ?? "") + "log entry \(entry.length) of \(name(entry.key))"
+  }
+}

@@ -1,0 +1,146 @@
+public import ByteCoding
+package import HypercoreCrypto
+import Registry
+
+/// What only a running node knows: its connections, what its peers have, and which nodes are up. The node sends it as
+/// JSON.
+public struct LiveStatus: Sendable {
+  public struct Node: Sendable {
+    package enum Route: String, Sendable {
+      case direct
+      /// The running node hears of it only through others.
+      case indirect
+      /// That has lasted longer than it takes to connect.
+      case cutOff = "cut-off"
+    }
+
+    /// The key of the log that the node writes.
+    public var key: Fixed32
+    /// The name that people give the node; nil when it sent none.
+    public var name: String?
+    /// The public key of the node's server.
+    public var server: Fixed32?
+    /// Name and version of the node's program.
+    public var software: String?
+    /// The ids of the operations that the node knows.
+    public var operations: [UInt64]?
+    public var presence = NodePresence.unknown
+    /// Milliseconds since the node was last heard of; nil when it was not heard of since the running node started.
+    public var silence: UInt64?
+    /// Nil unless the node is up, and sends cards.
+    package var route: Route?
+    /// Nil when it is of another program or an earlier release, which cannot be private.
+    package var isPrivate: Bool?
+    /// See ``NodeCard/parting``.
+    package var parting: Checkout?
+    /// For how many milliseconds its clock is ahead; nil unless it is known to be far off.
+    package var clockSkew: Int64?
+    /// Nil if the node does not say which it has.
+    var programs: ProgramList?
+
+    /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
+    public init(key: Fixed32, card: NodeCard?) {
+      self.key = key
+      name = card?.name.description
+      server = card?.server
+      software = card?.software
+      operations = card?.operations
+      isPrivate = card?.contact?.privacy.isPrivate
+      parting = card?.parting
+      programs = card?.capabilities?.programs
+    }
+  }
+
+  /// A peer that the node keeps a connection to.
+  public struct Peer: Sendable {
+    /// The peer's key and address.
+    public var name: String
+    public var isConnected: Bool
+    /// The state of the connection, one line for people.
+    public var state: String
+    public var connectionCount: Int
+    /// Whether the operator has named the peer, and it has turned out to have nothing of the registry.
+    package var isForeign = false
+
+    public init(name: String, isConnected: Bool, state: String, connectionCount: Int) {
+      self.name = name
+      self.isConnected = isConnected
+      self.state = state
+      self.connectionCount = connectionCount
+    }
+  }
+
+  /// Why the node cannot use its store.
+  public struct StoreProblem: Sendable, Hashable {
+    /// What happened.
+    public var text: String
+    /// What to do about it; nil when that is unknown.
+    public var remedy: String?
+
+    public init(_ text: String, remedy: String? = nil) {
+      self.text = text
+      self.remedy = remedy
+    }
+
+    package init(_ failure: RegistryFailure) {
+      if case .store(let text, let remedy, _) = failure {
+        self.init(text, remedy: remedy)
+      } else {
+        self.init("\(failure)")
+      }
+    }
+  }
+
+  /// All logs that the node replicates.
+  public var logs: [NodeStatus.Log] = []
+  /// The peers that the node was told to connect to.
+  public var peers: [Peer] = []
+  /// The members and other nodes that were heard of; nil when the running node is too old to listen for them.
+  public var nodes: [Node]?
+  /// Number of connections that replicate logs.
+  public var replicatingCount = 0
+  /// How many clients that came through the DHT were turned away because there were too many at a time.
+  public var turnedAwayCount = 0
+  /// Why its search in a DHT has led to no other node; nil without a DHT, and while a peer is connected.
+  public var search: NodeWait?
+  /// Why the node cannot write to its store, or why it cannot continue.
+  public var storeProblem: StoreProblem?
+  /// For how many milliseconds changes have waited while none was signed; nil unless that is longer than votes take.
+  package var standstill: UInt64?
+  /// See ``CardExchange/isShutOut``. Only the node itself needs it, so it is in no answer.
+  package var isShutOut = false
+  /// The same for whether the node has started only seconds ago.
+  package var isStarting = false
+  /// Why the node cannot apply the next operation.
+  package var programProblem: String?
+  /// Nil while the registry has no versions, and the node follows no drives.
+  package var copies: ReplicaStatus?
+  package var scrub: ScrubReport?
+  /// The addresses `HOST:PORT` at which the node takes peers and callers. The paths of sockets are nobody's business.
+  package var listening: [String] = []
+  /// The addresses that the node tells other members, and its `--dht`, which is empty without one.
+  package var addresses: [String] = []
+  package var dht = ""
+  /// The servers that are private, and do not let the node in.
+  package var closedDoors: [Fixed32] = []
+  /// The connected clones and nodes of other clusters.
+  package var isolations: [NodeWait] = []
+  /// Nil without a DHT.
+  package var reach: ReachStatus?
+
+  package init() {}
+
+  /// What keeps the node from all its work.
+  package var obstacles: [NodeWait] {
+    [
+      storeProblem.map { NodeWait(.store, "the store: \($0)") },
+      programProblem.map { NodeWait(.program, "a program: \($0)") },
+    ]
+    .compactMap(\.self)
+  }
+}
+
+extension LiveStatus.StoreProblem: CustomStringConvertible {
+  /// One line for people.
+  public var description: String { remedy.map { "\(text); \($0)" } ?? text }
+}

@@ -1,0 +1,89 @@
+import Autobase
+import ByteCoding
+import Corestore
+
+/// Which members the running node misses, and what that means for the registry.
+struct MemberLiveness {
+  private let status: NodeStatus
+  private let silent: [LiveStatus.Node]
+
+  init(_ status: NodeStatus) {
+    self.status = status
+    // A removed indexer still votes until its removal is final.
+    let concerned = Set(status.members.filter { !$0.member.isRemoved }.map(\.key) + status.base.indexers)
+    silent = (status.live?.nodes ?? []).filter { concerned.contains($0.key) && $0.isMissed }
+  }
+
+  func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
+    return members + [lostQuorum ?? standstill].compactMap(\.self) + detours(name) + leaks(name) + clocks(name)
+  }
+
+  private func clocks(_ name: (Fixed32) -> String) -> [NodeWait] {
+    (status.live?.nodes ?? []).compactMap { node in
+      guard let skew = node.clockSkew, case let minutes = (skew.magnitude + 30_000) / 60_000 else { return nil }
+      let span =
+        minutes < 120 ? "\(minutes) minutes" : minutes < 2_880 ? "\(minutes / 60) hours" : "\(minutes / 1_440) days"
+      let others = node.key == status.base.localKey ? "those of the others" : "this node's"
+      return NodeWait(
+        .clock,
+        "the clock of \(name(node.key)) is \(span) \(skew > 0 ? "ahead of" : "behind") \(others): set the wrong one",
+        from: [node.key])
+    }
+  }
+
+  /// Between indexers, the node in the middle is a single point of failure.
+  private func detours(_ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let local = status.base.localKey, status.base.indexers.contains(local) else { return [] }
+    return status.indirectMembers.filter { $0.route == .cutOff && status.base.indexers.contains($0.key) }.map {
+      NodeWait(
+        .indirect,
+        "\(name($0.key)) is reached only through another node: one of the two needs a --listen or --advertise that the "
+          + "other can reach", from: [$0.key])
+    }
+  }
+
+  private func leaks(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
+    return (status.isPrivate ? open : []).map {
+      NodeWait(.openMember, "\(name($0.key)) does not keep the registry private: upgrade it", from: [$0.key])
+    }
+  }
+
+  private var lostQuorum: NodeWait? {
+    let (indexers, majority) = (status.base.indexers, status.base.majority)
+    let absent = indexers.filter { key in silent.contains { $0.key == key } }
+    guard !absent.isEmpty, indexers.count - absent.count < majority else { return nil }
+    return NodeWait(
+      .quorum,
+      "nothing becomes final: \(majority) of \(indexers.count) indexers must vote, but \(absent.count) "
+        + "\(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
+  }
+
+  /// Indexers without cards are never known to be silent, and one that is up may be unable to vote. Only the result
+  /// shows it, so the result counts whether or not a cause is known.
+  private var standstill: NodeWait? {
+    let awaited: [NodeStatus.Reason?] = [.votes, .signatures, .indexerNode]
+    guard let time = status.live?.standstill else { return nil }
+    guard let wait = status.waits.first(where: { awaited.contains($0.knownReason) }) else {
+      let cause = status.waits.first.map { "the node waits for \($0.text)" } ?? "the cause is not known"
+      return NodeWait(
+        .stalled, "nothing more has been signed for \(time / 1_000) s, although there are changes: \(cause)")
+    }
+    return NodeWait(
+      .quorum, "nothing becomes final: for \(time / 1_000) s, changes have waited for \(wait.text)", from: wait.keys,
+      needed: wait.needed)
+  }
+}
+
+extension LiveStatus.Node {
+  /// Whether the node is silent, or was so before a new peer connected that has brought no news of it yet.
+  fileprivate var isMissed: Bool {
+    presence == .silent || presence == .checking && silence ?? 0 >= CardExchange.Settings().silenceMilliseconds
+  }
+
+  /// When a silent node was last heard of, for people.
+  package var silenceText: String {
+    silence.map { "last heard of \(Age.text(milliseconds: $0))" } ?? "not heard of since this node started"
+  }
+}

@@ -1,0 +1,169 @@
+import Autobase
+import ByteCoding
+import Registry
+
+/// Derives from the state why a node waits, and says so in words.
+extension NodeStatus {
+  /// Private nodes may not know yet that this one is a member, so they count only while no other lets it in.
+  func doorWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
+    let command = admission.map { "run `\($0)` on a member, or " } ?? ""
+    return [
+      NodeWait(
+        .notAdmitted,
+        "to be let in by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is private: "
+          + "\(command)name this node's server key in their --rights", from: live.closedDoors)
+    ]
+  }
+
+  /// Why the node cannot write to the registry yet.
+  func membershipWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let local = base.localKey, local != base.key else { return [] }
+    if !isFounded {
+      return [NodeWait(.bootstrap, "the registry's first log, which no peer has sent yet", from: [base.key])]
+    }
+    let own = base.writers.first(where: \.isLocal)
+    if own?.isPendingIndexer == true {
+      return [NodeWait(.firstNode, "the first entry of its own log, which makes it an indexer", from: [local])]
+    }
+    let command = "run `\(admission ?? "registry-admin add-writer \(name(local))")` on an indexer"
+    guard let member = own?.member else { return [NodeWait(.membership, "to be added as a writer: \(command)")] }
+    return member.isRemoved
+      ? [NodeWait(.membership, "to be added again after it was removed as a writer: \(command)")] : []
+  }
+
+  /// The members because of which the node refuses operations. A node of another program may be meant to know less.
+  func doubtWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) throws -> [NodeWait] {
+    let newest = ModelOperation.Kind.noteCopies.rawValue
+    let unsure = otherMembers.filter { $0.operations?.contains(newest) != true }.map(\.key)
+    let isMember = members.contains { $0.key == base.localKey && !$0.member.isRemoved }
+    guard isMember, !unsure.isEmpty, let doubt = try FeatureGate(node).doubtAboutPlainCalls() else { return [] }
+    return doubt.members.map(\.key).filter(unsure.contains).map { key in
+      let effect = "deleting, publishing or other newer operations are refused because of it"
+      let hasRun =
+        otherMembers.contains { $0.key == key && $0.server != nil }
+        || members.contains { $0.key == key && $0.member.length > 0 }
+      let confirmation = "if it knows all operations, `registry-admin confirm \(name(key))`"
+      return hasRun
+        ? NodeWait(
+          .memberInDoubt, "\(name(key)) to know all operations: \(effect); upgrade it, or run, \(confirmation)",
+          from: [key])
+        : NodeWait(
+          .absentMember,
+          "a sign that the member \(name(key)) runs: \(effect); start it, or run `registry-admin remove-writer \(name(key))` or, "
+            + confirmation, from: [key])
+    }
+  }
+
+  /// The members that would stop at the next call of a program. An only member takes no call that it cannot apply.
+  func programWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) -> [NodeWait] {
+    let present = members.filter { !$0.member.isRemoved }.map(\.key)
+    guard present.count > 1 else { return [] }
+    return (live?.nodes ?? []).filter { present.contains($0.key) && $0.presence == .up }.compactMap { member in
+      let files = node.records.programs(missingIn: member.programs).map { "programs/" + $0 }
+      guard !files.isEmpty else { return nil }
+      let effect = base.info.pendingIndexers.contains(member.key) ? "gets no vote" : "stops at the first call"
+      return NodeWait(
+        .missingProgram,
+        "\(files.joined(separator: ", ")) in the store of \(name(member.key)), which otherwise \(effect): "
+          + "copy the executable from another member", from: [member.key])
+    }
+  }
+
+  /// Whether any part of the bootstrap writer's log has arrived.
+  private var isFounded: Bool {
+    base.info.members > 0 || base.writers.contains { $0.key == base.key && $0.length > 0 }
+  }
+
+  /// What ordering, votes and signatures wait for, as `Autobase.status()` reports it.
+  func baseWaits(_ name: (Fixed32) -> String) -> [NodeWait] {
+    let late = Set(lateLogs.map(\.key))
+    let waits = base.waits.filter { wait in
+      switch wait {
+      // The running node has already reported it.
+      case .obstacle(.storeFailed): live?.storeProblem == nil
+      // `membershipWaits` already says that the peers must send it.
+      case .firstNode: if case .recovering = base.obstacle { false } else { isFounded || base.localKey == base.key }
+      // `replicationWaits` reports it with the number of blocks and the reason.
+      case .blocks(let node, nil): !late.contains(node.key)
+      default: true
+      }
+    }
+    return waits.compactMap { NodeWait($0, of: base.key, name) }
+  }
+
+  func replicationWaits(_ name: (Fixed32) -> String) -> [NodeWait] {
+    var waits = base.views.compactMap { view in
+      logs.first { $0.key == view.key && $0.reachedLength < $0.length }.map { log in
+        NodeWait(
+          .viewBlocks, "blocks of the view \(view.name): \(log.reachedLength) of \(log.length) are here",
+          from: [log.key])
+      }
+    }
+    if let live, live.replicatingCount == 0, live.closedDoors.isEmpty, live.isolations.isEmpty,
+      logs.contains(where: { $0.role == "writer" && !$0.isFrozen })
+    {
+      waits.append(NodeWait(.peer, "a peer" + live.missingPeer))
+    }
+    for peer in live?.peers ?? [] where peer.isForeign {
+      waits.append(NodeWait(.foreignPeer, "a peer of this registry instead of \(peer.name): \(NodeWait.foreignAdvice)"))
+    }
+    return waits
+      + lateLogs.map { log in
+        let reasons = log.waits.isEmpty ? "" : "; the log \(log.waits.joined(separator: " and "))"
+        return NodeWait(
+          .blocks, "blocks of \(name(log.key)): \(log.reachedLength) of \(log.knownLength) are here\(reasons)",
+          from: [log.key])
+      }
+  }
+
+  /// Whether the node knows that it lacks much of what is signed.
+  ///
+  /// A peer must say that it has signed more, so not all nodes can be behind at once; and signed heads must bear that out, since
+  /// a peer can say anything. After a start these signs arrive one by one, and the first is enough.
+  var lagWait: NodeWait? {
+    guard let live, let view else { return nil }
+    // A damaged block keeps only few reads from their answers.
+    if live.replicatingCount == 0, let log = logs.first(where: { $0.key == view.key }), log.reachedLength < log.length,
+      live.scrub?.losses.contains(where: { $0.log == log.key && $0.blocks.contains(log.reachedLength) }) != true
+    {
+      return NodeWait(.behind, "a peer with the rest of the view, without which it cannot answer reads")
+    }
+    let (log, far) = (live.logs.first { $0.key == view.key }, view.length + Self.lagCount)
+    let unordered = base.writers.filter { $0.member?.isRemoved == false && !$0.isFrozen }.reduce(UInt64(0)) {
+      sum, writer in
+      let announced = live.isStarting ? live.logs.first { $0.key == writer.key }?.remoteLength : nil
+      let length = max(writer.length, min(announced ?? 0, 1 << 48))
+      return sum + length - min(length, max(writer.orderedLength, writer.member?.length ?? 0))
+    }
+    let isClaimed = log?.knownLength ?? 0 > far || live.logs.contains { $0.role == "fast-forward" }
+    let isShown = unordered > Self.lagCount || log?.length ?? 0 > far
+    guard live.isStarting ? isShown || log?.knownLength ?? 0 > far : isShown && isClaimed else { return nil }
+    return NodeWait(.behind, "to catch up: the others have signed much more than it has")
+  }
+
+  /// In log entries, or in blocks of the view.
+  private static let lagCount = CatchingUp.usualCount
+
+  /// The logs of writers of which peers have, or may have, more blocks.
+  private var lateLogs: [Log] {
+    guard let live, live.replicatingCount > 0 else { return [] }
+    return logs.filter { $0.role == "writer" && !$0.isFrozen && !($0.isSynced && $0.waits.isEmpty) }
+  }
+}
+
+extension LiveStatus {
+  /// Why no peer replicates any log.
+  fileprivate var missingPeer: String {
+    let down = peers.filter { !$0.isConnected }.map { "\($0.name) (\($0.state))" }
+    let strange = peers.filter(\.isConnected).map(\.name)
+    guard !strange.isEmpty else {
+      guard down.isEmpty else { return ": " + down.joined(separator: ", ") }
+      return ": none is connected" + (search == nil ? ", and the node was started without --peer" : "")
+    }
+    let others = down.isEmpty ? "" : "; not connected: " + down.joined(separator: ", ")
+    let (are, have) = strange.count == 1 ? ("is", "has") : ("are", "have")
+    return " of this registry: \(strange.joined(separator: ", ")) \(are) connected, but \(have) none of its logs; "
+      + "is the bootstrap key correct?" + others
+  }
+}

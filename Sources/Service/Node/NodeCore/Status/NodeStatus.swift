@@ -1,0 +1,109 @@
+public import Autobase
+public import ByteCoding
+import Corestore
+import Hypercore
+public import HypercoreCrypto
+import Registry
+
+/// The state of a node in its registry, and what it waits for.
+///
+/// The running node creates it for `node-status`, its signal and its socket. `registry-admin` creates it from the
+/// store, combined with the answer of the running node, if there is one (``LiveStatus``).
+public struct NodeStatus: Sendable {
+  public let base: AutobaseStatus
+  /// The logs of the registry's writers and views.
+  public let logs: [Log]
+  /// What only the running node knows; nil when no node answers.
+  public let live: LiveStatus?
+  /// What the node waits for, most urgent first; empty when everything is indexed and signed.
+  public private(set) var waits: [NodeWait] = []
+  /// All current and former members. While blocks of the system view are missing, only those whose logs are open.
+  package let members: [(key: Fixed32, member: Member)]
+  /// Which members are silent, and whether the others can still decide. Only a running node knows.
+  package private(set) var memberProblems: [NodeWait] = []
+  package let isPrivate: Bool
+
+  /// - Parameters:
+  ///   - live: the answer of the running node, requested before the store is read.
+  ///   - others: further reasons to wait, such as a full disk.
+  ///   - name: formats a key in texts.
+  public init(
+    _ node: RegistryNode, live: LiveStatus?, others: [NodeWait] = [],
+    name: (Fixed32) -> String = { KeyIdentifier.encode($0) }
+  ) throws {
+    // First, since the base's status counts only the signatures that agree.
+    let disagreement = try? node.store.read {
+      try node.base.refresh()
+      return try DivergenceReport(node)
+    }
+    base = try node.base.status()
+    logs = try Log.all(node, base, live)
+    (self.live, isPrivate) = (live, try node.privacy().isPrivate)
+    do { members = try node.base.members() } catch is LogError {
+      members = base.writers.compactMap { writer in writer.member.map { (writer.key, $0) } }
+    }
+    waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
+    let admission = try node.admission(name)
+    waits += programWaits(node, name)
+    waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
+    if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
+    waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
+    if node.isMistakenForFounder {
+      waits.removeAll { $0.knownReason == .recovery }
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")))
+    } else if node.isUnprovenFounder {
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")))
+    }
+    // A registry of one node is complete without others.
+    if !waits.isEmpty, let search = live?.search { waits.append(search) }
+    waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])
+    waits += try doubtWaits(node, name)
+    memberProblems = MemberLiveness(self).problems(name)
+  }
+
+  /// The verdict: everything for which an operator must act. Empty when the node is healthy.
+  package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
+
+  /// The reasons for which callers should ask another node. Empty when the node is ready.
+  package var obstacles: [NodeWait] {
+    (memberProblems + waits).filter { wait in
+      wait.gravity == .stopsService || wait.knownReason == .behind
+        || wait.knownReason == .notAdmitted && live?.isShutOut == true
+    }
+  }
+
+  /// The nodes that are up, and no members.
+  package var candidates: [LiveStatus.Node] {
+    let known = Set(
+      members.filter { !$0.member.isRemoved }.map(\.key) + base.indexers + [base.localKey].compactMap(\.self))
+    return base.info.members == 0
+      ? [] : (live?.nodes ?? []).filter { $0.presence == .up && $0.parting == nil && !known.contains($0.key) }
+  }
+
+  /// The present members besides this one, as the running node knows them.
+  var otherMembers: [LiveStatus.Node] {
+    let present = Set(members.filter { !$0.member.isRemoved }.map(\.key))
+    return (live?.nodes ?? []).filter { present.contains($0.key) && $0.key != base.localKey }
+  }
+
+  /// The members of which the node hears only through others.
+  package var indirectMembers: [LiveStatus.Node] {
+    otherMembers.filter { $0.route == .indirect || $0.route == .cutOff }
+  }
+
+  public var view: AutobaseStatus.View? { base.views.first { $0.name == RegistryView.name } }
+
+  /// Whether all known blocks of the writers' logs are here.
+  public var isSynced: Bool {
+    base.info.members > 0 && base.writers.allSatisfy { $0.missing == nil && $0.announcedLength <= $0.length }
+      && logs.allSatisfy { $0.isFrozen || $0.isSynced || isFinished($0) }
+  }
+
+  /// Whether a log is whole and needs no peer, since its writer was removed.
+  func isFinished(_ log: Log) -> Bool {
+    log.reachedLength >= log.knownLength && base.writers.contains { $0.key == log.key && $0.member?.isRemoved == true }
+  }
+
+  /// Whether everything that is stored here is final and signed.
+  public var isIndexed: Bool { base.wait == .nothing && base.obstacle == nil }
+}

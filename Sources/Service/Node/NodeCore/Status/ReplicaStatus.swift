@@ -1,0 +1,30 @@
+import ByteCoding
+package import JSON
+import Registry
+
+/// What a running node knows of the copies of versions.
+package struct ReplicaStatus: Sendable {
+  package var versionCount = 0
+  /// The versions of which this node has all files.
+  package var keptCount = 0
+  /// The finished versions that fewer members have than a majority.
+  package var shortCount = 0
+  package var waits: [NodeWait] = []
+
+  package init() {}
+
+  init?(_ json: JSON?) {
+    guard let json, let count = json["versions"]?.integer else { return nil }
+    (versionCount, keptCount, shortCount) = (
+      Int(count), Int(json["kept"]?.integer ?? 0), Int(json["short"]?.integer ?? 0)
+    )
+    waits = (json["waiting"]?.array ?? []).map { NodeWait($0["reason"]?.string ?? "", $0["text"]?.string ?? "") }
+  }
+
+  private var members: [(String, JSON)] {
+    [("versions", versionCount), ("kept", keptCount), ("short", shortCount)].map { ($0, .integer(Int64($1))) }
+  }
+
+  package var counts: JSON { .object(JSONObject(members)) }
+  package var json: JSON { .object(JSONObject(members + [("waiting", .array(waits.map { $0.json { "\($0)" } }))])) }
+}

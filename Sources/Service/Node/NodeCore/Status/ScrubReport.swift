@@ -1,0 +1,78 @@
+package import ByteCoding
+import Corestore
+import HypercoreCrypto
+package import JSON
+
+/// What a node has found by reading its logs and views again.
+package struct ScrubReport: Sendable, Equatable {
+  /// Blocks that were damaged, and that no peer has sent again yet.
+  package struct Loss: Sendable, Equatable {
+    package let log: Fixed32
+    /// Empty for a log whose head is damaged, which the node cannot mend.
+    package let blocks: Range<UInt64>
+    /// When it was found, in milliseconds since 1970.
+    package let time: UInt64
+    /// Where the log was cut then. A later compaction shows whether the blocks are still needed.
+    package let cut: UInt64
+
+    package init(_ log: Fixed32, blocks: Range<UInt64>, time: UInt64, cut: UInt64) {
+      (self.log, self.blocks, self.time, self.cut) = (log, blocks, time, cut)
+    }
+  }
+
+  /// Peers that are up have sent a block by then.
+  private static let patienceMilliseconds: UInt64 = 10_000
+
+  /// When the last round ended, in milliseconds since 1970; nil before the first.
+  package var time: UInt64?
+  /// The length of the logs that it read.
+  package var blockCount: UInt64 = 0
+  /// The damaged blocks and hashes in all rounds, and those that readers have met.
+  package var damageCount: UInt64 = 0
+  package var losses: [Loss] = []
+
+  package init() {}
+
+  package var lostCount: Int { losses.reduce(0) { $0 + max(1, $1.blocks.count) } }
+
+  package var wanted: [Fixed32: [Range<UInt64>]] {
+    Dictionary(grouping: losses.filter { !$0.blocks.isEmpty }, by: \.log).mapValues { $0.map(\.blocks) }
+  }
+
+  func waits(_ name: (Fixed32) -> String) -> [NodeWait] {
+    guard let loss = losses.first(where: { $0.time + Self.patienceMilliseconds <= SystemClock.milliseconds() }) else {
+      return []
+    }
+    let text =
+      loss.blocks.isEmpty
+      ? "a repair of \(name(loss.log)), whose head is damaged: replace the node, or restore a backup"
+      : "a peer with block \(loss.blocks.lowerBound) of \(name(loss.log)), which was damaged here; without one, restore a backup, "
+        + "or `registry-admin compact` if it is only history"
+    return [NodeWait(.damaged, text, from: [loss.log])]
+  }
+
+  package var json: JSON {
+    func number(_ value: UInt64) -> JSON { .integer(Int64(clamping: value)) }
+    let lost = losses.map { loss -> JSON in
+      [
+        "log": .string(KeyIdentifier.encode(loss.log)), "start": number(loss.blocks.lowerBound),
+        "end": number(loss.blocks.upperBound), "time": number(loss.time), "historyStart": number(loss.cut),
+      ]
+    }
+    return [
+      "time": time.map(number) ?? .null, "blocks": number(blockCount), "damaged": number(damageCount),
+      "lost": .array(lost),
+    ]
+  }
+
+  package init(_ json: JSON) {
+    time = json["time"]?.unsigned
+    (blockCount, damageCount) = (json["blocks"]?.unsigned ?? 0, json["damaged"]?.unsigned ?? 0)
+    losses = (json["lost"]?.array ?? []).compactMap { item in
+      guard let log = Fixed32(item["log"]), let start = item["start"]?.unsigned, let end = item["end"]?.unsigned,
+        start <= end
+      else { return nil }
+      return Loss(log, blocks: start..<end, time: item["time"]?.unsigned ?? 0, cut: item["historyStart"]?.unsigned ?? 0)
+    }
+  }
+}

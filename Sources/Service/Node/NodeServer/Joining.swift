@@ -1,0 +1,79 @@
+import Autobase
+import Basics
+import ByteCoding
+import Corestore
+import HypercoreCrypto
+import ProtomuxRPC
+import RegistryCalls
+import RegistryClient
+package import RegistryNode
+package import Transport
+
+/// Presents an invitation to the node that has made it, which adds this one when it runs. A service does this at each start, so it does nothing the second time.
+package struct Joining {
+  package enum Failure: Error, CustomStringConvertible {
+    case ownInvitation
+    case unreachable(reasons: [String])
+    case notAdded(String, isFinal: Bool)
+
+    package var description: String {
+      switch self {
+      case .ownInvitation: "this node has made the invitation"
+      case .unreachable(let reasons): "cannot reach the node that has invited: " + reasons.joined(separator: "; ")
+      case .notAdded(let text, _): "the node that has invited does not add this one: \(text)"
+      }
+    }
+  }
+
+  private let invitation: Invitation
+
+  private static let patienceMilliseconds: UInt64 = TimeScale.scaled(30_000)
+
+  package init(_ invitation: Invitation) { self.invitation = invitation }
+
+  /// - Parameter findDHT: gives the loop the DHT in which to look for the other node, if there is one.
+  package func perform(for node: RegistryNode, findDHT: (TransportLoop) throws -> Void = { _ in }) throws {
+    guard try !node.hasUsed(invitation), let local = node.localKey, let keyPair = node.serverKeyPair else { return }
+    guard keyPair.publicKey != invitation.server else { throw Failure.ownInvitation }
+    let loop = try TransportLoop.start()
+    defer { waiting { await loop.shutdown() } }
+    try findDHT(loop)
+    try call(local.bytes + invitation.secret, on: loop)
+    try node.store.write {
+      if node.base.info.members == 0 { try node.base.setCheckpoint(invitation.checkpoint) }
+      try node.remember(invitation)
+    }
+  }
+
+  /// Tries all addresses at once, since most machines have some that lead nowhere from here.
+  private func call(_ request: [UInt8], on loop: TransportLoop) throws {
+    let addresses = invitation.addresses.compactMap { TransportAddress($0) } + (loop.dht == nil ? [] : [.dht])
+    guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["it can be found only in a DHT"]) }
+    let nodes = ConnectionPool(as: .random(), timeoutMilliseconds: Self.patienceMilliseconds, on: loop)
+    defer { nodes.close() }
+    let lines = nodes.perform {
+      addresses.map { nodes.line(to: PeerAddress(publicKey: invitation.server, address: $0)) }
+    }
+    let server = try nodes.wait { () throws(Failure) -> PeerAddress? in
+      var reasons: [String] = []
+      for line in lines {
+        switch line.state {
+        case .open: return line.server
+        case .unreachable(let reason), .ended(let reason): reasons.append("\(reason)")
+        case .dialling: break
+        }
+      }
+      if reasons.count == lines.count { throw .unreachable(reasons: reasons) }
+      return nil
+    }
+    do { _ = try NodeClient([server], over: nodes).call(NodeMethod.useInvitation.rawValue, request) } catch let refusal
+      as NodeClient.Refusal
+    {
+      throw Failure.notAdded(refusal.reason, isFinal: refusal.code?.kind == .refusal)
+    } catch NodeClient.NoAnswer.silent(_, let error) {
+      throw Failure.notAdded(error.message, isFinal: false)
+    } catch NodeClient.NoAnswer.unreachable(let reason) {
+      throw Failure.unreachable(reasons: ["\(reason)"])
+    }
+  }
+}

@@ -1,0 +1,295 @@
+import Basics
+import Corestore
+import Glibc
+package import HypercoreCrypto
+import JSON
+import RegistryNode
+package import Transport
+
+/// # NodeServer
+///
+/// Runs a node, or one of its stages, on sockets: for `rpc-serve`, `hc-log replicate --base`, `ab-linearize follow`, and for
+/// other programs. It catches no signal and prints nothing.
+///
+/// The thread that calls ``serve(until:statusRequests:ready:ending:)`` only waits, for the end and for commits of other processes.
+/// Connections, calls and the store belong to the thread of the event loop, where ``NodeHost`` has them.
+package final class NodeServer: @unchecked Sendable {
+  /// A server of another protocol on the same event loop.
+  package struct SideServer: Sendable {
+    let address: String
+    /// Ends the connections that have lost their rights. Called on the event loop.
+    let review: @Sendable () -> Void
+    /// Does what still needs the node, before that stops.
+    let finish: @Sendable () -> Void
+    let drain: @Sendable (_ timeoutMilliseconds: Int64) async -> Void
+
+    package init(
+      address: String, review: @escaping @Sendable () -> Void, finish: @escaping @Sendable () -> Void,
+      drain: @escaping @Sendable (Int64) async -> Void
+    ) {
+      (self.address, self.review, self.finish, self.drain) = (address, review, finish, drain)
+    }
+  }
+
+  private let host: NodeHost?
+  private let extra: (any ExtraMethods)?
+  private let keyPair: KeyPair
+  private let configuration: NodeConfiguration
+  private let reporter: Reporter
+  private let loop: TransportLoop
+  private let keeper: PeerKeeper
+  private let watcher: StoreWatcher?
+  private var side: SideServer?
+  private var servers: (open: RPCServer, tools: RPCServer?)?
+  /// Whether another process has the standard address, and this node knows no other way to its peers.
+  private var looksForNeighbour = false
+  // These belong to the event loop.
+  private var connectionCount = 0 { didSet { host?.connectionCount = connectionCount } }
+  private var rounds: MaintenanceTimer?
+  private var neighbour: LocalPeerDiscovery?
+
+  /// A whole node handles the commits of others within this time together. They are rare, and its own wake it, too: after one of
+  /// those, it pauses longer.
+  private static let pauseMilliseconds: (others: Int32, own: Int32) = (5, 50)
+
+  /// Starts the node and opens its sockets. The server ends the loop, also if it fails.
+  ///
+  /// - Parameters:
+  ///   - host: nil for a server without a store.
+  ///   - makeSide: called once the node has started.
+  package init(
+    _ host: NodeHost?, extra: (any ExtraMethods)? = nil, keyPair: KeyPair, _ configuration: NodeConfiguration,
+    _ reporter: Reporter, on loop: TransportLoop, makeSide: () throws -> SideServer? = { nil }
+  ) throws {
+    (self.host, self.extra, self.keyPair, self.configuration) = (host, extra, keyPair, configuration)
+    (self.reporter, self.loop) = (reporter, loop)
+    watcher = host.map { StoreWatcher(directory: $0.directory) }
+    var dialing = RPCServerSettings(publicKey: keyPair.publicKey).transport
+    dialing.maximumConnectionCount = configuration.maximumConnectionCount
+    // The buffer grows only while reads fill it, as those of files do.
+    dialing.readByteCount = 1 << 20
+    dialing.punchMilliseconds = 40_000
+    keeper = PeerKeeper(on: loop, keyPair: keyPair, peers: configuration.peers, settings: dialing, backoff: .scaled) {
+      reporter.peer($0)
+    }
+    let vouched = Set(configuration.peers.map(\.publicKey) + [host?.joined?.server].compactMap(\.self))
+    loop.execute { [keeper] in
+      host?.peers = keeper
+      host?.gate.vouched = vouched
+      host?.start(on: loop)
+    }
+    do {
+      side = try makeSide()
+      try listen()
+    } catch {
+      if let side { waiting { await side.drain(0) } }
+      end()
+      throw error
+    }
+  }
+
+  /// Where the stage for peers passes calls to this one.
+  private var relayAddress: TransportAddress? {
+    host?.stage == .calls ? host?.relay.map { .unix(path: $0.path) } : nil
+  }
+
+  private func listen() throws(TransportError) {
+    let named = (configuration.addresses ?? [standardAddress]) + [relayAddress].compactMap(\.self)
+    var started = start(at: named, isOfStore: false)
+    if configuration.addresses == nil, case .failure(.listenFailed(.tcp(let name, _), let reason)) = started {
+      started = start(at: [.tcp(host: name, port: 0)], isOfStore: false)
+      if case .success(let server) = started {
+        reporter.gaveWay(standardAddress, because: reason, to: server.addresses[0])
+        looksForNeighbour = configuration.peers.isEmpty && loop.dht == nil && host?.joined == nil
+      }
+    }
+    let server = try started.get()
+    servers = (server, nil)
+    guard let host else { return }
+    loop.execute { [dht = configuration.dht] in
+      host.driver.listening = server.addresses.compactMap { if case .tcp = $0 { "\($0)" } else { nil } }
+      host.driver.dht = dht
+    }
+    if case .unix(let path) = relayAddress { StoreOwner.handOver(path) }
+    guard host.hasPeers else { return }
+    // The node works without this socket, which not every file system can hold.
+    servers?.tools = try? start(at: [.unix(path: host.tools.path)], isOfStore: true).get()
+    StoreOwner.handOver(host.tools.path)
+  }
+
+  /// A node that was invited from another machine must be reachable, or it would meet only the one that has invited it.
+  private var standardAddress: TransportAddress {
+    guard case .tcp(_, let port) = TransportAddress.standard,
+      host?.joined?.addresses.contains(where: { TransportAddress($0)?.isLocal == false }) == true
+    else { return .standard }
+    return .tcp(host: "0.0.0.0", port: port)
+  }
+
+  private func start(at addresses: [TransportAddress], isOfStore: Bool) -> Result<RPCServer, TransportError> {
+    var settings = RPCServerSettings(publicKey: keyPair.publicKey)
+    settings.relayKey = relayAddress == nil ? nil : host?.relay?.keyPair.publicKey
+    settings.transport.maximumConnectionCount = configuration.maximumConnectionCount
+    // The hub keeps connections to its own node open, which say nothing about callers and peers.
+    settings.onOpen = { [weak self, reporter] peer in
+      if !isOfStore { self?.connectionCount += 1 }
+      reporter.opened(peer)
+    }
+    settings.onClose = { [weak self, reporter] peer, reason in
+      if !isOfStore { self?.connectionCount -= 1 }
+      reporter.closed(peer, reason)
+    }
+    let relay = (host?.stage == .peers ? host?.relay : nil).map { socket in
+      RPCRelay(
+        to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
+        onMiss: { [reporter] in reporter.refused("callers are sent away: they need \(NodeStage.calls.absence)") })
+    }
+    let router = CallRouter(host, extra, relay, isOfStore: isOfStore)
+    return waiting { [self, settings, host = isOfStore ? nil : host] in
+      do throws(TransportError) {
+        return .success(
+          try await RPCServer.start(
+            on: loop, addresses: addresses, keyPair: keyPair, service: router, settings: settings,
+            logger: reporter.logger, peers: isOfStore ? nil : keeper
+          ) { peer, connection in host?.parts(with: peer, on: connection) ?? [] })
+      } catch {
+        return .failure(error)
+      }
+    }
+  }
+
+  /// Where callers and peers reach the server.
+  package var addresses: [TransportAddress] { servers?.open.addresses.filter { $0 != relayAddress } ?? [] }
+
+  /// Connects to the peers, and serves.
+  ///
+  /// - Parameters:
+  ///   - termination: a descriptor that becomes readable when the server is to end.
+  ///   - statusRequests: one that does not block, and gets a byte when the status is to be reported.
+  ///   - ending: called while the event loop still runs. The server also ends for a ``NodeHost/refusal``.
+  /// - Returns: how many calls were not finished at the end.
+  package func serve(
+    until termination: Int32, statusRequests: Int32 = -1, ready: () -> Void, ending: () -> Void = {}
+  ) -> Int {
+    guard let (server, tools) = servers else { return 0 }
+    announce(server)
+    wait(termination, statusRequests, ready: ready)
+    ending()
+    if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
+    side?.finish()
+    loop.execute { [host] in host?.calls.stopWaiting() }
+    let time = configuration.drainMilliseconds
+    let deadline = ContinuousClock.now + .milliseconds(time)
+    waiting { [keeper, side] in
+      async let outgoing: Void = keeper.drain(timeoutMilliseconds: UInt64(time))
+      async let requests: Void? = side?.drain(time)
+      await server.drain(timeoutMilliseconds: UInt64(time))
+      await tools?.drain(timeoutMilliseconds: UInt64(time))
+      await outgoing
+      _ = await requests
+    }
+    // Commands also finish the calls that they have begun for callers that have disconnected since.
+    while extra?.unfinishedCount ?? 0 > 0, ContinuousClock.now < deadline { usleep(5_000) }
+    defer { end() }
+    return extra?.unfinishedCount ?? 0
+  }
+
+  private func end() {
+    extra?.stop()
+    loop.execute { [host] in host?.stop() }
+    waiting { [loop] in await loop.shutdown() }
+    (rounds, neighbour, servers, side) = (nil, nil, nil, nil)
+    host?.release()
+  }
+
+  private func announce(_ server: RPCServer) {
+    keeper.start { peer, connection in server.session(with: peer, on: connection) }
+    if let host {
+      let own = OwnAddresses(advertised: configuration.advertised, listening: server.addresses)
+      loop.execute { [self, side, standard = standardAddress] in
+        rounds = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
+        guard looksForNeighbour else { return }
+        neighbour = LocalPeerDiscovery(
+          at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.isAlone)
+      }
+    }
+    // Before the node's own addresses: scripts take the last line for the newest address of the node.
+    if let side { reporter.listening(http: side.address) }
+    for address in addresses { reporter.listening(address, key: keyPair.publicKey) }
+    guard let dht = loop.dht else { return }
+    dht.watchReach { [reporter] in reporter.reachable($0) }
+    server.listen(through: dht) { [reporter, keyPair] in reporter.announced(keyPair.publicKey, $0) }
+    loop.execute { [host, keeper] in host?.join(dht, keeper) }
+  }
+
+  /// Waits for the end. Meanwhile, reports the status on request, and lets the base take in commits of other processes.
+  private func wait(_ termination: Int32, _ statusRequests: Int32, ready: () -> Void) {
+    let socket = host.flatMap { $0.hasPeers ? StatusSocket(directory: $0.directory) : nil }
+    ready()
+    var isPaused = false
+    var isFull = false
+    while true {
+      var items = [
+        pollfd(fd: termination, events: Int16(POLLIN), revents: 0),
+        pollfd(fd: statusRequests, events: Int16(POLLIN), revents: 0),
+        pollfd(fd: isPaused ? -1 : watcher?.fileDescriptor ?? -1, events: Int16(POLLIN), revents: 0),
+        pollfd(fd: isFull ? -1 : socket?.descriptor ?? -1, events: Int16(POLLIN), revents: 0),
+      ]
+      let pause = host?.hasFollowedOthers == true ? Self.pauseMilliseconds.others : Self.pauseMilliseconds.own
+      let patience = watcher == nil ? -1 : isPaused ? pause : Int32(StoreWatcher.pollMilliseconds)
+      poll(&items, nfds_t(items.count), patience)
+      if items[0].revents != 0 || host?.refusal != nil { return }
+      if items[1].revents != 0 {
+        var byte: UInt8 = 0
+        while read(statusRequests, &byte, 1) > 0 {}
+        tellStatus()
+      }
+      isFull = false
+      if items[3].revents != 0, let socket {
+        while let client = socket.accept() { loop.execute { [self] in StatusSocket.answer(client, report().object) } }
+        // A connection that cannot be accepted makes `poll` return at once, so ignore the socket until the next
+        // event, or for a second.
+        isFull = socket.isFull
+      }
+      let wasPaused = isPaused
+      isPaused = false
+      // A stage also looks when nothing has woken it, since another one may have ended.
+      guard let host, let watcher, host.stage != nil || items[2].revents != 0 || !wasPaused && watcher.filesChanged()
+      else { continue }
+      watcher.drain()
+      isPaused = host.stage == nil
+      host.followSoon(on: loop)
+    }
+  }
+
+  /// This thread can report at once that the event loop is waiting for the store.
+  private func tellStatus() {
+    if let (count, start) = host?.calls.batch, case let time = Duration.milliseconds(TransportLoop.now - start),
+      time > .milliseconds(100)
+    {
+      let text = "\(counted(count, "call waits", "calls wait")) for the store since \(time)"
+      reporter.status(text, JSONObject([("calls", .integer(Int64(count))), ("waits", .string(text))]))
+    }
+    loop.execute { [self] in
+      let (text, object) = report()
+      reporter.status(text, object)
+    }
+  }
+
+  private func report() -> (text: String, object: JSONObject) {
+    let callCount = (extra?.unfinishedCount ?? 0) + (host?.calls.waitingCount ?? 0)
+    var object = JSONObject([
+      ("connections", .integer(Int64(connectionCount))), ("calls", .integer(Int64(callCount))),
+    ])
+    var text = "\(counted(connectionCount, "connection")), \(counted(callCount, "call")) in progress"
+    guard let host else { return (text, object) }
+    do {
+      let status = try host.status()
+      text += status.line
+      for (name, value) in status.object() { object[name] = value }
+    } catch {
+      object["waits"] = .string("the store: \(error)")
+      text += "; waits for the store: \(error)"
+    }
+    return (text, object)
+  }
+}

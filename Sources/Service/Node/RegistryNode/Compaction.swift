@@ -1,0 +1,186 @@
+import Autobase
+import ByteCoding
+import Corestore
+import HyperDB
+import Hyperbee
+package import Hypercore
+import IndexEncoder
+import Registry
+
+/// Gives up the history that a node's store has before a signed state (docs/adr/0045). It can be interrupted, and made again.
+///
+/// An old block may hold a value that was overwritten, and a tree node that is still in use. Such a block can go only after the
+/// operation `rewrite` has given that node another one.
+package struct Compaction {
+  /// The indexers have changed meanwhile, or another compaction has gone further.
+  package struct Overtaken: Error {}
+
+  /// One bit for each block.
+  private struct Marks {
+    private var words: [UInt64]
+
+    init(count: UInt64) { words = .init(repeating: 0, count: Int(count >> 6) + 1) }
+
+    func has(_ index: UInt64) -> Bool { index >> 6 < words.count && words[Int(index >> 6)] >> (index & 63) & 1 == 1 }
+    mutating func add(_ index: UInt64) { if index >> 6 < words.count { words[Int(index >> 6)] |= 1 << (index & 63) } }
+  }
+
+  /// The view's.
+  package private(set) var cut: Cut
+  /// A key of each tree node of the kept state that lies in a block with an overwritten value.
+  package private(set) var staleKeys: [[UInt8]] = []
+  package var staleCount: Int { staleBlocks.count }
+  /// The writes of records before the cut that stay, since their log entries have signatures.
+  package var keptWriteCount: Int {
+    logs.flatMap(\.values).count { value in
+      switch try? node.records.definition().operation(value) {
+      case .change, .write, .edit, .mergeEdit, .once, .program, .model(.asSeen), .model(.putVersion): true
+      default: false
+      }
+    }
+  }
+
+  private let node: RegistryNode
+  private let point: FinalPoint
+  private var logs: [FinalPoint.Log]
+  private let (view, system): (Hypercore, Hypercore)
+  private let systemMarks: Marks
+  private var marks: Marks
+  private var staleBlocks: Set<UInt64> = []
+
+  /// Nil when the node has no more history than that.
+  ///
+  /// - Throws: `LogError` when a block is missing that must stay.
+  package init?(_ node: RegistryNode, keeping changeCount: UInt64) throws {
+    let shown = try node.base.view(RegistryView.name)
+    (self.node, view, system) = (
+      node, try node.viewLog(), try node.store.get(key: node.base.systemKey, isReadOnly: node.store.isReadOnly)
+    )
+    let (old, signed) = (try view.cut(), shown.signedLength)
+    var changes = try node.records.signed(signed).database().changes(Bounds(gte: Int64(old.start)), reverse: true)
+    var end = signed
+    for _ in 0..<min(changeCount, signed) where end > old.start { end = try changes.next()?.sequence ?? old.start }
+    guard let point = try FinalPoint(node.base, view: shown, atMost: end), point.viewLength > 1 else { return nil }
+    for (log, kept) in [(view, point.viewLength..<signed), (system, point.systemCut.start..<node.base.signedLength)] {
+      guard try log.has(kept) else { throw LogError.blockNotAvailable(index: log.wholeLength, length: log.length) }
+    }
+    (self.point, cut) = (point, Cut(start: point.viewLength, state: max(point.viewLength, old.state)))
+    logs = try point.logs(node.base)
+    systemMarks = try Self.walk(Hyperbee(system), at: point.systemCut.state, before: point.systemCut.start).all
+    let (all, live) = try Self.walk(Hyperbee(view), at: cut.state, before: cut.start)
+    let bee = Hyperbee(view)
+    marks = all
+    let records = try Self.recordIDs(node)
+    staleBlocks = Set(
+      try (1..<cut.start).filter { sequence in
+        guard all.has(sequence), !live.has(sequence) else { return false }
+        // The key that an index has lost is made of the overwritten value.
+        let entry = try bee.get(sequence: sequence)
+        return entry.value != nil || !records.contains(entry.key.first ?? 0)
+      })
+  }
+
+  /// The keys of the replies in the kept state that hold an overwritten or deleted record.
+  package func outdatedReplies() throws -> [[UInt8]] { try Replies(node.records.signed(cut.state)).outdatedKeys() }
+
+  /// The first byte of the keys of records.
+  private static func recordIDs(_ node: RegistryNode) throws -> Set<UInt8> {
+    Set(try node.definition().collections.map { UInt8(truncatingIfNeeded: $0.id) })
+  }
+
+  /// - Returns: the blocks that a state needs, and those of them whose values it has.
+  private static func walk(
+    _ bee: Hyperbee, at length: UInt64, before end: UInt64, _ visit: (Reach.Node) -> Void = { _ in }
+  ) throws -> (all: Marks, live: Marks) {
+    var (reach, all, live) = (Reach(version: length), Marks(count: end), Marks(count: end))
+    all.add(0)
+    while let node = try reach.next(in: bee) {
+      for sequence in [node.sequence] + node.entries.map(\.sequence) { all.add(sequence) }
+      for entry in node.entries { live.add(entry.sequence) }
+      visit(node)
+    }
+    return (all, live)
+  }
+
+  /// Looks at what is signed by now. Keeps the states only from there on, if that needs fewer blocks with overwritten values,
+  /// and finds the ``staleKeys`` of the others.
+  package mutating func review() throws {
+    guard node.base.systemKey == system.key else { throw Overtaken() }
+    logs = try point.logs(node.base)
+    guard !staleBlocks.isEmpty else { return }
+    let shown = try node.base.view(RegistryView.name)
+    let records = try Self.recordIDs(node)
+    var (keys, left) = ([[UInt8]](), Set<UInt64>())
+    let (all, _) = try Self.walk(Hyperbee(view), at: shown.signedLength, before: cut.start) { [staleBlocks] node in
+      guard staleBlocks.contains(node.sequence) else { return }
+      left.insert(node.sequence)
+      // Those who follow the changes would see a record again, but no other key.
+      func cost(_ entry: Hyperbee.Entry) -> (Int, Int) {
+        // ``RetentionClock`` could take a branch or a deletion for a new one.
+        let isDated =
+          switch entry.key.starts(with: VersionTable.range.gt ?? [])
+            ? VersionTable.subject(of: entry.key)?.subject : nil
+          {
+          case .ref, .deletion: true
+          default: false
+          }
+        return (records.contains(entry.key.first ?? 0) ? 2 : isDated ? 1 : 0, entry.value?.count ?? 0)
+      }
+      if let cheapest = node.entries.min(by: { cost($0) < cost($1) }) { keys.append(cheapest.key) }
+    }
+    staleKeys = keys
+    if left != staleBlocks { (cut, marks, staleBlocks) = (Cut(start: cut.start, state: shown.signedLength), all, left) }
+  }
+
+  /// The logs, where each is cut, and which of its earlier blocks stay.
+  private func parts() throws -> [(log: Hypercore, cut: Cut, isKept: (UInt64) -> Bool)] {
+    let store = node.store
+    func open(_ key: Fixed32) throws -> Hypercore { try store.get(key: key, isReadOnly: store.isReadOnly) }
+    var parts: [(log: Hypercore, cut: Cut, isKept: (UInt64) -> Bool)] = [
+      (view, cut, marks.has), (system, point.systemCut, systemMarks.has),
+    ]
+    parts += try logs.map { (try open($0.key), Cut(start: $0.length, state: 0), $0.needed.contains) }
+    // Each change of the indexers has left a copy of the views.
+    parts += try FormerViews.keys(of: node, limit: .max).map { (try open($0), cut, marks.has) }
+    for log in try FormerViews.keys(of: node, named: "_system", limit: .max).map(open) where log.length > 1 {
+      // Its last state proves who was a member.
+      guard let last = try? store.read({ try Self.walk(Hyperbee(log), at: log.length, before: log.length).all }) else {
+        continue
+      }
+      parts.append((log, Cut(start: min(log.length, point.systemCut.start), state: log.length), last.has))
+    }
+    return parts
+  }
+
+  /// How many blocks ``carryOut()`` would delete.
+  package func blockCount() throws -> Int {
+    try parts().reduce(0) { sum, part in
+      try stride(from: 0, to: part.cut.start, by: 1 << 16).reduce(sum) { sum, start in
+        try sum
+          + part.log.storedBlockIndexes(in: start..<min(start + 1 << 16, part.cut.start), limit: .max).count {
+            !part.isKept($0)
+          }
+      }
+    }
+  }
+
+  /// Notes the cuts, so that the node fetches no earlier block any more.
+  package func announce() throws {
+    try node.store.write {
+      try node.base.refresh()
+      guard node.base.systemKey == system.key, try view.cut().start <= cut.start, try view.cut().state <= cut.state
+      else {
+        throw Overtaken()
+      }
+      try node.base.storeChain()
+      for part in try parts() { try part.log.setCut(part.cut) }
+    }
+  }
+
+  /// - Returns: how many blocks it deleted.
+  package func carryOut() throws -> Int {
+    try parts().reduce(0) {
+      try $0 + node.store.thin($1.log, before: min($1.cut.start, $1.log.length), isKept: $1.isKept)
+    }
+  }
+}

@@ -1,0 +1,471 @@
+public import Autobase
+public import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+public import Registry
+public import Replication
+
+/// Runs a node as a member of a cluster: connects the base, the replication of its logs, and time.
+///
+/// The driver does no I/O, so a simulation can run it as well as a process. Its owner must
+///
+/// * call ``start(at:)`` once;
+/// * pass events of connections to ``replicator`` and ``cards``, and call ``received(at:)`` soon after ``onStored``,
+///   once for everything that arrived at that moment;
+/// * call ``committed(at:)`` after its own commits to the store, and ``follow(at:)`` after commits of other
+///   processes;
+/// * call ``expire(at:)`` when ``nextDeadline`` has passed.
+///
+/// Everything that arrives at one moment, and all that follows from it, is committed in one transaction: new log
+/// entries, the database with them, and the node's vote. The commit waits for the disk only if the node has written
+/// something itself, since it can fetch all else again. So what the node writes is on disk before any peer hears of it.
+///
+/// The work is done by an ``OrderPart`` and a ``PeerPart``. The driver of a ``NodeStage`` has only one of them, or none
+/// for calls, and what they tell each other travels in ``StageNotes``.
+///
+/// When the store fails, the driver reports it and tries again after a while. While another process writes to the
+/// store, the driver does not block: it tries again soon.
+public final class NodeDriver {
+  public struct Settings: Sendable {
+    /// When an indexer acknowledges entries of other writers.
+    public var acknowledging = AckTimer.Settings()
+    /// The longest time for which writes wait for the node's turn; 0 lets the node take no turns.
+    package var writeDelayMilliseconds: UInt64 = 1_000
+    /// How long to wait after a failure of the store before the next attempt, in milliseconds.
+    public var retryMilliseconds: UInt64 = 1_000
+    /// How long to wait before the next attempt while another process writes to the store, in milliseconds.
+    public var turnMilliseconds: UInt64 = 10
+    /// The logs of the store that peers may read besides those of the registry.
+    public var sharedLogs = SharedLogs.some([])
+    /// Whether peers may read the drives that entries of the registry name. The node then keeps copies of them.
+    public var sharesDrives = false
+    /// How long the trash keeps what callers of this node delete.
+    package var trashMilliseconds: UInt64 = 7 * 86_400_000
+    package var copies = ReplicaManager.Settings()
+    public var name = NodeName(nearest: "")
+    /// Name and version of the program.
+    public var software = "hypertools"
+    public var cards = CardExchange.Settings()
+
+    public init() {}
+  }
+
+  public let node: RegistryNode
+  public let replicator: StoreReplicator
+  /// Exchanges cards with the other nodes of the registry, on all connections.
+  public let cards: CardExchange
+  /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
+  package var listening: [String] = []
+  package var dht = ""
+  /// The same for ``LiveStatus/reach``.
+  package var reach: ReachStatus?
+  /// Called for events that an operator should know of.
+  public var onEvent: ((NodeEvent) -> Void)?
+  /// The same for those that have only a text, and a word for programs.
+  package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
+  /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
+  package var onRejection: ((Fixed32) -> Void)?
+  /// Called when ``received(at:)`` has work to do.
+  public var onStored: (() -> Void)?
+  /// Runs each step that may apply log entries, as often as it needs to: a program answers between the attempts.
+  package var perform: ((() throws -> Void) throws -> Void)?
+  /// Why the node cannot continue, or why calls could not write; nil when all is well.
+  public private(set) var problem: RegistryFailure?
+  /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
+  /// over.
+  private(set) var haveCallsFailed = false
+  /// When a trial write last showed whether that problem is over, and whether it was.
+  var storeTrial: (time: UInt64, hasPassed: Bool)?
+  /// Since when another process has kept the node from writing.
+  private(set) var lockedOutTime: UInt64?
+
+  let settings: Settings
+  let order: OrderPart?
+  var voteHold: VoteHold?
+  let peers: PeerPart?
+  let notes: StageNotes?
+  package private(set) var signing = SigningClock()
+  /// The last needs that the stage for peers has heard of.
+  private var needs: ReplicationDemand?
+  /// The newest ``QuorumRead`` of the calls.
+  private var question: UInt64 = 0
+  /// Called when ``answers`` has changed, in a whole node.
+  var onAnswer: () -> Void = {}
+  /// Since when writes have waited for the node's turn.
+  private var holdTime: UInt64?
+  private(set) var startTime: UInt64 = 0
+  private var retryTime: UInt64?
+  private var flapDamper = FlapDamper()
+  /// Why invited nodes were not added. Each reason is reported once.
+  private var refusals: Set<String> = []
+  private var fileCheckTime: UInt64 = 0
+  /// The store's generation when ``follow(at:)`` last took it in. Commits of other processes increase it.
+  private var followedGeneration: UInt64?
+  /// Whether blocks of other writers were stored since the base was last brought up to date.
+  private var hasStored = false
+
+  /// Creates a driver. It does nothing before ``start(at:)``.
+  ///
+  /// - Parameter generator: the source of random delays.
+  public init(
+    _ node: RegistryNode, replicator: StoreReplicator, settings: Settings = Settings(),
+    generator: any RandomNumberGenerator
+  ) {
+    (self.node, self.replicator, self.settings, notes) = (node, replicator, settings, nil)
+    let keeper = HeartbeatService(
+      node, name: settings.name, software: settings.software, takesTurns: settings.writeDelayMilliseconds > 0,
+      settings.cards)
+    (cards, order) = (keeper.exchange, OrderPart(node, settings: settings, generator: generator))
+    peers = PeerPart(node, replicator: replicator, cards: keeper, settings: settings)
+  }
+
+  /// - Parameter notes: those of the stage to run; nil for the whole node.
+  package init(
+    _ node: RegistryNode, replicator: StoreReplicator, settings: Settings, generator: any RandomNumberGenerator,
+    notes: StageNotes?
+  ) {
+    self.node = node
+    self.replicator = replicator
+    self.settings = settings
+    self.notes = notes
+    let keeper = HeartbeatService(
+      node, name: settings.name, software: settings.software, takesTurns: settings.writeDelayMilliseconds > 0,
+      settings.cards)
+    cards = keeper.exchange
+    let stages = notes.map { [$0.stage] } ?? NodeStage.allCases
+    order = stages.contains(.order) ? OrderPart(node, settings: settings, generator: generator) : nil
+    peers = stages.contains(.peers) ? PeerPart(node, replicator: replicator, cards: keeper, settings: settings) : nil
+  }
+
+  // MARK: What happens
+
+  /// Settings for the replicator of a node: peers send new log entries at once.
+  public static var replicationSettings: StoreReplicationSettings {
+    var settings = StoreReplicationSettings()
+    (settings.core.pushesNewBlocks, settings.core.asksForSections) = (true, true)
+    // Votes wait in the same queue.
+    settings.core.queueMilliseconds = 25
+    return settings
+  }
+
+  public func start(at now: UInt64) {
+    order?.onEvent = { [unowned self] in onEvent?($0) }
+    order?.watch.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.watch.card = { [unowned self] in card(of: $0) }
+    order?.voter.card = { [unowned self] in card(of: $0) }
+    startTime = now
+    replicator.withholds = { [unowned self] in
+      cards.restores?.withholds($0, from: $1.remotePublicKey, isAsked: $2, settings.sharedLogs) == true
+    }
+    cards.restores?.onAdoption = { [unowned self] in for stream in replicator.streams { stream.closeWithheld() } }
+    cards.onNotice = { [unowned self] in onNotice($0, $1) }
+    copies?.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
+    order?.news = { [unowned self] in
+      peers?.news(withOwnLog: node.base.isRecovering || voteHold?.isOn == true) ?? notes?.read(.peers)?.news
+        ?? ReplicationState()
+    }
+    peers?.onEvent = { [unowned self] in onEvent?($0) }
+    peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
+    peers?.onRejection = { [unowned self] in onRejection?($0) }
+    peers?.onNews = { [unowned self] in didStore() }
+    cards.onAnswer = { [unowned self] in notes == nil ? onAnswer() : tell(at: $0) }
+    // A stage stores what arrives at once, since nothing follows from it in the same process.
+    if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
+    if let peers { peers.start() } else { for card in cards.introduce() { onEvent?(.introduced(card)) } }
+    // The first mark waits for the votes that are in the log by then, and only those of an earlier process matter.
+    _ = node.answer(to: 0)
+    advance(at: now)
+  }
+
+  private func didStore() {
+    guard !hasStored else { return }
+    hasStored = true
+    onStored?()
+  }
+
+  /// Brings the base up to date after blocks of other writers were stored.
+  public func received(at now: UInt64) {
+    guard hasStored else { return }
+    hasStored = false
+    order?.voter.bump(at: now)
+    advance(at: now) { [self] work in
+      if replicator.hasArrivals, (try? replicator.storeArrivals(with: work)) != nil { return true }
+      replicator.flush()
+      return false
+    }
+  }
+
+  /// Tells peers about a commit that the node made itself.
+  public func committed(at now: UInt64) { attempt(at: now) {} }
+
+  /// Whether calls that write must wait, because the indexers take turns (`Lockstep`). Ask only when there are such calls,
+  /// and again after each step and some milliseconds. Answer all that have waited in one batch: a turn is one append.
+  package func holdsWrites(at now: UInt64) -> Bool {
+    let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.needs?.permit
+    // The stage for calls orders, too, when it appends.
+    node.base.followed = permit?.followed
+    guard let permit, node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
+    else {
+      holdTime = nil
+      return false
+    }
+    if exchange(&holdTime, with: holdTime ?? now) == nil, notes != nil { tell(at: now) }
+    return true
+  }
+
+  /// Takes in what another process may have committed to the store. Does nothing when the commit was the node's own,
+  /// as most are.
+  public func follow(at now: UInt64) {
+    if let displacement { return note(displacement) }
+    let context = node.store.context
+    let isKnown = context.isCurrent && context.generation == followedGeneration && !hasStoreFailed
+    // A stage is also woken for the notes of the others.
+    if isKnown, notes == nil { return }
+    // Note the generation before advancing, so that a commit made meanwhile is left for the next call.
+    try? context.read {}
+    followedGeneration = context.generation
+    if notes != nil, !isKnown { order?.voter.bump(at: now) }
+    guard notes != nil, perform == nil else { return advance(at: now) }
+    advance(at: now) { [node] work in
+      (try? node.base.isBehind()) == true && (try? node.store.write(durability: .relaxed, work)) != nil
+    }
+  }
+
+  /// The failure to report when the store's files were moved, replaced or removed; nil otherwise.
+  var displacement: RegistryFailure? {
+    do throws(StoreUnavailable) { try node.store.checkFiles() } catch { return RegistryFailure(error) }
+    return nil
+  }
+
+  /// Whether the last attempt to write failed. Only a new attempt shows whether the problem is over.
+  private var hasStoreFailed: Bool { node.base.hasStoreFailed || problem != nil }
+
+  /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
+  public var nextDeadline: UInt64? {
+    // After a failure, the base does nothing before the retry.
+    let own = [order?.voter.nextDeadline, order?.advanceTime].compactMap { $0 }.min()
+    // While the store fails, the keeper of copies takes its turns with the retries.
+    let keeping = retryTime == nil ? copies?.nextDeadline : nil
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, flapDamper.calmTime].compactMap {
+      $0
+    }
+    .min()
+  }
+
+  public func expire(at now: UInt64) {
+    if let time = replicator.nextDeadline, time <= now { replicator.expire(at: now) }
+    if peers != nil, cards.nextDeadline ?? .max <= now, isOurTurn { addPendingJoins(at: now) }
+    for event in peers?.cards.expire(at: now) ?? [] {
+      onEvent?(event)
+      copies?.membersChanged()
+      if notes != nil { tell(at: now) }
+    }
+    if copies?.expire(at: now) == true { committed(at: now) }
+    // The store may have failed those above. In an idle cluster, no other step would follow.
+    if node.base.hasStoreFailed { retryTime = retryTime ?? now + settings.turnMilliseconds }
+    if flapDamper.expire(at: now) || retryTime ?? .max <= now { return advance(at: now) }
+    guard retryTime == nil, let order else { return }
+    if order.advanceTime ?? .max <= now { advance(at: now) }
+    guard retryTime == nil, order.voter.isDue(now) else { return }
+    attempt(at: now) {
+      try awaitTurn()
+      try order.vote(at: now)
+    }
+  }
+
+  // MARK: Steps
+
+  private func addPendingJoins(at now: UInt64) {
+    let outcomes = PendingJoins(node).add(card: card) { cards.presence(of: $0, now: now) == .up }
+    for case let refusal? in outcomes where refusals.insert(refusal).inserted { onNotice(refusal, "not-added") }
+    if outcomes.contains(nil) { committed(at: now) }
+  }
+
+  package func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) {
+    attempt(at: now) {
+      if let order {
+        try awaitTurn()
+        try order.advance(at: now, together: together)
+        peers?.dropHints()
+      } else if peers == nil {
+        // Callers may wait for what the other stages have done.
+        try node.base.refresh()
+      }
+    }
+  }
+
+  /// Another process is writing to the store.
+  private struct NotOurTurn: Error {}
+
+  /// Whether no other process is writing to the store, and no other thread is about to.
+  package var isOurTurn: Bool {
+    if case .waiting = node.base.delegation { false } else { !node.store.isWrittenByOthers }
+  }
+
+  /// Fails, instead of blocking, while another process is writing to the store.
+  private func awaitTurn() throws(NotOurTurn) { if !isOurTurn { throw NotOurTurn() } }
+
+  /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
+  private func attempt(at now: UInt64, _ body: () throws -> Void) {
+    flapDamper.now = now
+    func step() throws {
+      try body()
+      try order?.settle(at: now)
+    }
+    do {
+      if let perform { try perform(step) } else { try step() }
+      // A node with nothing to write would not notice otherwise that the store's files are gone.
+      if problem != nil || now >= fileCheckTime {
+        fileCheckTime = now + 100
+        note(displacement)
+      }
+      (retryTime, lockedOutTime) = (nil, nil)
+    } catch LogError.blockNotAvailable {
+      // The base has listed the blocks, and the node is fetching them.
+      note(nil)
+      lockedOutTime = nil
+      retryTime = now + settings.retryMilliseconds
+    } catch  where error is NotOurTurn || error is LongWork {
+      let since = lockedOutTime ?? now
+      lockedOutTime = since
+      // The stages take turns all the time, each for about a millisecond.
+      retryTime = now + (notes != nil && now < since + settings.turnMilliseconds ? 1 : settings.turnMilliseconds)
+    } catch let slow as SlowProgram {
+      retryTime = now + 100
+      note(RegistryFailure(CannotApply.program("\(slow)")))
+    } catch let error as StoreError where error.category == .temporary {
+      // Another process began to write at the same moment.
+      retryTime = now + settings.turnMilliseconds
+    } catch {
+      retryTime = now + settings.retryMilliseconds
+      note(RegistryFailure(error))
+    }
+    tell(at: now)
+  }
+
+  /// Notes whether the last calls that write succeeded, or why the store failed.
+  public func callsWrote(_ failure: RegistryFailure?) {
+    (haveCallsFailed, storeTrial) = (false, nil)
+    note(failure)
+    haveCallsFailed = failure != nil
+  }
+
+  /// Reports a failure once, and once more when it is over.
+  private func note(_ failure: RegistryFailure?) {
+    let before = problem
+    if failure != nil { flapDamper.failed() }
+    guard failure != before, failure != nil || !haveCallsFailed && flapDamper.recover() else { return }
+    problem = failure
+    if let event = failure.map({ .failed($0) }) ?? before.map({ NodeEvent.recovered($0) }) { onEvent?(event) }
+  }
+
+  // MARK: Between the parts
+
+  /// Passes the needs of the base to the part for peers, in this process or in another.
+  private func tell(at now: UInt64) {
+    noteView(at: now)
+    let (own, calls) = (order?.report(), peers == nil ? nil : notes?.read(.calls))
+    if let peers {
+      peers.cards.noteWrites(at: now)
+      peers.copies.look(at: now)
+      do {
+        if try !peers.serve(own ?? notedNeeds(with: calls)) { retryTime = retryTime ?? now + settings.turnMilliseconds }
+      } catch {
+        retryTime = now + settings.retryMilliseconds
+        note(RegistryFailure(error))
+      }
+    }
+    guard let notes else { return }
+    var mine = StageNote(needs: own)
+    if let peers {
+      if let asked = calls?.question, asked > question { ask(asked, at: now) }
+      (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
+      mine.news = peers.news(
+        withOwnLog: voteHold?.isOn == true || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
+      mine.connectionCount = replicator.streams.count
+    } else {
+      (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
+      mine.needs =
+        own ?? ReplicationDemand(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
+    }
+    notes.write(mine)
+  }
+
+  func noteView(at now: UInt64) {
+    guard let view = try? node.base.view(RegistryView.name) else { return }
+    signing.note(length: view.length, signedLength: view.signedLength, now: now)
+  }
+
+  /// What the other stages need. Until the one that orders has said so, the logs of the stored state.
+  private func notedNeeds(with calls: StageNote?) -> ReplicationDemand {
+    let base = node.base
+    var all =
+      notes?.read(.order)?.needs ?? needs ?? ReplicationDemand(cores: (try? base.reading { base.wantedCores }) ?? [])
+    needs = all
+    all.blocks += calls?.needs?.blocks ?? []
+    return all
+  }
+
+  /// Sends a ``QuorumRead`` to the peers, or to the stage that has them.
+  func ask(_ question: UInt64, at now: UInt64) {
+    self.question = question
+    guard peers != nil else { return tell(at: now) }
+    cards.ask(question, of: (try? node.base.reading { node.base.activeIndexers }) ?? [], now: now)
+  }
+
+  // MARK: What peers have told
+
+  var answers: [Fixed32: Freshness.Answer] { peers == nil ? notes?.read(.peers)?.answers ?? [:] : cards.answers }
+
+  func prospect(at now: UInt64) -> QuorumRead.Prospect {
+    peers?.prospect(at: now) ?? notes?.read(.peers)?.prospect ?? .good
+  }
+
+  var isShutOut: Bool { peers == nil ? notes?.read(.peers)?.isShutOut == true : cards.isShutOut }
+
+  /// Whether the node is fetching blocks of views that the base could not read.
+  public var isFetching: Bool { peers?.fetching.isEmpty == false }
+
+  /// The last card of the node that writes a log; nil when it never sent one, like the nodes of other programs.
+  public func card(of writer: Fixed32) -> NodeCard? {
+    peers == nil ? try? node.card(of: writer) : cards.table[writer]?.card
+  }
+
+  /// This node, the members of the registry, and other nodes that are not silent, in the order of their keys.
+  public func nodes(at now: UInt64) -> [LiveStatus.Node] { peers?.cards.nodes(at: now) ?? [] }
+
+  /// The members that may not know an operation; see ``RegistryNode/membersInDoubt(about:card:)``.
+  public func membersInDoubt(about operation: RegistryOperation) throws -> MembersInDoubt? {
+    try node.membersInDoubt(about: operation) { [self] in card(of: $0) }
+  }
+
+  /// Notes that a trusted peer without a card named the log that it writes. Only versions of our program from before
+  /// cards do so, and these know four operations.
+  public func answered(_ writer: Fixed32) { peers?.cards.answered(writer) }
+
+  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
+  package func isForeign(_ server: Fixed32) -> Bool { peers?.isForeign(server) == true }
+
+  /// The key of the view that peers are offered.
+  package var offeredViewKey: Fixed32? { peers?.key(ofView: RegistryView.name) }
+
+  /// How many connections the stage for peers has, if this is another stage.
+  package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
+
+  /// Takes what the scrubber of the logs has found, and asks peers for the blocks that it has removed.
+  package func hear(_ report: ScrubReport, at now: UInt64) {
+    peers?.scrub = report
+    tell(at: now)
+  }
+
+  /// Nil in a stage that has no peers.
+  package var copies: ReplicaManager? { peers?.copies }
+
+  /// The drives of the store that an entry of the registry names, and those of the versions that it has.
+  package func servedDrives() throws -> Set<Fixed32> {
+    try SharingPolicy(node, sharesDrives: settings.sharesDrives, settings.copies).drivesOfEntries().union(
+      copies?.drivesOfVersions ?? [])
+  }
+}

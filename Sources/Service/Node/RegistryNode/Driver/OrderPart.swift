@@ -1,0 +1,168 @@
+import Autobase
+import ByteCoding
+import Hypercore
+import Registry
+
+/// The part of a node that orders log entries, applies them, votes and signs. It knows of peers only by ``ReplicationState``.
+///
+/// Its steps throw what the store and the base throw; ``NodeDriver`` decides when to take them again.
+final class OrderPart {
+  var onEvent: (NodeEvent) -> Void = { _ in }
+  /// The latest news of peers.
+  var news: () -> ReplicationState = { ReplicationState() }
+  var counter = EntryCounter()
+  let voter: Voter
+  let watch: DivergenceDetector
+
+  private let node: RegistryNode
+  private let settings: NodeDriver.Settings
+  /// The number of fast-forwards, and the length of the system view, at the last report.
+  private var moves: (count: UInt64, length: UInt64)
+  /// The indexed length, and until when its last change shows that the node keeps up.
+  private var progress: (length: UInt64, end: UInt64)
+  private var countTime: UInt64?
+  /// When to review the ``VoteHold`` again. A peer that has no new block causes no step.
+  private var reviewTime: UInt64?
+  /// Whether the last ordering has left out logs, and since when it may take them in: see ``Lockstep/followed``.
+  private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
+  private var adoption = CutAdoption()
+  private var seen: SeenMembers
+  private var lookupCount: UInt64 = 0
+  private var changeCount: UInt64 = 0
+  /// The announcements that the base has processed.
+  private var hinted: (hints: Set<Autobase.Hint>, count: UInt64) = ([], 0)
+
+  /// State that changes seldom. Changes are reported as events.
+  private struct SeenMembers: Equatable {
+    var isIndexer: Bool
+    var isWriter: Bool
+    var viewKey: Fixed32?
+    /// Members that are not removed.
+    var count: UInt64
+
+    init(_ node: RegistryNode) {
+      isIndexer = node.base.isIndexer
+      isWriter = node.base.isWritable
+      count = node.base.info.members
+      viewKey = try? node.base.view(RegistryView.name).key
+    }
+  }
+
+  init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
+    self.node = node
+    self.settings = settings
+    voter = Voter(node.base, settings: settings, generator: generator)
+    watch = DivergenceDetector(node)
+    moves = (node.base.fastForwardCount, node.base.length)
+    progress = (node.base.indexedLength, 0)
+    seen = SeenMembers(node)
+    node.base.tellsSignatures = true
+  }
+
+  // MARK: Time
+
+  /// When ``advance(at:)`` has work to do even if nothing happens.
+  var advanceTime: UInt64? {
+    [
+      node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, reviewTime, deferral.end,
+      watch.nextDeadline,
+    ]
+    .compactMap(\.self).min()
+  }
+
+  // MARK: Steps
+
+  /// Brings the base up to date.
+  ///
+  /// - Parameter together: runs the ordering and a vote that is due in one transaction, and says whether that succeeded.
+  ///   It fails for example when a block of a view is missing. The work is then done in separate steps.
+  func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) throws {
+    let before = hinted
+    node.base.hear(news().company)
+    let isDone = together {
+      try take()
+      try voter.update(at: now)
+      if voter.isDue(now) { try voter.vote(at: now) }
+    }
+    do {
+      if !isDone {
+        hinted = before
+        try take()
+      }
+    } catch  where error is LogError || error is AutobaseError {
+      // What ordering lacks may be nowhere any more. A signed state needs none of it.
+      guard try fastForward(now) else { throw error }
+    }
+    try watch.step(at: now) { news().system }
+    try fastForward(now)
+    // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
+    if node.base.isRecovering {
+      let mayEnd = !node.isMistakenForFounder && !node.isUnprovenFounder
+      try node.base.confirmLocalLength(mayEnd ? news().ownLog : [], now: now)
+    }
+  }
+
+  func vote(at now: UInt64) throws {
+    try take()
+    try voter.update(at: now)
+    try voter.vote(at: now)
+  }
+
+  /// Draws the consequences of a step, or of a commit that calls have made.
+  func settle(at now: UInt64) throws {
+    if let hold = voter.hold, hold.isOn { try hold.review(news(), at: now) }
+    reviewTime = voter.hold?.isOn == true ? now + 250 : nil
+    try watch.follow(at: now)
+    try voter.update(at: now)
+    let isDeferring = node.base.followed != nil
+    deferral = (deferral.isOn || isDeferring, deferral.isOn && !isDeferring ? now : nil)
+    let isAdopting = try adoption.step(node.base)
+    try counter.step(node)
+    countTime = counter.isCounting || isAdopting ? now + settings.turnMilliseconds : nil
+  }
+
+  /// Orders and applies new log entries. The commit waits for the disk only if it contains entries of this node.
+  private func take() throws {
+    let news = news()
+    let hints = news.announcementCount == hinted.count ? news.hints.filter { !hinted.hints.contains($0) } : news.hints
+    if !hints.isEmpty { try node.base.hint(hints) }
+    for (writer, message) in news.signatures { node.base.hear(signatures: message, from: writer) }
+    deferral = (node.base.followed != nil, nil)
+    try node.base.advance()
+    if !hints.isEmpty { hinted = (Set(news.hints), news.announcementCount) }
+  }
+
+  /// Jumps to a state that a quorum has signed, when it is far ahead of what is applied here.
+  ///
+  /// - Returns: whether it did.
+  @discardableResult
+  private func fastForward(_ now: UInt64) throws -> Bool {
+    let base = node.base
+    if let system = news().system, system.length > base.length { base.noteRemoteLength(of: system.key, system.length) }
+    if progress.length != base.indexedLength { progress = (base.indexedLength, now + 3_000) }
+    base.isInStep = now < progress.end && base.local?.length ?? 0 > 0 && base.missingNodeCount <= CatchingUp.usualCount
+    return try base.fastForward(now: now)
+  }
+
+  // MARK: Results
+
+  /// Reports what has changed about the node's standing.
+  ///
+  /// - Returns: what the base needs of peers now.
+  func report() -> ReplicationDemand {
+    let (before, base) = (seen, node.base)
+    seen = SeenMembers(node)
+    if moves.count != base.fastForwardCount { onEvent(.fastForward(from: moves.length, to: base.length)) }
+    moves = (base.fastForwardCount, base.length)
+    if seen.isWriter != before.isWriter || seen.count != before.count { changeCount += 1 }
+    if seen.isWriter != before.isWriter { onEvent(seen.isWriter ? .becameWriter : .ceasedToBeWriter) }
+    if seen.viewKey != before.viewKey { onEvent(.viewMoved) }
+    if seen.isIndexer != before.isIndexer { onEvent(seen.isIndexer ? .becameIndexer : .ceasedToBeIndexer) }
+    // The base has missed announcements during a fast-forward.
+    if base.takeLookupRequest() { lookupCount += 1 }
+    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) } + watch.wantedBlocks
+    return ReplicationDemand(
+      cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
+      signatures: base.toldSignatures, permit: voter.permit)
+  }
+}

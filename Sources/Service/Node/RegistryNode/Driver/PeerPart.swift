@@ -1,0 +1,328 @@
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+import Registry
+import Replication
+
+/// The part of a node that talks to peers: it replicates the logs that ``ReplicationDemand`` names on all connections, announces
+/// writers with new entries, and listens for such announcements. It stores blocks, but orders nothing.
+final class PeerPart {
+  var onEvent: (NodeEvent) -> Void = { _ in }
+  var onFailure: (any Error) -> Void = { _ in }
+  /// Called when blocks have arrived, or ``news`` may have changed.
+  var onNews: () -> Void = {}
+  var onRejection: (Fixed32) -> Void = { _ in }
+
+  let cards: HeartbeatService
+  let copies: ReplicaManager
+  var scrub = ScrubReport()
+  private(set) var wanted: [WantedCore] = []
+  private(set) var fetching: Set<FetchedBlock> = []
+
+  private let node: RegistryNode
+  private let replicator: StoreReplicator
+  private let sharing: SharingPolicy
+  private let sharedLogs: SharedLogs
+  private let topic: WakeupTopic
+  private var foreignPeers = ForeignPeers()
+  /// The connections on which logs of writers are replicated, with the keys of their peers.
+  private var nodes: [ObjectIdentifier: Fixed32?] = [:]
+  private var served = ReplicationDemand()
+  /// Logs that peers were refused. Each is reported once.
+  private var refused: Set<Fixed32> = []
+  /// The latest announcements of writers, in the order of their keys.
+  private var hints: [Autobase.Hint] = []
+  private var announcementCount: UInt64 = 0
+  private var hasFirstBlock = false
+
+  /// As many as a base opens for announcements.
+  private static let maximumHintCount = 4_096
+
+  init(_ node: RegistryNode, replicator: StoreReplicator, cards: HeartbeatService, settings: NodeDriver.Settings) {
+    self.node = node
+    self.replicator = replicator
+    self.cards = cards
+    sharing = SharingPolicy(node, sharesDrives: settings.sharesDrives, settings.copies)
+    sharedLogs = settings.sharedLogs
+    copies = ReplicaManager(sharing, replicator, cards)
+    topic = WakeupTopic(secret: node.base.key)
+  }
+
+  func start() {
+    replicator.admits = { [unowned self] in admits($1, on: $0) }
+    replicator.offers = { [unowned self] in copies.logs.offers($0, on: $1) }
+    replicator.onStream = { [weak self] stream in
+      self?.foreignPeers.forget(stream)
+      guard stream.isClosed else { return }
+      self?.copies.closed(stream)
+      self?.nodes[ObjectIdentifier(stream)] = nil
+    }
+    replicator.onPeer = { [unowned self] stream, core, change in
+      if change == .rejected, foreignPeers.rejected(on: stream), let key = stream.remotePublicKey { onRejection(key) }
+      guard change == .opened else { return }
+      foreignPeers.opened(on: stream)
+      let role = wanted.first { $0.key == core.log.key }?.role
+      guard role != nil || isOfRegistry(core.log) else {
+        return copies.heard(of: core.log.discoveryKey, on: stream, isStored: true)
+      }
+      if role == .writer { nodes[ObjectIdentifier(stream)] = .some(stream.remotePublicKey) }
+      if role == .writer, copies.logs.isNode(at: stream) { copies.membersChanged() }
+      // A new peer may know of a longer log, which shows how far behind this node is.
+      onNews()
+    }
+    for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
+    cards.exchange.onCompany = { [weak self] in self?.onNews() }
+    cards.exchange.makeAnswer = { [unowned node] in node.answer(to: $0) }
+    cards.exchange.makeOffer = { [unowned self] in
+      do { return try node.base.reading(node.base.offer) } catch {
+        if !(error is LogError) { onFailure(error) }
+        return nil
+      }
+    }
+    topic.onLookup = { [unowned self] peer, _ in announce(to: peer) }
+    topic.onPeer = { [unowned self] peer, change in if change == .active { announce(to: peer) } }
+    topic.onAnnounce = { [unowned self] _, hints in hear(hints) }
+    replicator.add(topic)
+  }
+
+  // MARK: For the part that orders
+
+  /// - Parameter withOwnLog: whether that part may want to know where the node's own log ends.
+  func news(withOwnLog: Bool) -> ReplicationState {
+    var news = ReplicationState(hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
+    news.signatures = cards.exchange.signatures
+    news.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
+    if let key = key(ofView: "_system"), let length = replicator.core(discoveryKey(of: key))?.claimedLength {
+      news.system = Checkout(key: key, length: length)
+    }
+    if withOwnLog, let key = node.localKey, let core = replicator.core(discoveryKey(of: key)) {
+      news.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
+      let holders = core.status.peers.filter { $0.isOpen && $0.length > 0 }.map(\.number)
+      news.ownLogHolders = replicator.streams.filter { ($0.peer(of: core)?.number).map(holders.contains) == true }
+        .compactMap(\.remotePublicKey)
+    }
+    return news
+  }
+
+  /// Answering came with the operation `once`. A card that is missing may just not have arrived, unless a node that sends none is
+  /// connected.
+  func prospect(at now: UInt64) -> QuorumRead.Prospect {
+    // A node that has nothing yet takes the founder for the only indexer, and one that catches up may not read them.
+    guard node.base.info.members > 0, let indexers = try? node.base.reading({ node.base.activeIndexers }),
+      !indexers.isEmpty
+    else { return .good }
+    let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
+    // Only nodes ask for announcements, but those of the workshop do not.
+    let hasPlainNode = topic.peers.count(where: \.isOpen) > exchange.peerCount
+    let unknown = indexers.filter { $0 != node.localKey && exchange.table[$0] == nil }
+    let connected = unknown.filter { hasPlainNode || hasPlainSource(of: $0) }
+    // A vote may have come by way of another node. It says nothing to a node that has lost all of those since.
+    let voting = exchange.listeningSince == nil ? [] : unknown.filter { cards.isUp($0, at: now) }
+    func canAnswer(_ key: Fixed32) -> Bool {
+      key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? connected.isEmpty
+    }
+    let up = indexers.filter { key in
+      key == node.localKey || connected.contains(key) || voting.contains(key)
+        || exchange.presence(of: key, now: now) == .up
+    }
+    // Only a node that hears of a majority may go by its own state. Any other one goes on asking.
+    let half = indexers.count / 2
+    guard up.count > half, up.count(where: { canAnswer($0) && !voting.contains($0) }) <= half else { return .good }
+    return indexers.count(where: canAnswer) > half ? .poor : .hopeless
+  }
+
+  /// Whether a peer that sends no cards has a writer's log. Readers open it, too, but get their blocks from this node.
+  private func hasPlainSource(of writer: Fixed32) -> Bool {
+    guard let core = replicator.core(discoveryKey(of: writer)), case let status = core.status else { return false }
+    let sources = status.peers.filter { $0.isOpen && $0.length >= max(1, status.length) && $0.blocksUploaded == 0 }
+    return replicator.streams.contains { stream in
+      sources.contains { $0.number == stream.peer(of: core)?.number }
+        && !cards.exchange.peers.contains { $0.remotePublicKey == stream.remotePublicKey }
+    }
+  }
+
+  /// Forgets the announcements, which the base has processed.
+  func dropHints() { hints = [] }
+
+  func key(ofView name: String) -> Fixed32? { wanted.first { $0.role == .view(name) }?.key }
+
+  /// Asks peers for what is needed, and tells them about new blocks.
+  ///
+  /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
+  func serve(_ needs: ReplicationDemand) throws -> Bool {
+    let isDone = replicate(addingFirstBlock(to: needs.cores).preferring(scrub.wanted))
+    fetch(needs.blocks)
+    let before = exchange(&served, with: needs)
+    if needs.lookupCount != before.lookupCount { topic.lookup() }
+    // Nodes of other programs open the log of a new writer only after it is offered to them.
+    defer { if needs.changeCount != before.changeCount { replicator.offerAgain() } }
+    try replicator.logsChanged()
+    if needs.signatures != before.signatures, !needs.signatures.isEmpty { cards.exchange.tell(needs.signatures) }
+    return isDone
+  }
+
+  // MARK: Logs
+
+  /// A new JavaScript node begins with the founder's first block. A fast-forward skips that, or the founder's whole log.
+  private func addingFirstBlock(to cores: [WantedCore]) -> [WantedCore] {
+    // A node that has no state yet would apply the block, and take the founder for the only member.
+    guard !hasFirstBlock, (try? node.base.reading { node.base.info.members > 0 }) == true else { return cores }
+    let key = node.base.key
+    let known = replicator.core(discoveryKey(of: key))?.log
+    let log = known ?? (try? node.store.get(key: key, isReadOnly: true))
+    defer { if known == nil { log?.close() } }
+    hasFirstBlock = log?.contiguousLength ?? 0 > 0
+    if hasFirstBlock { return cores }
+    switch cores.first(where: { $0.key == key })?.download {
+    case nil: return cores + [WantedCore(key: key, role: .writer, download: .head(blocks: [0..<1]), isActive: true)]
+    case .head?: return cores.preferring([key: [0..<1]])
+    // The log rests during a fast-forward, or comes whole.
+    case .nothing?, .everything?: return cores
+    }
+  }
+
+  /// Starts and stops the replication of logs.
+  private func replicate(_ cores: [WantedCore]) -> Bool {
+    guard cores != wanted else { return true }
+    var active: Set<Fixed32> = []
+    var (isComplete, isPostponed) = (true, false)
+    for core in cores where core.isActive {
+      active.insert(core.key)
+      do { try replicate(core) } catch let error as StoreError where error.category == .temporary {
+        (isComplete, isPostponed) = (false, true)
+      } catch {
+        isComplete = false
+        onFailure(error)
+      }
+    }
+    for core in wanted where core.isActive && !active.contains(core.key) {
+      replicator.deactivate(discoveryKey(of: core.key))
+    }
+    // Leave out logs that could not be opened, so that the next change tries them again.
+    wanted = isComplete ? cores : cores.filter { replicator.isActive(discoveryKey(of: $0.key)) }
+    replicator.flush()
+    // Commands in other processes look up in the store which operations a new member knows.
+    cards.keep()
+    return !isPostponed
+  }
+
+  private func replicate(_ core: WantedCore) throws {
+    // Peers ask back for what this node has only looked at, which is nothing to report.
+    if core.role == .fastForward { refused.insert(core.key) }
+    let known = replicator.core(discoveryKey(of: core.key))
+    let log = try known?.log ?? node.store.get(key: core.key)
+    let replication = replicator.activate(log, policy: core.download.policy)
+    if replication.onChange == nil {
+      replication.respectsCut = true
+      replication.onChange = { [unowned self] in onNews() }
+    }
+  }
+
+  /// Requests blocks of views before all other blocks.
+  private func fetch(_ blocks: [FetchedBlock]) {
+    // No peer may have a block that was given up meanwhile.
+    if !fetching.isEmpty { fetching.formIntersection(blocks) }
+    for block in blocks {
+      guard let core = replicator.core(discoveryKey(of: block.core)), (try? core.log.has(block.index)) == false,
+        fetching.insert(block).inserted
+      else { continue }
+      core.get(block.index) { [unowned self] _ in
+        fetching.remove(block)
+        onNews()
+      }
+      replicator.touch(core.log.discoveryKey)
+    }
+    replicator.flush()
+  }
+
+  /// Whether a peer may read a stored log: it belongs to the registry, or the settings share it.
+  private func admits(_ discoveryKey: Fixed32, on stream: ReplicationStream) -> Bool {
+    let log = try? node.store.get(discoveryKey: discoveryKey, isReadOnly: true)
+    defer { log?.close() }
+    if let log, isOfRegistry(log) { return true }
+    copies.heard(of: discoveryKey, on: stream, isStored: log?.length ?? 0 > 0)
+    if sharedLogs.contains(discoveryKey) || copies.shares(discoveryKey, on: stream) { return true }
+    guard let log else { return false }
+    if sharing.sharesAsDrive(log) { return true }
+    if refused.insert(log.key).inserted { onEvent(.refusedLog(log.key)) }
+    return false
+  }
+
+  private func isOfRegistry(_ log: Hypercore) -> Bool {
+    sharing.isOfRegistry(log) || wanted.contains { $0.key == log.key }
+  }
+
+  // MARK: Announcements
+
+  private func announce(to peer: WakeupPeer) {
+    let base = node.base
+    let writers = (try? base.reading { base.announcement }) ?? []
+    peer.announce(writers.map { WakeupHint(key: $0.key, length: $0.length) })
+  }
+
+  private func hear(_ announced: [WakeupHint]) {
+    do {
+      let known = try announced.filter { try sharing.isOfMember($0.key) }
+      guard !known.isEmpty else { return }
+      var heard = Dictionary(uniqueKeysWithValues: hints.map { ($0.key, $0) })
+      if heard.count >= Self.maximumHintCount { heard = [:] }
+      for hint in known where heard[hint.key] == nil || hint.length > heard[hint.key]?.length ?? 0 {
+        heard[hint.key] = Autobase.Hint(key: hint.key, length: hint.length)
+      }
+      hints = heard.values.sorted { $0.key < $1.key }
+      announcementCount += 1
+      onNews()
+    } catch {
+      onFailure(error)
+    }
+  }
+
+  // MARK: Status
+
+  func status(at now: UInt64) -> LiveStatus {
+    let roles = Dictionary(wanted.map { ($0.key, $0.role) }) { first, _ in first }
+    var live = LiveStatus()
+    live.logs = replicator.coreReplicators.map { core in
+      let key = core.log.key
+      let role =
+        switch roles[key] {
+        case .writer?: key == node.localKey ? "local" : "writer"
+        case .view(let name)?: name
+        case .fastForward?: "fast-forward"
+        case nil: nil as String?
+        }
+      return NodeStatus.Log(core, role: role, isOfRegistry: isOfRegistry(core.log))
+    }
+    let skews = node.localKey.map(cards.clocks(at: now).skews) ?? [:]
+    live.nodes = cards.nodes(at: now).map { member in
+      var member = member
+      member.clockSkew = skews[member.key]
+      return member
+    }
+    (live.addresses, live.closedDoors) = (cards.exchange.contact.addresses, cards.exchange.closedDoors)
+    live.isolations = cards.exchange.isolationWaits
+    (live.copies, live.scrub) = (copies.status(at: now), scrub)
+    live.replicatingCount = replicator.streams.count { stream in
+      replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
+    }
+    return live
+  }
+
+  /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
+  func isForeign(_ server: Fixed32) -> Bool {
+    !cards.exchange.isOpen(with: server)
+      && replicator.streams.contains { $0.remotePublicKey == server && foreignPeers.contains($0) }
+  }
+}
+
+extension WantedCore.Download {
+  fileprivate var policy: DownloadPolicy {
+    switch self {
+    case .nothing: .none
+    case .head(let blocks): blocks.isEmpty ? .head : .ranges(blocks)
+    case .everything: .everything
+    }
+  }
+}

@@ -1,0 +1,92 @@
+import Autobase
+import ByteCoding
+import Hypercore
+
+/// Decides when an indexer appends: it votes at the random times of an `Acknowledger`, or takes turns in a `Lockstep`.
+final class Voter {
+  /// Calls may append while the node's log is shorter than `length`, or when they have waited for `delayMilliseconds`.
+  struct Permit: Equatable {
+    let length: UInt64
+    let delayMilliseconds: UInt64
+    /// See ``Lockstep/followed``.
+    var followed: Set<Fixed32>?
+  }
+
+  var areWritesHeld: () -> Bool = { false }
+  var card: (Fixed32) -> NodeCard? = { _ in nil }
+  var hold: VoteHold?
+  /// Nil while calls may append at any time.
+  private(set) var permit: Permit?
+
+  private let base: Autobase
+  private let delayMilliseconds: UInt64
+  private let acknowledger: Acknowledger
+  private var lockstep: Lockstep
+  private var catchingUp = CatchingUp()
+  /// Until when the node's turn is left to the calls that have waited for it. They may all be refused.
+  private var reservedTime: UInt64 = 0
+  /// Whether each indexer takes no turns, and until when that holds. A stage reads cards from the store, which takes a while.
+  private var strangers: [Fixed32: (isStranger: Bool, end: UInt64)] = [:]
+
+  private static let reservedMilliseconds: UInt64 = 50
+
+  init(_ base: Autobase, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
+    (self.base, delayMilliseconds) = (base, settings.writeDelayMilliseconds)
+    acknowledger = Acknowledger(base, settings: settings.acknowledging, generator: generator)
+    lockstep = Lockstep(
+      graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)
+  }
+
+  /// When to call ``vote(at:)``.
+  var nextDeadline: UInt64? {
+    if hold?.isOn == true { return nil }
+    return [voteTime, lockstep.nextDeadline].compactMap(\.self).min().map { max($0, catchingUp.nextLook) }
+  }
+
+  private var voteTime: UInt64? {
+    switch lockstep.turn {
+    case .free: acknowledger.nextDeadline
+    case .owed: lockstep.voteTime
+    case .own: max(lockstep.voteTime, reservedTime)
+    case .others: nil
+    }
+  }
+
+  func isDue(_ now: UInt64) -> Bool {
+    nextDeadline ?? .max <= now && !catchingUp.postpones(missing: base.missingNodeCount, now: now)
+  }
+
+  /// Postpones the next vote, since more blocks will probably follow those that have just arrived.
+  func bump(at now: UInt64) { acknowledger.bump(now: now) }
+
+  /// Call it after each change of the base.
+  func update(at now: UInt64) throws {
+    try acknowledger.update(now: now)
+    lockstep.note(base.sightings, now: now) { isStranger($0, now) }
+    base.followed = lockstep.followed
+    let before = permit
+    switch lockstep.turn {
+    case .free, .owed:
+      permit = nil
+      if before != nil { acknowledger.resume(now: now) }
+    case .own:
+      permit = Permit(
+        length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: base.followed)
+      if permit?.length != before?.length { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
+    case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: base.followed)
+    }
+  }
+
+  private func isStranger(_ indexer: Fixed32, _ now: UInt64) -> Bool {
+    if let known = strangers[indexer], now < known.end { return known.isStranger }
+    let isStranger = card(indexer).map { $0.capabilities?.takesTurns == false } ?? true
+    strangers[indexer] = (isStranger, now + 250)
+    return isStranger
+  }
+
+  /// Votes if that is due and helps. Call ``update(at:)`` before and after.
+  func vote(at now: UInt64) throws {
+    guard voteTime ?? .max <= now else { return }
+    if lockstep.turn == .free { try acknowledger.run(now: now) } else { try base.appendAck() }
+  }
+}

@@ -1,0 +1,60 @@
+import Hypercore
+import JSON
+import Registry
+
+/// What a node answers to followers.
+extension RegistryService {
+  /// The next portion for a follower. For a position beyond the view, the call first waits for a majority to confirm the view.
+  package func read(_ cursor: inout ChangeCursor, for progress: CallState?) throws -> ChangeCursor.Portion {
+    try cursor.read(ChangeSource(node)) {
+      // A node that is cut off has no changes, which is no failure.
+      progress?.outlastsNoMajority = true
+      return try isConfirmed(progress)
+    }
+  }
+
+  /// Answers `list-C` with `since` (docs/formats/databases.md §10.7). If there are no changes, a call that can be made again
+  /// waits for them once.
+  func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
+    guard let since = try request.members(Query.feedMembers)["since"], since.string != nil || since.unsigned != nil
+    else { throw FormError("expected a position, or now").inside("since") }
+    if let prefix = request["prefix"], prefix.string == nil { throw FormError("expected a text").inside("prefix") }
+    var cursor = ChangeCursor(
+      after: since == "now" ? nil : try ChangePosition(since.string ?? since.text()),
+      try ChangeFilter(collection, prefix: request["prefix"]?.string), isOnlySigned: true)
+    let before = cursor.position
+    let events = try read(&cursor, for: call.progress).events
+    if cursor.position == before, let progress = call.progress, progress.knownLength == nil {
+      progress.knownLength = try ChangeSource(node).signedLength
+      throw RegistryFailure.noNews
+    }
+    let changes = try events.map { event in
+      var object = try event.json(in: node.records.definition())
+      object["position"] = .string("\(event.position)")
+      return JSON.object(object)
+    }
+    var next = request.object ?? JSONObject()
+    next["since"] = cursor.position.map { .string("\($0)") }
+    return ["changes": .array(changes), "next": .object(next)]
+  }
+
+  /// The records at a signed position, and the collection as it was defined there: later indexes have no entries yet.
+  func records(
+    at text: JSON, of collection: RecordCollection, for call: Call
+  ) throws -> (DatabaseView, RecordCollection) {
+    let (position, source) = (try ChangePosition(text.string ?? text.text()).asSigned, try ChangeSource(node))
+    let match = try source.match(position)
+    if match != .lost, position.length > source.signedLength, try !isConfirmed(call.progress) || match == .unsigned {
+      throw RegistryFailure.refused("The node has not got the signatures up to \(position) yet", .catchingUp)
+    }
+    guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {
+      throw RegistryFailure.refused(
+        "The state at \(position) was compacted, or is of another history; begin again with the position of now",
+        .stateGone)
+    }
+    guard let records = try node.records.at(position.length) else {
+      throw FormError("this position is inside a transaction; take that of now").inside("at")
+    }
+    return (records, try node.records.definition(at: position.length).collection(collection.fullName) ?? collection)
+  }
+}

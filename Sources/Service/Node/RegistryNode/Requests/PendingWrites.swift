@@ -1,0 +1,63 @@
+import Autobase
+import Corestore
+import Hypercore
+
+/// Batches of writes that are committed, and not on disk yet. Another thread waits for that, so the node can decode, apply
+/// and hash the next batch meanwhile. Nobody learns of them before: anything else that uses the store waits for the disk first.
+///
+/// Use it only on the thread of the node.
+final class PendingWrites: @unchecked Sendable {
+  typealias Answer = (late: RequestScheduler.LateCall, result: RequestScheduler.Answer)
+
+  /// With fewer calls there is hardly a next batch, and waking two threads only delays them.
+  private static let leastCount = 8
+  /// Readers hear of so many writes together, since telling them waits for the newest batch.
+  private static let untoldLimit = 192
+
+  private let node: RegistryNode
+  private let execute: @Sendable (@escaping @Sendable () -> Void) -> Void
+  private let reply: ([Answer]) -> Void
+  private let tell: ([RequestScheduler.Answer]) -> Void
+  private lazy var sync = BackgroundSync(node.store)
+  private var batches: [[Answer]] = []
+  private var untold: [RequestScheduler.Answer] = []
+
+  init(
+    _ node: RegistryNode, execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void,
+    reply: @escaping ([Answer]) -> Void, tell: @escaping ([RequestScheduler.Answer]) -> Void
+  ) {
+    (self.node, self.execute, self.reply, self.tell) = (node, execute, reply, tell)
+  }
+
+  var callCount: Int { batches.reduce(0) { $0 + $1.count } }
+
+  /// Whether these calls may be committed ahead of the disk. Other stages would show them at once. Among other members, each vote
+  /// waits for the disk in between, and smaller batches only cause more votes.
+  func takes(_ calls: some Collection<RegistryService.Call>) -> Bool {
+    let base = node.base
+    return (calls.count >= Self.leastCount || !batches.isEmpty) && !base.isPassive && base.info.members == 1
+      && calls.allSatisfy(\.writes) && sync != nil
+  }
+
+  /// Whether to make two batches of so many calls. Callers that wait for all their answers would otherwise never send a next one.
+  func halves(_ count: Int) -> Bool { batches.isEmpty && count >= 4 * Self.leastCount }
+
+  /// - Parameter results: those of all calls, also of the postponed ones, which are not in `batch`.
+  func add(_ batch: [Answer], of results: [RequestScheduler.Answer]) {
+    batches.append(batch)
+    untold += results
+    sync?.start { [self] outcome in execute { [self] in finish(outcome) } }
+  }
+
+  private func finish(_ outcome: BackgroundSync.Outcome) {
+    var batch = batches.removeFirst()
+    do { try sync?.finish(outcome) } catch {
+      batch = batch.map { ($0.late, $0.result.flatMap { _ in .failure(RegistryFailure(error)) }) }
+      untold.append(.failure(RegistryFailure(error)))
+    }
+    reply(batch)
+    if batches.isEmpty || untold.count - callCount >= Self.untoldLimit {
+      tell(exchange(&untold, with: []))
+    }
+  }
+}

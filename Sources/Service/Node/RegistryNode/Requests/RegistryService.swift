@@ -1,0 +1,274 @@
+import Autobase
+public import ByteCoding
+import CompactEncoding
+import Corestore
+import JSON
+package import QueryIndex
+public import Registry
+
+/// Answers batches of calls to a registry node; see ``RegistryNode`` for the order of commits and replies.
+public final class RegistryService {
+  public struct Call: Sendable {
+    /// The public key that the caller has proved.
+    public var caller: Fixed32
+    public var method: String
+    public var value: [UInt8]
+    /// Whether the caller connects from this machine.
+    public var isLocal: Bool
+    /// The right that the caller has proved in another way than by its key, such as a token; nil for none.
+    public var provenRight: RegistryRights.Need?
+    /// What must hold for a call that writes; nil for nothing.
+    public var condition: EntryCondition?
+    /// Whether the caller has gone or given up. The node then drops a call that writes: the caller may have repeated it
+    /// at another node, and made newer calls that it would undo.
+    package var isAbandoned: @Sendable () -> Bool = { false }
+    /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
+    package var progress: CallState?
+    package var terms = CallOptions()
+    /// Whether a write of records is to reply with them, if all members know how.
+    package var prefersRecords = false
+    /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
+    package var isReport = false
+    /// Answers the call instead of a method, which then only names it.
+    var handler: MethodHandler?
+
+    /// Whether the call may change the database.
+    package var writes: Bool {
+      switch handler ?? MethodHandler.common[method] {
+      case .read: false
+      case .write: true
+      case nil: RegistryMethod.writes(method)
+      }
+    }
+
+    public init(caller: Fixed32, isLocal: Bool = false, method: String, value: [UInt8]) {
+      self.caller = caller
+      self.isLocal = isLocal
+      self.method = method
+      self.value = value
+      terms = CallOptions(takenFrom: &self.method)
+      isReport = self.method == NodeMethod.nodeStatus.rawValue
+    }
+
+    /// A call of a method by a caller without a key.
+    public init(right: RegistryRights.Need, method: String, value: [UInt8], condition: EntryCondition? = nil) {
+      self.init(caller: Fixed32(), method: method, value: value)
+      provenRight = right
+      self.condition = condition
+    }
+
+    /// A question that no method answers. It is answered like a call that reads.
+    ///
+    /// - Parameter name: must not be the name of a method.
+    public init(named name: String, _ answer: @escaping @Sendable (RegistryService) throws -> [UInt8]) {
+      self.init(right: .read, method: name, value: [])
+      handler = .read { service, _ in try answer(service) }
+    }
+
+    /// A write that no method makes. Its reply is a ``Ticket``, or empty if no other order can refuse it.
+    package init(
+      named name: String, right: RegistryRights.Need, writing: @escaping @Sendable (inout WriteBatch) throws -> Void
+    ) {
+      self.init(right: right, method: name, value: [])
+      handler = .write({ batch, _ in try writing(&batch) }, looksAtRecords: true)
+    }
+  }
+
+  public let node: RegistryNode
+  public let rights: RegistryRights
+  /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
+  package var presentRights: (() -> RegistryRights)?
+  /// Whether calls that write note in their ``CallState`` what they are about.
+  package var notesNames = false
+  /// Number of connected peers, reported by `status`.
+  public var peerCount: UInt64 = 0
+  /// Whether the node of a writer is known to be down. By default no node is, since nothing here listens for them.
+  public var isSilent: (Fixed32) -> Bool = { _ in false }
+  /// Returns the reply to `node-status`, a JSON object. Nil when no ``NodeDriver`` runs the node.
+  public var describe: (() throws -> [UInt8])?
+  /// Returns the members that may not know an operation, which is then refused. Nil when the caller checks this
+  /// itself.
+  public var membersInDoubt: ((RegistryOperation) throws -> MembersInDoubt?)?
+  /// The last card of a member. The store can be seconds behind, as when another process wrote to it.
+  package var card: ((Fixed32) throws -> NodeCard?)?
+  /// The index for reading, as the view was at a length; nil when the bee must answer.
+  package var index: (UInt64) -> QueryIndex? = { _ in nil }
+  /// Name and version of the program, reported by `status`.
+  public let software: String?
+
+  /// How long the trash keeps what callers delete. Nil when no ``NodeDriver`` runs the node, which knows what members can apply.
+  var trashMilliseconds: UInt64?
+  /// Nil when no ``NodeDriver`` runs the node.
+  var majority: QuorumRead?
+  /// Whether the other members do not let the node in, and so would never see its writes.
+  var isShutOut: () -> Bool = { false }
+
+  /// What each caller may still read in this batch; see ``share(of:_:)``.
+  private var shares: [Fixed32: Int] = [:]
+
+  /// The largest request of a call that writes, in bytes. A log block may be larger, but no entry needs to be.
+  public static let maximumOperationSize = RegistryMethod.maximumWriteSize
+
+  public init(_ node: RegistryNode, rights: RegistryRights, software: String? = nil) {
+    self.node = node
+    self.rights = rights
+    self.software = software
+  }
+
+  /// Answers calls in one transaction, with one result for each call, in order.
+  ///
+  /// - Parameters:
+  ///   - isReadingOnly: whether another process is writing to the store. Calls that write then fail as
+  ///     ``RegistryFailure/busy(_:)``, and calls that read see the state before that write.
+  ///   - replyByteCount: the limit for the total size of the replies. After it is reached, calls that read fail as
+  ///     ``RegistryFailure/repliesAreLarge``.
+  public func respond(
+    to calls: [Call], isReadingOnly: Bool = false, replyByteCount: Int = .max
+  ) -> [Result<[UInt8], RegistryFailure>] {
+    var results = [Result<[UInt8], RegistryFailure>](repeating: .success([]), count: calls.count)
+    var reads: [(index: Int, answer: MethodHandler.Answer)] = []
+    var writes: [(index: Int, operations: MethodHandler.Operations, grant: Grant)] = []
+    var looksAtRecords = false
+    shares = [:]
+    let rights = calls.contains(where: \.writes) ? presentRights?() ?? rights : rights
+    let isShutOut = calls.contains(where: \.writes) && isShutOut()
+    for (index, call) in calls.enumerated() {
+      do throws(RegistryFailure) {
+        let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
+        switch try admit(call, grant.right) {
+        case .read(let answer): reads.append((index, answer))
+        case .write where isShutOut: throw .shutOut
+        case .write(let operations, let looks):
+          writes.append((index, operations, grant))
+          looksAtRecords = looksAtRecords || looks || node.base.isPassive
+        }
+        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.terms != CallOptions()
+      } catch {
+        results[index] = .failure(error)
+      }
+    }
+
+    func append() throws {
+      var batch = WriteBatch(self, isReadingOnly: isReadingOnly)
+      for (index, operations, grant) in writes {
+        // Any other error fails all calls: skipping only this one would change the order of the operations.
+        do {
+          if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
+          results[index] = .success(
+            try ConsistencyGuard(service: self, call: calls[index]).write(operations, grant, to: &batch))
+        } catch
+          where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
+          || error is MembersInDoubt || error is MemberRefusal
+        {
+          results[index] = .failure(RegistryFailure(error))
+        }
+      }
+      try batch.flush()
+    }
+    do throws(RegistryFailure) {
+      try attempt {
+        guard looksAtRecords, !isReadingOnly else { return try append() }
+        // One transaction, so that no other process changes the records between reading them and the commit.
+        try node.store.write {
+          try node.base.advance()
+          try append()
+        }
+      }
+    } catch {
+      for (index, _, _) in writes {
+        // A call that waits for its signature has lost its operation, too.
+        if (try? results[index].get()) != nil || results[index] == .failure(.notSigned) {
+          results[index] = .failure(error)
+        }
+      }
+      // The reads below must see the stored state, not the state that failed to commit.
+      try? node.base.refresh()
+    }
+    var byteCount = 0
+    for (index, answer) in reads {
+      results[index] = Result { () throws(RegistryFailure) in
+        guard byteCount < replyByteCount else { throw .repliesAreLarge }
+        let call = calls[index]
+        let reply = try attempt {
+          try node.base.reading {
+            try ConsistencyGuard(service: self, call: call).requireState()
+            return try call.isReport ? nil : answer(self, call)
+          } ?? answer(self, call)
+        }
+        byteCount += reply.count
+        return reply
+      }
+    }
+    return zip(calls, results).map { call, result in
+      result.mapError { ConsistencyGuard(service: self, call: call).judging($0) }
+    }
+  }
+
+  /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
+  /// Callers without a key share one amount.
+  package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
+    var work = shares[caller] ?? 512
+    defer { shares[caller] = work }
+    return try body(&work)
+  }
+
+  /// Whether the database has programs, and no indexer is of a kind that signs only changes.
+  func indexersSignAllValues() throws -> Bool {
+    try !node.definition().programs.isEmpty
+      && node.base.activeIndexers.allSatisfy { try $0 == node.localKey || (card ?? node.card)($0)?.capabilities != nil }
+  }
+
+  private func handler(of call: Call) throws -> MethodHandler {
+    if let handler = call.handler { return handler }
+    if let handler = MethodHandler.common[call.method], call.method != "node-status" || describe != nil {
+      return handler
+    }
+    let (definition, ofRegistry) = (
+      try node.definition(), call.method == ModelOperation.method ? .changeModel : MethodHandler.registry[call.method]
+    )
+    if definition.isRegistry, let ofRegistry { return ofRegistry }
+    if call.method == DatabaseMethod.describe.name, node.base.info.members == 0 {
+      throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")
+    }
+    let method = definition.method(call.method)
+    if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
+      throw RegistryFailure.refused(
+        "This is the database \(definition.name), not a registry; its methods take JSON: "
+          + definition.methodNames.joined(separator: ", "), .otherSchema)
+    }
+    guard let method else { throw RegistryFailure.unknownMethod(call.method) }
+    return MethodHandler(method, of: definition)
+  }
+
+  private func admit(_ call: Call, _ right: RegistryRights.Need) throws(RegistryFailure) -> MethodHandler {
+    let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
+    let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
+    guard right.includes(need) || NodeMethod(rawValue: call.method)?.isOpenToStrangers == true else {
+      if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
+        // The audit log says what the caller has tried. A batch that only tries refuses it at its first name.
+        var trial = WriteBatch(self, isReadingOnly: false, trying: node.records)
+        trial.turn = WriteBatch.Turn(Grant(.read), notes: call.progress)
+        try? node.base.reading { try operations(&trial, call.value) }
+      }
+      throw .refused("Not authorized", .notAuthorized)
+    }
+    guard need == .read || call.value.count <= Self.maximumOperationSize else {
+      throw .refused(
+        "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
+    }
+    try ConsistencyGuard(service: self, call: call).check(need)
+    return handler
+  }
+
+  func status() throws -> Status { try node.status(peers: peerCount, software: software) }
+
+  private func attempt<R>(_ body: () throws -> R) throws(RegistryFailure) -> R {
+    do { return try body() } catch {
+      let error = (error as? WriteBatch.Failed)?.cause ?? error
+      guard case AutobaseError.notWritable = error, node.base.isRecovering else { throw RegistryFailure(error) }
+      throw .refused(
+        "Not writable: the end of the node's log may be lost, and its peers have not yet confirmed where it ends",
+        .notWritable)
+    }
+  }
+}

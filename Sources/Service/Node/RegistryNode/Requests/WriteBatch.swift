@@ -1,0 +1,379 @@
+import Autobase
+package import CompactEncoding
+import Corestore
+package import Definitions
+import Hypercore
+import HypercoreCrypto
+import JSON
+import Registry
+
+/// The operations that the calls of one transaction append, collected call by call.
+///
+/// It refuses operations that would not hold here, so that the caller learns of it and the log stays free of them, and
+/// operations that would crash the programs of other members. A call that is refused adds nothing.
+package struct WriteBatch {
+  /// What belongs to the call that has its turn.
+  struct Turn {
+    let grant: Grant
+    let notes: CallState?
+    /// Nil for a call without terms.
+    let keeper: ConsistencyGuard?
+    /// Set by a write that another order of the log entries can still refuse.
+    var ticket: Ticket?
+    /// Whether the call has added an operation.
+    var hasAdded = false
+    /// Whether the call has added one that does not hold here, since its repeat at another node might.
+    var isLeftToOrder = false
+    /// Of a new write that counts once.
+    var id: WriteID?
+    var request: WriteRequest?
+    var (isRepeat, wasMissing) = (false, false)
+    /// Whether the caller needs its ``WrittenRecords``, and whether it takes them if it can have them.
+    var (needsRecords, prefersRecords) = (false, false)
+    /// The reply of the write that is repeated.
+    var reply: JSON?
+    /// Whether the call is `rename-entry`.
+    var isOfEntry = false
+
+    init(_ grant: Grant, notes: CallState? = nil, keeper: ConsistencyGuard? = nil) {
+      (self.grant, self.notes, self.keeper) = (grant, notes, keeper)
+      notes?.names = []
+    }
+  }
+
+  var turn = Turn(Grant(.read))
+  /// Whether another process is writing. The records are then unknown until it has finished.
+  let isReadingOnly: Bool
+  let gate: FeatureGate
+  /// The ids that come from keys, of the writes that may be waiting.
+  var keyed: Set<WriteID> = []
+  private let service: RegistryService
+  /// The operations that are not in the log yet.
+  private var waiting: [FeatureGate.Admitted] = []
+  /// The same as callers have asked for them, until the records that they change are in `targets`.
+  private var unread: [DatabaseOperation] = []
+  private var targets: Set<[UInt8]> = []
+  private lazy var isShortOfRoom = node.store.tendReserve()
+  /// The size of the last operation, if further writes of its series may join it.
+  private var joinedSize: Int?
+  /// Another state than the node's, in which the batch only finds out what calls would do.
+  private let trial: DatabaseView?
+
+  private static let maximumJoinedSize = 256 << 10
+
+  var records: DatabaseView { trial ?? node.records }
+  private var node: RegistryNode { service.node }
+  private var notes: CallState? { turn.notes }
+  package var stamp: Stamp { Stamp(at: node.store.context.clock()) }
+  var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
+
+  init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
+    (self.service, self.trial) = (service, trial)
+    self.isReadingOnly = isReadingOnly
+    gate = FeatureGate(service.node, card: service.card)
+    (gate.isOpen, gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt)
+  }
+
+  /// Comes before an effect that depends on what the node has seen. It lets a caller that waits for signatures wait for the rest.
+  func requireFresh() throws { try turn.keeper?.requireFresh() }
+
+  /// Whether the node's state has nothing that is not signed.
+  var isSigned: Bool {
+    waiting.isEmpty && (try? node.base.view(RegistryView.name)).map { $0.signedLength == $0.length } == true
+  }
+
+  /// Adds all operations of a call.
+  ///
+  /// - Parameter hasTicket: whether another order can refuse them, or change their reply. They then need a log entry of their own.
+  package mutating func add(_ asked: [DatabaseOperation], hasTicket: Bool = false) throws {
+    if isShortOfRoom, !asked.allSatisfy(\.mayUseReserve) {
+      throw RegistryFailure.store(
+        "no space left for the store: the rest of its disk stays for deleting and voting",
+        remedy: "delete or prune models, or give the node more space", isDamaged: false)
+    }
+    let operations = try asked.map { try asSeen($0) }
+    let (admitted, redirects) = (
+      try operations.map(gate.admit), try operations.flatMap { try self.redirects(after: $0) }
+    )
+    unread += asked
+    defer {
+      if hasTicket, turn.hasAdded { issueTicket() }
+      if turn.id == nil { waiting += redirects }
+    }
+    guard let id = turn.id else {
+      waiting += admitted
+      return turn.hasAdded = true
+    }
+    var once = OnceOperation(id, messages: try (operations + redirects.map(\.operation)).map { try $0.encoded() })
+    var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
+    if turn.wasMissing {
+      once.writes += OnceOperation(WriteID(series: id.series, number: id.number + 1), messages: []).writes
+    }
+    if !hasTicket, let before = joinedSize, before + size <= Self.maximumJoinedSize,
+      case .once(let last)? = waiting.last?.operation, last.series == id.series
+    {
+      (once.writes, size) = (last.writes + once.writes, before + size)
+      waiting.removeLast()
+    }
+    waiting.append(try gate.admit(.once(once)))
+    (turn.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+  }
+
+  private func redirects(after operation: DatabaseOperation) throws -> [FeatureGate.Admitted] {
+    guard case .model(let operation) = operation else { return [] }
+    let all = try VersionTable(records.bee).redirects(after: operation).map(DatabaseOperation.model)
+    return try all.filter { try gate.doubt(about: $0) == nil }.map(gate.admit)
+  }
+
+  /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members
+  /// that do not know how, gets the operation as it is.
+  private mutating func asSeen(_ operation: DatabaseOperation) throws -> DatabaseOperation {
+    guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty else {
+      return operation
+    }
+    // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
+    if case .model(.renameModel) = operation, turn.isOfEntry { return operation }
+    guard try gate.allKnowTrash() else { return operation }
+    try requireFresh()
+    try applyOperations(on: [])
+    let notes = VersionTable(records.bee)
+    guard try !notes.isEmpty() else { return operation }
+    let version: VersionID? = if case .model(.deleteVersion(_, let id)) = operation { id } else { nil }
+    let (sights, time) = (try names.map { try notes.sight(of: $0, version: version) }, node.store.context.clock())
+    return .model(
+      .asSeen(AsSeen(try operation.encoded(), sights, time: time, expiry: lifetime > 0 ? time + lifetime : 0)))
+  }
+
+  /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
+  mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
+    do { try body(&self) } catch is WriteRefusal where countsOnce { turn.isLeftToOrder = true }
+  }
+
+  /// Every write names here what it changes.
+  func claim(_ name: JSON) throws(RegistryFailure) {
+    if name != .null { notes?.names.append(name) }
+    if let text = turn.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
+  }
+
+  /// The name of a record is the first field of its key.
+  private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
+    guard notes != nil || turn.grant.prefixes != nil else { return }
+    let first = collection.key.first?.path.split(separator: ".") ?? []
+    try claim(first.reduce(try? collection.keyJSON(record)) { $0?[String($1)] } ?? .null)
+  }
+
+  func claim(_ request: WriteRequest) throws(RegistryFailure) {
+    switch request {
+    case .changes(let changes, _): for change in changes { try claim(change.value, of: change.collection) }
+    // In another order, the program may change other records.
+    case .program: try claim(.null)
+    case .model(let operation): for name in operation.names { try claim(.string(name)) }
+    }
+  }
+
+  /// Appends and applies the operations that wait, as one atomic batch.
+  package mutating func flush() throws {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard trial == nil else { return }
+    let operations = waiting
+    (waiting, unread, targets, keyed) = ([], [], [], turn.id.map { [$0] } ?? [])
+    do {
+      if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
+    } catch {
+      throw Failed(cause: error)
+    }
+  }
+
+  /// The log has not taken the operations of earlier calls, so all calls fail.
+  struct Failed: Error { let cause: any Error }
+
+  // MARK: Records
+
+  /// A record after the operations so far.
+  package mutating func record(of collection: RecordCollection, key: Value) throws -> Value? {
+    try claim(key, of: collection)
+    try applyOperations(on: [Change(.delete, collection, key)])
+    return try records.get(collection, key)
+  }
+
+  /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
+  private mutating func applyOperations(on changes: [Change]) throws {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    for operation in unread {
+      switch operation {
+      case .change(let change): targets.insert(try change.target())
+      case .write(let changes), .edit(let changes), .mergeEdit(let changes, _):
+        targets.formUnion(try changes.map { try $0.target() })
+      case .program, .model: return try flush()
+      default: break
+      }
+    }
+    unread = []
+    if try changes.contains(where: { try targets.contains($0.target()) }) { try flush() }
+  }
+
+  /// Adds changes of which all hold, or none.
+  ///
+  /// - Parameter asOne: whether a single change without a condition is the operation `write`, too.
+  package mutating func append(_ changes: [Change], asOne: Bool = false) throws {
+    guard !changes.isEmpty || turn.needsRecords else { return }
+    let (hasPatch, hasUnique) = (
+      changes.contains { $0.kind == .patch }, changes.contains(where: \.collection.hasUniqueIndex)
+    )
+    try checkKeys(changes)
+    // Only a `write` takes a model to the trash.
+    let deletesModel = changes.contains { $0.deletedModel != nil }
+    if deletesModel, hasPatch || turn.needsRecords {
+      throw RegistryFailure.refused(
+        "One write cannot both \(hasPatch ? "patch" : "return") and delete entries", .badRequest)
+    }
+    let replies =
+      try turn.needsRecords
+      || turn.prefersRecords && !deletesModel && gate.doubt(about: .mergeEdit([], replies: true)) == nil
+    let isEdit = try hasPatch || replies || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
+    let isPlain = changes.count == 1 && changes[0].condition == nil && !asOne && !isEdit
+    let operation: DatabaseOperation =
+      replies || changes.contains(where: \.needsMergeEdit)
+      ? .mergeEdit(changes, replies: replies)
+      : isPlain ? .change(changes[0]) : isEdit ? .edit(changes) : .write(changes)
+    if !isPlain { _ = try gate.admit(operation) }
+    let mayBeRefused = changes.contains(where: \.mayBeRefused)
+    if mayBeRefused {
+      // Any record may have taken the key of a unique index.
+      if hasUnique { try flush() }
+      try applyOperations(on: changes)
+      try check { try $0.rule.check(changes, isEdit: isEdit, in: $0.records) }
+    }
+    try add([operation], hasTicket: mayBeRefused || replies)
+  }
+
+  /// Adds an operation for each change, which all versions of the registry know.
+  mutating func appendEach(_ changes: [Change]) throws {
+    try checkKeys(changes)
+    try add(changes.map { .change($0) })
+  }
+
+  /// Adds an operation about versions, which must hold as the view is now.
+  ///
+  /// - Parameter seen: what the caller has seen, if it does not leave that to the node.
+  mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil) throws {
+    if let notes, !turn.isOfEntry { (notes.operation, notes.request) = (operation.kind.name, operation.json) }
+    try claim(.model(operation))
+    let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
+    _ = try gate.admit(whole)
+    // A publisher asks like this whether it may write, before it reads its files.
+    if case .moveRefs(_, []) = operation {
+      notes?.isTrial = true
+      return
+    }
+    try flush()
+    try check { batch in
+      let rule = ModelRule(batch.records)
+      try seen.map { try rule.check(operation, as: $0) } ?? rule.check(operation)
+    }
+    try add([whole], hasTicket: true)
+  }
+
+  /// Renames an entry, and takes its versions along.
+  mutating func rename(_ names: Renaming) throws {
+    let operation = ModelOperation.renameModel(name: names.name, newName: names.newName)
+    turn.isOfEntry = true
+    guard try isNew(.model(operation)) else { return }
+    try claim(.model(operation))
+    try requireFresh()
+    let (old, holder) = (try entry(names.name), try entry(names.newName))
+    let fits = (try? ModelOperation(decoding: operation.encoded())) != nil
+    if fits, countsOnce { return try append(operation) }
+    guard var entry = old else { throw RegistryFailure.refused("There is no entry \(names.name)", .noSuchEntry) }
+    guard holder == nil else { throw RegistryFailure.refused("There already is an entry \(names.newName)", .nameTaken) }
+    // Another member may be taking the name, or adding the first version. Only `rename-model` looks at that in the common order.
+    let notes = VersionTable(records.bee)
+    if fits, try node.base.info.members > 1 || !notes.isEmpty(),
+      try notes.has(names.name) || gate.doubtAboutPlainCalls() == nil
+    {
+      return try append(operation)
+    }
+    entry.name = names.newName
+    try appendEach([Change(.delete, .entries, RegistryView.key(names.name)), Change(.put, .entries, entry.value)])
+  }
+
+  private mutating func issueTicket() {
+    turn.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+  }
+
+  func checkKeys(_ changes: [Change]) throws(RegistryFailure) {
+    for change in changes {
+      try claim(change.value, of: change.collection)
+      // The registry's own methods know nothing of further indexes.
+      let collection =
+        (change.collection.isEntries ? try? records.definition().collections[0] : nil) ?? change.collection
+      guard change.kind != .delete, let flaw = collection.flaw(of: change.value) else { continue }
+      throw .refused("The \(flaw.text)", flaw.isTooLarge ? .tooLarge : .badEntry)
+    }
+  }
+
+  // MARK: What members know
+
+  /// Whether writes with conditions can be decided in the common order.
+  package mutating func allKnowConditions() throws -> Bool { try gate.doubt(about: .write([])) == nil }
+
+  // MARK: Members
+
+  /// Notes the writer that comes with an invitation among the ``PendingJoins``. A member stays what it is: the bearer has not proved that it has that log.
+  mutating func useInvitation(_ request: [UInt8]) throws {
+    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
+    notes?.names = [.string(KeyIdentifier.encode(key))]
+    var invitations = try Invitations(of: node)
+    guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {
+      return
+    }
+    guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", .notWritable) }
+    if try node.base.member(key)?.isRemoved != false {
+      try PendingJoins(node).expect(key, isPlain: item.isPlain, card: service.card)
+    }
+    try invitations.save()
+  }
+
+  mutating func change(_ change: MemberCheck.Change, _ request: MemberRequest) throws {
+    guard let key = request.writer.key else {
+      throw RegistryFailure.refused("The writer's key has \(request.writer.bytes.count) bytes, not 32", .badKey)
+    }
+    notes?.names = [.string(KeyIdentifier.encode(key))]
+    turn.keeper?.call.progress?.isAboutMembers = true
+    try requireFresh()
+    // The check must see the changes of earlier calls.
+    try flush()
+    var check = MemberCheck(node) { [service] in
+      LiveStatus.Node(key: $0, card: try service.card?($0) ?? service.node.card(of: $0))
+    }
+    (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
+    let operations: [DatabaseOperation]
+    do { operations = try check.operations(change, key) } catch
+      where error is RegistryNodeError || error is LogError
+    {
+      // Other writes do not need the list of members, so they go on while it has not arrived.
+      throw RegistryFailure(error)
+    }
+    guard node.base.isWritable else { throw AutobaseError.notWritable }
+    gate.forget()
+    try add(operations)
+  }
+}
+
+extension RegistryFailure {
+  static let writtenByOthers = RegistryFailure.busy("Another process is writing to the store")
+}
+
+extension DatabaseOperation {
+  /// Whether it gives space back, or is needed to move to a larger disk.
+  fileprivate var mayUseReserve: Bool {
+    switch self {
+    case .change(let change): change.kind == .delete
+    case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
+    case .model(let operation): operation.kind != .putVersion
+    case .program, .setSchema, .extend, .reindex, .once, .rewrite, .eraseReplies: false
+    case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
+    }
+  }
+}

@@ -1,0 +1,309 @@
+import Autobase
+package import CompactEncoding
+import Corestore
+package import Hyperbee
+package import Hypercore
+import ProtomuxRPC
+import Registry
+import RegistryClient
+import RegistryNode
+import Replication
+import Transport
+
+/// A view that is read from other nodes. Its head is fetched when it is opened, and the blocks of a read together, when
+/// the read begins. Each block is checked against that head.
+///
+/// The store and the connections belong to the event loop. Readers on other threads block until the loop has fetched
+/// the data.
+package final class SparseView: @unchecked Sendable {
+  package let key: Fixed32
+  /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
+  package private(set) var doubt: (manifest: Manifest, hints: [String])?
+  private let connections: ConnectionPool
+  private let environment: any ReaderEnvironment
+  private let provers: Provers
+  private var hasHead = false
+
+  // The following properties belong to the event loop.
+  private let store: StoreReplicator
+  private let core: CoreReplicator
+  /// The last one that had the view.
+  private var line: NodeConnection?
+  /// Reads what is stored, to find out what is not.
+  private lazy var stored = Hyperbee(core.log)
+  /// What came in excerpts, and so is not in the traffic of ``core``.
+  private var excerpted = (blockCount: UInt64(0), byteCount: UInt64(0))
+
+  /// - Parameter directory: the store that keeps the fetched blocks; nil to keep them only in memory.
+  init(
+    _ key: Fixed32, over connections: ConnectionPool, directory: String?, _ environment: any ReaderEnvironment
+  ) throws {
+    (self.key, self.connections, self.environment) = (key, connections, environment)
+    provers = Provers(connections)
+    (store, core) = try connections.perform {
+      var settings = StoreReplicationSettings()
+      settings.opensStoredLogs = false
+      let logs = try directory.map { try Corestore(directory: $0) } ?? Corestore.inMemory()
+      let store = StoreReplicator(store: logs, settings: settings)
+      return (store, store.activate(try logs.get(key: key), policy: .head))
+    }
+  }
+
+  /// See ``RemoteNodes/view(_:at:mayHaveEnded:)``. After the first time, the head follows the peers by itself.
+  func open(at peers: [PeerAddress], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [PeerAddress]) throws {
+    let answers = try peers.isEmpty ? search(announcers) : survey(peers)
+    guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
+    if !hasHead { try fetch(nil) { [core] done in core.update { _ in done() } } }
+    let length = log().length
+    guard length > 0 else { throw absence(answers) }
+    if !mayHaveEnded { try checkPresence(answers, length) }
+    if !exchange(&hasHead, with: true) { environment.report(.opened(length: length)) }
+  }
+
+  private func absence(_ answers: [PeerAnswer]) -> any Error {
+    let answers = withStatus(answers)
+    for answer in answers { if let refusal = answer.refusal { return refusal } }
+    return ReadFailure.noBlocks(key, claims: answers.compactMap { $0.hint(key) })
+  }
+
+  /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
+  private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
+    guard let manifest = manifest(), ViewIdentity.isOfView(manifest) else { return }
+    let seen = try environment.seenState(of: key)
+    func leave(for successor: Fixed32, teller: String?) throws {
+      try connections.perform { [core] in try core.log.setUserData(ReplacedView.successorKey, successor.bytes) }
+      throw ReplacedView(key: key, successor: successor, teller: teller, manifest: manifest)
+    }
+    if let seen, seen.view != key { try leave(for: seen.view, teller: nil) }
+    let answers = withStatus(answers)
+    for answer in answers { try answer.successor(of: manifest).map { try leave(for: $0, teller: "\(answer.peer)") } }
+    if let seen, !hasGrown(to: seen.length, within: 2_000) {
+      throw ReadFailure.olderView(key, length: length, seen: seen.length)
+    }
+    if length > seen?.length ?? 0 { environment.remember(SeenState(view: key, length: length), of: key) }
+    doubt = answers.contains { $0.confirms(key) } ? nil : (manifest, answers.compactMap { $0.hint(key) })
+  }
+
+  /// Waits until a peer has sent a head of at least this length.
+  package func hasGrown(to goal: UInt64, within milliseconds: UInt64) -> Bool {
+    connections.wait(within: milliseconds) { [core] in core.log.length < goal ? nil : true } ?? false
+  }
+
+  func awaitLength(_ goal: UInt64) throws {
+    if !hasGrown(to: goal, within: connections.timeoutMilliseconds) { throw lateness(of: nil) }
+  }
+
+  func close() { connections.perform { [self] in connections.leave(store) } }
+
+  // MARK: Peers
+
+  /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
+  private func search(_ announcers: (Fixed32) throws -> [PeerAddress]) throws -> [PeerAnswer] {
+    let peers = try announcers(key)
+    let direct = peers.isEmpty ? nil : Result { try survey(peers) }
+    if case .success(let answers)? = direct, answers.contains(where: { $0.holding != .lacks }) { return answers }
+    let others = try announcers(FormerViews.signpost(of: key))
+    if !others.isEmpty { return try survey(others) }
+    if let direct { return try direct.get() }
+    throw ReadFailure.notAnnounced(key)
+  }
+
+  /// The answers of the peers that were reached, which is at least one. All are dialled at once, so each can have the whole time.
+  private func survey(_ peers: [PeerAddress]) throws -> [PeerAnswer] {
+    let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
+      peers.map { offer(on: connections.line(to: $0, persists: true)) }
+    }
+    let answers = zip(peers, results).compactMap { peer, result in
+      (try? result?.get()).map { PeerAnswer(peer: peer, holding: $0) }
+    }
+    if !answers.isEmpty { return answers }
+    var failures: [NodeClient.NoAnswer] = []
+    for case .failure(let error)? in results { failures.append(.unreachable(error)) }
+    if let failure = failures.first(where: { !$0.isWrongKey }) ?? (failures.count == peers.count ? failures.first : nil)
+    {
+      throw failure
+    }
+    throw ReadFailure.noPeerAnswers(milliseconds: connections.timeoutMilliseconds)
+  }
+
+  func offer(to peers: [PeerAddress]) {
+    connections.perform { [self] in for peer in peers { _ = offer(on: connections.line(to: peer, persists: true)) } }
+  }
+
+  /// Opens the view on a line, and returns a function that says what the peer does with it once that is known.
+  private func offer(on line: NodeConnection) -> () -> Result<PeerAnswer.Holding, TransportError>? {
+    var stream: ReplicationStream?
+    line.whenDialled { [self] in
+      let count = store.streams.count
+      stream = line.replicate(store)
+      if store.streams.count > count { environment.report(.connected(line.server)) }
+      if let stream { store.offer(core.log.discoveryKey, on: stream) }
+    }
+    return { [self] in
+      if case .dialling = line.state { return nil }
+      if case .unreachable(let reason) = line.state { return .failure(reason) }
+      guard let peer = stream?.peer(of: core) else { return .success(.lacks) }
+      self.line = line
+      // Other programs than our nodes may wait for blocks of a view long after it has ended.
+      let isNode = line.offeredProtocols.contains(CardExchange.protocolName)
+      if isNode, peer.isDownloading != nil { provers.add(line) }
+      return peer.isDownloading.map { .success(isNode && $0 ? .follows : .keeps) }
+    }
+  }
+
+  /// Adds the status of its registry to the answer of each peer that does not follow the view. Nodes of other programs do
+  /// not tell.
+  private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
+    var answers = answers
+    let asked = answers.indices.filter { answers[$0].holding != .follows }
+    let servers = asked.map { answers[$0].peer }
+    let replies = connections.survey(isUseful: { _ in false }) { [connections] in
+      servers.map { connections.line(to: $0).call("status", timeoutMilliseconds: connections.timeoutMilliseconds) }
+    }
+    for (index, reply) in zip(asked, replies) {
+      answers[index].status = (try? reply?.get()).flatMap { try? Status(decoding: $0) }
+      guard case .failure(let error)? = reply, FailureCode(error.cause?.code) == .notAuthorized else { continue }
+      answers[index].refusal = .init(
+        server: answers[index].peer, caller: connections.keyPair, method: "status", error: error)
+    }
+    return answers
+  }
+
+  // MARK: Blocks
+
+  /// Runs `ask` on the loop, and waits until it calls `done`.
+  ///
+  /// - Parameter block: nil for the head.
+  private func fetch(_ block: UInt64?, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
+    var (isAsked, isDone) = (false, false)
+    let result: Void? = try connections.wait(within: connections.timeoutMilliseconds) { [self] in
+      if !exchange(&isAsked, with: true) {
+        ask { isDone = true }
+        core.flush()
+      }
+      guard !isDone, core.peers.isEmpty else { return isDone ? () : nil }
+      let reason = if case .ended(let reason)? = line?.state { reason } else { TransportError.closed }
+      throw ReadFailure.lastPeerLost(reason)
+    }
+    if result == nil { throw lateness(of: block) }
+  }
+
+  private func lateness(of block: UInt64?) -> ReadFailure {
+    .late(block: block, milliseconds: connections.timeoutMilliseconds)
+  }
+
+  /// The block at `index`. Fetches it if it is not stored.
+  func block(at index: UInt64) throws -> [UInt8] {
+    if let block = connections.perform({ [core] in try? core.log.get(index) }) { return block }
+    try fetch([index])
+    return try connections.perform { [core] in try core.log.block(at: index) }
+  }
+
+  /// Fetches blocks that are not stored, all at once.
+  private func fetch(_ indexes: [UInt64]) throws {
+    var (open, failure) = (Set(indexes), ReadFailure?.none)
+    // Some progress is enough for the time limit, as it is for one block after the other.
+    var onArrival: () -> Void = {}
+    connections.perform { [self] in
+      for index in indexes {
+        core.get(index) { [self] result in
+          if case .failure(let error) = result { failure = .notFetched(block: index, error) } else { report(index) }
+          open.remove(index)
+          onArrival()
+        }
+      }
+    }
+    while let first = connections.perform({ failure == nil ? open.min() : nil }) {
+      try fetch(first) { done in if open.contains(first) { onArrival = done } else { done() } }
+    }
+    if let failure = connections.perform({ failure }) { throw failure }
+  }
+
+  @discardableResult
+  private func report(_ index: UInt64) -> Int {
+    let count = (try? core.log.block(at: index).count) ?? 0
+    environment.report(.fetched(block: index, byteCount: count))
+    return count
+  }
+
+  var blockByteCount: Int {
+    connections.perform { [core] in Int(clamping: core.log.byteLength / max(1, core.log.length)) }
+  }
+
+  /// Lets a node run the reads, and send the blocks. What that leaves is fetched level by level of the tree.
+  func prepare(_ reads: [TreeRead], version: UInt64) throws {
+    func unanswered() -> [TreeRead] { reads.filter { (try? $0.run(in: stored.at(version))) == nil } }
+    // Both ways bring some blocks that are stored or not needed. Large ones would cost more than the round trips.
+    guard blockByteCount < 16 << 10, case let open = connections.perform(unanswered), !open.isEmpty else { return }
+    nonisolated(unsafe) let excerpt = provers.ask(ProvenReadRequest(open, of: key, at: version))
+    connections.perform { [self] in
+      for index in (try? excerpt?.store(in: core.log)) ?? [] {
+        excerpted = (excerpted.blockCount + 1, excerpted.byteCount + UInt64(report(index)))
+      }
+      core.logChanged()
+    }
+    while true {
+      let missing = connections.perform { [self] in
+        // It is no use to wait for a block that no peer has: the read may not need it.
+        Set(unanswered().flatMap { $0.frontier(in: stored.at(version)) }).filter { index in
+          index < version && core.peers.contains { $0.has(index) } && (try? core.log.has(index)) == false
+        }.sorted()
+      }
+      if missing.isEmpty { return }
+      try fetch(missing)
+    }
+  }
+
+  package func treeHash(at length: UInt64) throws -> Fixed32 {
+    if let hash = connections.perform({ [core] in try? core.log.treeHash(at: length) }) { return hash }
+    // The proof of either block beside that length brings the roots. A compaction may have deleted the earlier one.
+    _ = try block(at: connections.perform { [core] in core.peers.contains { $0.has(length) } } ? length : length - 1)
+    return try connections.perform { [core] in try core.log.treeHash(at: length) }
+  }
+
+  /// The head with blocks that were read.
+  func excerpt(_ indexes: Set<UInt64>) throws -> Excerpt {
+    try Excerpt(decoding: connections.perform { [core] in try Excerpt(of: core.log, blocks: indexes).encoded() })
+  }
+
+  package func manifest() -> Manifest? { connections.perform { [core] in core.log.manifest } }
+
+  /// - Parameter length: an earlier one. All blocks are signed.
+  package func log(at length: UInt64? = nil) -> SparseLog {
+    SparseLog(self, length: length ?? connections.perform { [core] in core.log.length })
+  }
+
+  package func tell() {
+    connections.perform { [self] in
+      environment.report(
+        .finished(
+          length: core.log.length, blockCount: core.traffic.blocksDownloaded + excerpted.blockCount,
+          byteCount: core.traffic.bytesDownloaded + excerpted.byteCount))
+    }
+  }
+}
+
+/// One state of a view, whose blocks are fetched when they are read.
+package final class SparseLog: DistantLog {
+  package let length: UInt64
+  package let fork: UInt64 = 0
+  private let view: SparseView
+
+  init(_ view: SparseView, length: UInt64) {
+    self.view = view
+    self.length = length
+  }
+
+  package func block(at index: UInt64) throws -> [UInt8] {
+    guard index < length else { throw LogError.blockNotAvailable(index: index, length: length) }
+    return try view.block(at: index)
+  }
+
+  package var blockByteCount: Int { view.blockByteCount }
+
+  package func prepare(_ reads: [TreeRead], version: UInt64) throws {
+    if version <= length { try view.prepare(reads, version: version) }
+  }
+
+  package func snapshot() -> any ReadableLog { self }
+}

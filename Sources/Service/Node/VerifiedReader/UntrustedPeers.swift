@@ -1,0 +1,101 @@
+import Autobase
+import Basics
+import ByteCoding
+import Corestore
+import HypercoreCrypto
+import ProtomuxRPC
+import RegistryCalls
+import RegistryClient
+import RegistryNode
+import Replication
+import Transport
+
+/// Nodes that a reader does not trust: it asks them where they are, and reads logs from those that do not say.
+/// The store in memory and its replication belong to the event loop.
+final class UntrustedPeers {
+  struct Answer: Sendable {
+    let server: PeerAddress
+    /// Nil from a node of another program, or of an earlier release.
+    let reply: StateReply?
+  }
+
+  /// How long to wait for blocks that none may have.
+  private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
+
+  private let connections: ConnectionPool
+  private let store: Corestore
+  private let replicator: StoreReplicator
+  private var lines: [NodeConnection]
+
+  init(_ servers: [PeerAddress], over connections: ConnectionPool) throws {
+    (self.connections, store) = (connections, try Corestore.inMemory())
+    replicator = StoreReplicator(store: store)
+    lines = connections.perform {
+      servers.map { connections.line(to: $0, persists: servers.count == 1, acceptsAnyKey: $0.lacksKey) }
+    }
+  }
+
+  deinit {
+    nonisolated(unsafe) let replicator = replicator
+    connections.loop.execute { [connections] in connections.leave(replicator) }
+  }
+
+  /// The answers of those that can be reached, which is at least one.
+  func ask() throws -> [Answer] {
+    let results = connections.survey(isUseful: { (try? $0.get()) != nil }) { [self] in
+      // One that was never reached is not waited for again.
+      lines = lines.map { if case .ended = $0.state { connections.line(to: $0.server) } else { $0 } }
+      return lines.map(ask)
+    }
+    let answers = results.compactMap { try? $0?.get() }
+    if !answers.isEmpty { return answers }
+    for case .failure(let error)? in results { throw error }
+    throw ReadFailure.noNodeAnswers(milliseconds: connections.timeoutMilliseconds)
+  }
+
+  private func ask(_ line: NodeConnection) -> () -> Result<Answer, any Error>? {
+    let method = NodeMethod.proveState.rawValue
+    let reply = line.call(method, timeoutMilliseconds: connections.timeoutMilliseconds)
+    return { [connections] in
+      let server = line.server
+      if case .unreachable(let reason) = line.state { return .failure(NodeClient.NoAnswer.unreachable(reason)) }
+      switch reply() {
+      case nil: return nil
+      case .success(let bytes): return .success(Answer(server: server, reply: try? StateReply(decoding: bytes)))
+      case .failure(let error) where FailureCode(error.cause?.code) == .notAuthorized:
+        return .failure(NodeClient.Refusal(server: server, caller: connections.keyPair, method: method, error: error))
+      case .failure(let error) where line.isOver || error.code == .timeoutExceeded:
+        return .failure(NodeClient.NoAnswer.silent(server, error))
+      case .failure: return .success(Answer(server: server, reply: nil))
+      }
+    }
+  }
+
+  /// Reads logs, and fetches what was missing for that, until nothing is or nothing more arrives.
+  ///
+  /// - Parameter body: runs on the event loop, and says whether its result is final.
+  func read<R>(_ body: @escaping (inout WriterLogs?) throws -> (result: R?, isFinal: Bool)) throws -> R? {
+    var (result, last) = (R?.none, [Fixed32: Set<UInt64>]?.none)
+    func look() throws -> [Fixed32: Set<UInt64>]? {
+      for line in lines { line.replicate(replicator) }
+      var logs = Optional(WriterLogs(store))
+      let outcome = try body(&logs)
+      result = outcome.result
+      let missing = try (outcome.isFinal ? [:] : logs?.missing ?? [:]).filter { try fetch($1, of: $0) }
+      return missing == last ? nil : missing
+    }
+    while let missing = try connections.wait(within: Self.patienceMilliseconds, for: look), !missing.isEmpty {
+      last = missing
+    }
+    return result
+  }
+
+  /// - Returns: whether a peer may have them. It closes the channel of a log that it lacks.
+  private func fetch(_ blocks: Set<UInt64>, of key: Fixed32) throws -> Bool {
+    let policy: DownloadPolicy = blocks.isEmpty ? .head : .ranges(blocks.sorted(by: >).map { $0..<$0 + 1 })
+    let core = try replicator.core(discoveryKey(of: key)) ?? replicator.activate(store.get(key: key), policy: policy)
+    core.downloadPolicy = policy
+    replicator.flush()
+    return !core.peers.isEmpty
+  }
+}

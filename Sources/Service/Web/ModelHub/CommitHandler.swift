@@ -1,0 +1,285 @@
+import ByteCoding
+import HTTP
+import HubProtocol
+import JSON
+import Models
+import Registry
+import RegistryCalls
+import RegistryNode
+
+/// Changes models, branches and tags. Each answer comes when the change is signed, and for a commit when a majority has
+/// its files.
+struct CommitHandler {
+  private let request: HubRequest
+  private let readerPool: StoreReaderPool
+  private let uploads: Uploads
+
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ uploads: Uploads) {
+    (self.request, self.readerPool, self.uploads) = (request, readerPool, uploads)
+  }
+
+  // MARK: Models
+
+  /// The body of a request about a model as a whole, and the name in it.
+  private func model(taking members: Set<String>) throws -> (body: JSON, name: String) {
+    let body = try request.json(taking: members.union(["type", "name", "organization"]))
+    let id = body["name"]?.string ?? ""
+    let whole = id.contains("/") ? id : "\(body["organization"]?.string ?? request.owner)/\(id)"
+    request.subjects.names = (id.isEmpty ? [] : [whole]) + ["fromRepo", "toRepo"].compactMap { body[$0]?.string }
+    return (body, try HubName.name(of: whole, type: body["type"]?.string))
+  }
+
+  func create() throws {
+    let (body, name) = try model(taking: ["private", "visibility", "files"])
+    try create(name, body) {
+      let commit = try Commit(creating: body["files"]?.array ?? [], keep: keep)
+      let sources = sent(for: commit)
+      defer { uploads.release(commit.hashes) }
+      return (commit.message, Plan(try commit.apply(to: []) { sources[$0]?.byteCount }, sources, nil))
+    }
+  }
+
+  /// Makes a model with the files that `main` of another one has.
+  func duplicate(_ source: String) throws {
+    let body = try request.json(taking: ["repository", "private", "visibility"])
+    try create(
+      HubName.name(of: body["repository"]?.string ?? "", type: HubName.isDataSet(source) ? "dataset" : nil), body
+    ) {
+      let listing = try readerPool.listing(source, ModelOperation.main)
+      let list = try readerPool.now { try $0.notes.isMirror(source) } ? Mirror.list(in: listing.version) : nil
+      guard list == nil || !Mirror.isPart(listing.version) else {
+        throw HubError.bad("only a part of \(source) was fetched; `hc-drive mirror` fetches the rest")
+      }
+      return (
+        "Copy \(source)@\(listing.id.short)", Plan(listing.version.files.filter { $0 != list }, [:], listing.version)
+      )
+    }
+  }
+
+  private func create(_ name: String, _ body: JSON, _ first: () throws -> (message: String, Plan)) throws {
+    let visibility = body["visibility"]?.string ?? (body["private"] == true ? "private" : "public")
+    guard visibility == "public" || visibility == "private" && request.isPrivate else {
+      throw HubError.bad("a model is private only if its registry is, which `registry-admin privacy private` makes it")
+    }
+    guard body["private"] != true || visibility == "private" else {
+      throw HubError.bad("private contradicts visibility")
+    }
+    if request.isPrivate, body["visibility"] == "public" {
+      request.warn("all models of this registry are private")
+    }
+    struct Exists: Error { let name: String }
+    func checkFree(_ registry: SignedRegistry) throws {
+      guard let found = try registry.model(meantBy: name, owner: nil, followsMoves: false) else { return }
+      if try registry.notes.ref(found, ModelOperation.main) != nil { throw Exists(name: found) }
+      guard try registry.entries.get(name) != nil, try registry.notes.refs(of: name).isEmpty else { return }
+      throw HubError.bad("an upload would replace the drive of the entry \(name); \(SignedRegistry.pinning(name))")
+    }
+    do {
+      // Clients make sure of a model before each upload, also of one whose owner is now taken.
+      if HubName.isValid(name), HubName.owner(of: name) != nil { try readerPool.read(name, "", checkFree) }
+      try HubName.check(new: name)
+      try request.checkRight(toWrite: name)
+      let (message, plan) = try first()
+      try readerPool.reserving(name) {
+        _ = try publish(name, on: ModelOperation.main, message: message) { _, registry in
+          try checkFree(registry)
+          return plan
+        }
+      }
+      request.answer([
+        "url": .string(request.address(HubName.path(of: name))), "name": .string(HubName.id(of: name)),
+        "id": Summaries.number(of: name),
+      ])
+    } catch let exists as Exists {
+      let error = HubError(409, "there already is a \(HubName.noun(for: name)) \(HubName.id(of: exists.name))")
+      request.transfer.answer(error.response(address: request.address(HubName.path(of: exists.name))))
+    }
+  }
+
+  // An old name does not lead to the model in these two: a script that clears up would hit what was moved out of its way.
+
+  func delete() throws {
+    try readerPool.access(for: request.caller).deleteModel(
+      readerPool.model(meantBy: model(taking: []).name, for: request, followsMoves: false))
+    request.answer([:])
+  }
+
+  func move() throws {
+    let body = try model(taking: ["fromRepo", "toRepo"]).body
+    func named(_ member: String) throws -> String {
+      try HubName.name(of: body[member]?.string ?? "", type: body["type"]?.string)
+    }
+    let newName = try named("toRepo")
+    try HubName.check(new: newName)
+    let name = try readerPool.model(meantBy: named("fromRepo"), for: request, followsMoves: false)
+    try change("the renaming") { registry in
+      try registry.require(name)
+      if let other = try registry.model(meantBy: newName, owner: nil, followsMoves: false),
+        other == newName || other != name
+      {
+        throw HubError(409, "there already is a model \(other)")
+      }
+      return .renameModel(name: name, newName: newName)
+    }
+  }
+
+  // MARK: Branches and tags
+
+  func makeTag(_ name: String, _ revision: String) throws {
+    let body = try request.json(taking: ["tag", "message"])
+    // Scripts that give one have always worked.
+    if body["message"]?.string?.isEmpty == false { request.warn("this server keeps no message with a tag") }
+    try makeRef(body["tag"]?.string ?? "", isTag: true, name, revision)
+  }
+
+  func makeBranch(_ branch: String, _ name: String) throws {
+    let body = try request.json(taking: ["startingPoint", "emptyBranch", "overwrite"])
+    let (start, replaces) = (body["startingPoint"]?.string, body["overwrite"] == true)
+    guard body["emptyBranch"] == true else {
+      return try makeRef(branch, isTag: false, name, start ?? ModelOperation.main, replaces: replaces)
+    }
+    guard start == nil else { throw HubError.bad("an empty branch has no starting point") }
+    try ModelOperation.flaw(ofRef: branch).map { throw HubError.bad("the \($0)") }
+    _ = try publish(name, on: branch, message: "Create the branch", hasParent: false) { _, registry in
+      try registry.require(name)
+      _ = try Self.replaced(branch, name, registry, mayExist: replaces)
+      return Plan([], [:], nil)
+    }
+    request.answer([:])
+  }
+
+  private static func replaced(
+    _ ref: String, _ name: String, _ registry: SignedRegistry, mayExist: Bool
+  ) throws -> VersionID? {
+    guard let present = try registry.notes.ref(name, ref) else { return nil }
+    guard mayExist, !present.isTag else { throw HubError(409, "\(name) has \(ref) already") }
+    return present.id
+  }
+
+  private func makeRef(_ ref: String, isTag: Bool, _ name: String, _ revision: String, replaces: Bool = false) throws {
+    try ModelOperation.flaw(ofRef: ref).map { throw HubError.bad("the \($0)") }
+    try change(ref) { registry in
+      if !isTag { try Publication.check(name, isMirror: false, in: registry.notes) }
+      let id = try registry.resolve(name, revision)
+      let old = try Self.replaced(ref, name, registry, mayExist: replaces)
+      guard ref != ModelOperation.main || !isTag else { throw HubError.bad("main stays a branch") }
+      return .moveRefs(name: name, [ModelOperation.Move(ref, isTag: isTag, from: old, to: id)])
+    }
+  }
+
+  func deleteRef(_ ref: String, isTag: Bool, _ name: String) throws {
+    try change("the deletion of \(ref)") { registry in
+      try registry.require(name)
+      if !isTag { try Publication.check(name, isMirror: false, in: registry.notes) }
+      guard let present = try registry.notes.ref(name, ref), present.isTag == isTag else {
+        throw HubError.noRevision("\(name) has no \(isTag ? "tag" : "branch") \(ref)")
+      }
+      guard ref != ModelOperation.main else { throw HubError.bad("main stays a branch") }
+      return .moveRefs(name: name, [ModelOperation.Move(ref, from: present.id, to: nil)])
+    }
+  }
+
+  private func change(_ text: String, _ decide: (SignedRegistry) throws -> ModelOperation) throws {
+    let access = try readerPool.access(for: request.caller)
+    try access.retrying { registry -> Void? in
+      let operation = try decide(registry)
+      try request.transfer.checkWaiting()
+      return try access.carryOut(operation, text) ? () : nil
+    }
+    request.answer([:])
+  }
+
+  // MARK: Commits
+
+  /// The version after which a commit to a branch would come.
+  static func head(
+    of branch: String, _ name: String, _ registry: SignedRegistry, for request: HubRequest
+  ) throws -> VersionID {
+    guard !request.isSet("create_pr") else {
+      throw HubError.bad("this server has no pull requests: commit to a branch")
+    }
+    try Publication.check(name, isMirror: false, in: registry.notes)
+    let id = try registry.resolve(name, branch)
+    guard try registry.notes.ref(name, branch)?.isTag == false else {
+      throw HubError.bad("\(branch) is not a branch, and only branches take commits")
+    }
+    return id
+  }
+
+  private func keep(_ bytes: [UInt8]) throws -> Fixed32 {
+    try uploads.receive(UInt64(bytes.count), expected: nil) { try bytes.withUnsafeBytes($0) }
+  }
+
+  private func sent(for commit: Commit) -> [Fixed32: DriveUpdate.Source] {
+    commit.hashes.reduce(into: [:]) { sources, hash in sources[hash] = uploads[.content(hash)].map { .upload($0) } }
+  }
+
+  func commit(_ name: String, _ branch: String) throws {
+    _ = try readerPool.read(name, branch) { try Self.head(of: branch, name, $0, for: request) }
+    var commit = Commit()
+    try request.transfer.read { try commit.read($0, keep: keep) }
+    try commit.end(keep: keep)
+    let sent = sent(for: commit)
+    let id = try publish(name, on: branch, message: commit.message) { parent, registry in
+      let head = try Self.head(of: branch, name, registry, for: request)
+      guard let parent, "\(head)".hasPrefix(commit.parent ?? "") else {
+        throw HubError(412, "another commit came first: \(branch) is at \(head)")
+      }
+      var sources = sent
+      for (source, hashes) in Dictionary(grouping: commit.hashes.subtracting(sent.keys), by: uploads.source(of:)) {
+        var found =
+          try source.flatMap { try registry.has($0) ? readerPool.find(Set(hashes), in: $0, registry) : nil } ?? [:]
+        found.merge(try readerPool.find(Set(hashes).subtracting(found.keys), in: name, registry, first: head)) { $1 }
+        sources.merge(found.mapValues { .version($0, $1.version) }) { $1 }
+      }
+      return Plan(try commit.apply(to: parent.version.files) { sources[$0]?.byteCount }, sources, parent.version)
+    }
+    uploads.release(commit.hashes)
+    uploads.endSessions(of: name)
+    request.answer([
+      "success": true, "commitOid": .string("\(id)"),
+      "commitUrl": .string(request.address(HubName.path(of: name), "commit", "\(id)")),
+    ])
+  }
+
+  /// Deletes the earlier versions of a branch that nothing names, and no other branch has. The newest keeps its id, which deployments may have.
+  func squash(_ name: String, _ branch: String) throws {
+    if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
+      request.warn("the newest commit stays, with its own message")
+    }
+    let access = try readerPool.access(for: request.caller)
+    let registry = try access.read()
+    let head = try Self.head(of: branch, name, registry, for: request)
+    var line = Ancestry(of: name)
+    let refs = try registry.notes.refs(of: name)
+    let others = refs.filter { !$0.isTag && !$0.name.isExactly(branch) }
+    let shared = Set(try others.flatMap { try line.all(from: $0.id, isCertain: true, registry) })
+    let named = Set(refs.map(\.id))
+    let unnamed = try line.all(from: head, isCertain: true, registry).filter { !named.contains($0) }
+    if unnamed.contains(where: shared.contains) {
+      request.warn("the versions that another branch has, too, stay; `hc-drive prune` deletes them")
+    }
+    _ = try access.prune(name, unnamed.filter { !shared.contains($0) }.reversed())
+    request.answer([:])
+  }
+
+  /// The files of a version, where their contents are, and the version that has all others.
+  private typealias Plan = (files: [ModelVersion.File], sources: [Fixed32: DriveUpdate.Source], rest: ModelVersion?)
+
+  /// - Parameter plan: gives the files for a parent. It is asked again when another commit has come first.
+  private func publish(
+    _ name: String, on branch: String, message: String, hasParent: Bool = true,
+    plan: (Publication.Named?, SignedRegistry) throws -> Plan
+  ) throws -> VersionID {
+    var options = Publication.Options()
+    (options.branch, options.message, options.author) = (branch, message, request.caller?.grant.name ?? "")
+    options.hasParent = hasParent
+    var publisher = try Publisher(name, options, readerPool.access(for: request.caller))
+    publisher.onWait = { [transfer = request.transfer] _ in try transfer.checkWaiting() }
+    let update = try DriveUpdate(of: name, branch: branch, readerPool, uploads)
+    return try publisher.run { parent, registry in
+      let (files, sources, rest) = try plan(parent, registry)
+      return try update.write(files, from: sources, or: rest)
+    }.id
+  }
+}

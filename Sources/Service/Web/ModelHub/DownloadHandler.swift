@@ -1,0 +1,206 @@
+import ByteCoding
+import HTTP
+import HubProtocol
+import HypercoreCrypto
+import JSON
+import ModelCard
+import Models
+import Registry
+import RegistryHTTP
+import Upstream
+
+/// Answers with the bytes of files.
+struct DownloadHandler {
+  typealias Read = (Range<UInt64>, (ArraySlice<UInt8>) throws -> Void) throws -> Void
+
+  static let cardByteCount: UInt64 = 1 << 20
+
+  private let request: HubRequest
+  private let readerPool: StoreReaderPool
+  private let mirrors: Mirrors
+
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ mirrors: Mirrors) {
+    (self.request, self.readerPool, self.mirrors) = (request, readerPool, mirrors)
+  }
+
+  /// A file of a commit. Nothing is fetched until it is read.
+  private struct Found {
+    let commit: VersionID
+    let (path, tag): (String, String)
+    let byteCount: UInt64
+    var isDoubted = false
+    let read: Read
+  }
+
+  private func find(_ path: String, in revision: Revision) throws -> Found {
+    switch revision {
+    case .own(let listing):
+      let (file, files) = (try listing.file(path), VersionFiles(listing.version, readerPool))
+      return Found(commit: listing.id, path: path, tag: "\(file.hash)", byteCount: file.byteCount) {
+        try files.read($0, of: file, $1)
+      }
+    case .mirrored(let commit):
+      let file = try commit.file(path)
+      var (waiting, read) = (Optional(commit), Read?.none)
+      // No bytes are ever read of an empty file, and it is to be kept like the others.
+      if file.byteCount == 0, request.head.method == "GET" { _ = try? mirrors.fetches.reader(of: file, in: commit) }
+      return Found(
+        commit: commit.snapshot.commit, path: path, tag: file.tag, byteCount: file.byteCount,
+        isDoubted: commit.snapshot.doubted.contains(file.tag)
+      ) { [mirrors] in
+        if let commit = waiting.take() { read = try mirrors.fetches.reader(of: file, in: commit) }
+        try read?($0, $1)
+      }
+    }
+  }
+
+  private func smallFile(_ path: String, in revision: Revision) throws -> [UInt8] {
+    var (file, bytes) = (try find(path, in: revision), [UInt8]())
+    guard file.byteCount <= Self.cardByteCount else { throw HubError.tooLarge("\(path) has more than 1 MiB") }
+    if file.byteCount > 0 { try file.read(0..<file.byteCount) { bytes += $0 } }
+    return bytes
+  }
+
+  private func address(of file: Found, _ name: String) -> String {
+    request.address(HubName.path(of: name), "resolve", "\(file.commit)", file.path)
+  }
+
+  func file(_ name: String, _ revision: String, _ path: String, _ resumption: Resumption) throws {
+    let found = try mirrors.revision(name, revision, for: request)
+    let file = try find(path, in: found)
+    // Not the whole file with 200: wget would skip its beginning, and append the rest.
+    guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {
+      throw HubError(
+        412,
+        "\(path) may have changed at \(revision) since its beginning was fetched; begin again with \(address(of: file, name))"
+      )
+    }
+    // Clients then get the bytes of this version, and resume them, even if the branch moves meanwhile.
+    try send(
+      file, request.head.method == "HEAD" && revision != "\(file.commit)" ? ["Location": address(of: file, name)] : [:])
+  }
+
+  func link(_ name: String, _ revision: String, _ path: String, _ passes: PresignedURLs) throws {
+    let file = try find(path, in: mirrors.revision(name, revision, for: request))
+    let route = HubRoute.model(name, .file(revision: "\(file.commit)", path: path))
+    request.answer(["url": .string(address(of: file, name) + passes.query(for: route, hours: 1, of: request.caller))])
+  }
+
+  func card(_ name: String, _ revision: String) throws {
+    request.answer([
+      "html": .string(ModelCard.html(try smallFile("README.md", in: mirrors.revision(name, revision, for: request))))
+    ])
+  }
+
+  /// The files with their SHA-256, which an upstream does not name for small ones.
+  private func layers(of revision: Revision) throws -> [ModelVersion.File] {
+    try revision.list.files.compactMap { file in
+      let isNeeded = GGUFChoice.settingPaths.contains(file.path) || file.path.lowercased().hasSuffix(".gguf")
+      return try (file.hash ?? (isNeeded ? SHA256.hash(smallFile(file.path, in: revision)) : nil)).map {
+        ModelVersion.File(path: file.path, kind: .plain, byteCount: file.byteCount, hash: $0)
+      }
+    }
+  }
+
+  /// After the colon, Ollama's users name a file by its quantization, or a branch or tag.
+  func manifest(_ name: String, _ choice: String) throws {
+    let isRef = try readerPool.read(name, choice) { try $0.notes.ref(name, choice) != nil }
+    let manifest = try GGUFChoice(
+      isRef ? "latest" : choice,
+      among: layers(of: mirrors.revision(name, isRef ? choice : ModelOperation.main, for: request)),
+      takesParts: request.head.fields["User-Agent"]?.hasPrefix("llama-cpp") == true
+    ).manifest
+    request.answer(manifest, ["Content-Type": manifest["mediaType"]?.string ?? ""])
+  }
+
+  func blob(_ name: String, _ digest: String) throws {
+    let hash = try Fixed32(sha256: digest.hasPrefix("sha256:") ? String(digest.dropFirst(7)) : nil)
+    // Ollama takes no answer without it.
+    let fields: HTTPFields = ["Location": request.address("v2", name, "blobs", digest)]
+    guard hash != GGUFChoice.configurationHash else {
+      return try send("\(hash)", UInt64(GGUFChoice.configuration.count), fields) { range, send in
+        try send(GGUFChoice.configuration[Int(range.lowerBound)..<Int(range.upperBound)])
+      }
+    }
+    if let main = try? mirrors.revision(name, ModelOperation.main, for: request), case .mirrored = main,
+      let file = try layers(of: main).first(where: { $0.hash == hash })
+    {
+      return try send(find(file.path, in: main), fields)
+    }
+    guard let (file, listing) = try readerPool.read(name, "", { try readerPool.find([hash], in: name, $0)[hash] })
+    else {
+      throw HubError(404, "no version of \(name) has this file")
+    }
+    try send(find(file.path, in: .own(listing)), fields)
+  }
+
+  private func send(_ file: Found, _ fields: HTTPFields) throws {
+    var fields = fields
+    let name = RequestTarget.encode(String(file.path.split(separator: "/").last ?? ""))
+    fields["X-Repo-Commit"] = "\(file.commit)"
+    fields["Content-Disposition"] = "attachment; filename*=UTF-8''\(name)"
+    try send(file.tag, file.byteCount, fields, resumes: !file.isDoubted, read: file.read)
+  }
+
+  /// - Parameter resumes: false if a client may have a wrong beginning. The whole file makes it begin again.
+  private func send(
+    _ tag: String, _ size: UInt64, _ fields: HTTPFields, resumes: Bool = true, read: @escaping Read
+  ) throws {
+    let (head, tag) = (request.head, "\"\(tag)\"")
+    let takesRange = head.fields["If-Range"] ?? tag == tag && (resumes || head.fields["Range"]?.hasSuffix("-") != true)
+    var response = Router.complete(HTTPResponse(.ok, fields))
+    response.fields["ETag"] = tag
+    response.fields["Accept-Ranges"] = "bytes"
+    response.fields["Content-Type"] = "application/octet-stream"
+    response.fields["Content-Security-Policy"] = "sandbox"
+    // A proxy would write a large file to its own disk first.
+    response.fields["X-Accel-Buffering"] = "no"
+    var range = 0..<size
+    switch ByteRange(takesRange ? head.fields["Range"] : nil, byteCount: size) {
+    case _ where EntityTag.isKnown(tag, to: head.fields): (response.status, range) = (.notModified, 0..<0)
+    case .whole: break
+    // A client that asks for the first byte to learn the size takes 416 for a failure.
+    case .outside where size == 0: response.fields["Content-Range"] = "bytes */0"
+    case .outside:
+      (response.status, range) = (.rangeOutside, 0..<0)
+      response.fields["Content-Range"] = "bytes */\(size)"
+    case .part(let part):
+      (response.status, range) = (.partial, part)
+      response.fields["Content-Range"] = "bytes \(part.lowerBound)-\(part.upperBound - 1)/\(size)"
+    }
+    var begin = Optional { try request.transfer.begin(response, byteCount: range.upperBound - range.lowerBound) }
+    // Until the first bytes are at hand, a failure can still be told in words.
+    if head.method != "HEAD" { try send(range, read) { try begin.take()?() } }
+    try begin?()
+  }
+
+  private func send(_ range: Range<UInt64>, _ read: @escaping Read, begin: () throws -> Void = {}) throws {
+    guard !range.isEmpty else { return }
+    do {
+      try read(range) { bytes in
+        try begin()
+        try request.transfer.write(bytes)
+      }
+    } catch is HTTPTransfer.Pause {
+      let rest = range.upperBound - request.transfer.unsentByteCount..<range.upperBound
+      request.transfer.goOn { do { try send(rest, read) } catch { _ = readerPool.problem(error) } }
+    }
+  }
+}
+
+extension StoreReaderPool {
+  /// Where the versions of a model have some contents.
+  func find(
+    _ hashes: Set<Fixed32>, in name: String, _ registry: SignedRegistry, first: VersionID? = nil
+  ) throws -> [Fixed32: (ModelVersion.File, Listing)] {
+    try registry.require(name)
+    var found: [Fixed32: (ModelVersion.File, Listing)] = [:]
+    for id in try [first].compactMap(\.self) + registry.finished(name) where found.count < hashes.count {
+      let listing = try listing(name, id, registry)
+      for file in listing.files where hashes.contains(file.hash) && found[file.hash] == nil {
+        found[file.hash] = (file, listing)
+      }
+    }
+    return found
+  }
+}

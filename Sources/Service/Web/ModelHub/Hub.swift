@@ -1,0 +1,265 @@
+package import HTTP
+package import HubProtocol
+import Hypercore
+import JSON
+import Models
+import Registry
+import RegistryCalls
+import RegistryClient
+package import RegistryHTTP
+import RegistryNode
+
+/// # ModelHub
+///
+/// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
+///
+/// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by calling the
+/// node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
+package final class Hub: Sendable {
+  package struct Settings: Sendable {
+    package let directory: String
+    /// The most that unfinished uploads may take.
+    package let uploadByteCount: UInt64
+    package var upstream: UpstreamSettings?
+    /// Gives the answer for an error of the store or of a node.
+    package var explain: @Sendable (any Error) -> HubError = { HubError(500, "\($0)") }
+    /// Gets what the operator should know, since clients hide most messages.
+    package var warn: @Sendable (String) -> Void = { _ in }
+
+    package init(directory: String, uploadByteCount: UInt64) {
+      (self.directory, self.uploadByteCount) = (directory, uploadByteCount)
+    }
+  }
+
+  private let access: Access
+  private let readerPool: StoreReaderPool
+  private let uploads: Uploads
+  private let passes: PresignedURLs
+  private let mirrors: Mirrors
+  private let summaries: Summaries
+  private let resumption: Resumption
+
+  package init(_ settings: Settings, access: Access) {
+    (self.access, passes) = (access, PresignedURLs(access))
+    (readerPool, uploads) = (
+      StoreReaderPool(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount)
+    )
+    mirrors = Mirrors(readerPool, uploads, access)
+    (summaries, resumption) = (Summaries(readerPool, mirrors.kept), Resumption(readerPool))
+  }
+
+  /// Publishes what was fetched from the upstream. Call it while the node still answers.
+  package func finish(within milliseconds: UInt64) { mirrors.finish(within: milliseconds) }
+
+  /// What a request may mean; nil when it is not the hub's.
+  private func routes(of head: HTTPRequest) -> (RequestTarget, [HubRoute])? {
+    guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
+      let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
+      case let routes = HubRoute.meanings(
+        head.method == "OPTIONS" ? head.fields["Access-Control-Request-Method"] ?? "" : head.method, segments,
+        isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
+    else { return nil }
+    return (target, routes)
+  }
+
+  /// The work for a request; nil when it is not the hub's.
+  package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
+    guard let (target, routes) = routes(of: head) else { return nil }
+    return { [self] transfer in
+      if let origin = access.lease(of: head), !routes.allSatisfy(\.writes) {
+        transfer.fields = [
+          "Access-Control-Allow-Origin": origin, "Access-Control-Expose-Headers": "*", "Access-Control-Max-Age": "3600",
+          "Access-Control-Allow-Headers": "Authorization, Content-Type, Range, If-Range, If-None-Match",
+        ]
+      }
+      if !access.leases.isEmpty { transfer.fields["Vary"] = "Origin" }
+      let subjects = HubRequest.Subjects()
+      do {
+        let (base, isPrivate) = (access.base(of: head), access.isPrivate())
+        try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
+      } catch {
+        let response = response(to: error)
+        // The node notes its own refusals.
+        if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
+          access.auditLine(refusing: head, with: response.status, names: subjects.names)?
+            .leave(in: readerPool.settings.directory)
+        }
+        transfer.answer(response)
+      }
+    }
+  }
+
+  /// Whether a request that has begun would still be admitted, be it the hub's or one that only reads.
+  package func stillAdmits(_ head: HTTPRequest) -> Bool {
+    var need = RegistryRights.Need.read
+    if let (target, routes) = routes(of: head) {
+      if routes.contains(where: { passes.admits(target, to: $0, hasBegun: true) }) { return true }
+      if routes.allSatisfy(\.writes) { need = .write }
+    }
+    do { _ = try access.caller(of: head, needing: need) } catch { return false }
+    return true
+  }
+
+  private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
+    var (route, request) = (routes[0], request)
+    // A browser asks whether a page may send its request.
+    if request.head.method == "OPTIONS" {
+      guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
+        throw HubError(403, "pages may only read, and only those that `rpc-serve --http-origin` names")
+      }
+      return request.transfer.answer(HTTPResponse(.noContent))
+    }
+    // The page asks for a token by itself.
+    if case .model(let name, let action) = route, routes.allSatisfy(\.isPage) {
+      let mayRead = (try? { _ = try access.caller(of: request.head, needing: .read) }()) != nil
+      return try answer(
+        action, mayRead ? (try? readerPool.model(insteadOf: name, for: request)) ?? name : name, request)
+    }
+    if let admitted = routes.first(where: { passes.admits(request.target, to: $0, hasBegun: false) }) {
+      route = admitted
+    } else {
+      request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
+      func exists(_ route: HubRoute) throws -> Bool {
+        guard case .model(let name, _) = route else { return false }
+        return try readerPool.read(name) {
+          try $0.model(meantBy: name, owner: request.owner, followsMoves: true) != nil
+        }
+      }
+      if routes.count > 1 { route = try routes.first(where: exists) ?? HubRoute.likeliest(of: routes) }
+      if route.writes { request.caller = try access.caller(of: request.head, needing: .write) }
+    }
+    if let known = route.parameters,
+      let other = request.target.parameters.first(where: {
+        !known.contains($0.name) && !HubRequest.isOff($0.value)
+      })
+    {
+      throw HubError.unsupported("the parameter \(other.name)")
+    }
+    if route.writes, request.head.method != "GET", request.head.fields["Idempotency-Key"] != nil {
+      throw HubError.bad("the hub takes no Idempotency-Key; a commit that names its parentCommit counts once")
+    }
+    if route.needsFreshState { try readerPool.catchUp(for: request) }
+    let (changes, uploadHandler) = (
+      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, passes)
+    )
+    let catalogue = RepoListHandler(request, readerPool, summaries)
+    switch route {
+    case .model(let name, let action) where ["GET", "HEAD"].contains(request.head.method) && !route.writes:
+      do { try answer(action, name, request) } catch let error as HubError
+        where error == .noModel(name) && !TrashItem.isPlace(name)
+      {
+        request.redirect(
+          from: name, to: try readerPool.model(insteadOf: name, for: request), path: access.ownPath(request.target.path)
+        )
+      }
+    // Clients cannot send a body twice.
+    case .model(let name, let action):
+      let found = Result { try readerPool.model(meantBy: name, for: request) }
+      if route.writes, action != .duplicate, action != .offerCopies {
+        try request.checkRight(toWrite: (try? found.get()) ?? name)
+      }
+      // The upstream may have it.
+      if case .paths = action { return try answer(action, (try? found.get()) ?? name, request) }
+      try answer(action, found.get(), request)
+    case .list(let hasDataSets): try catalogue.list(hasDataSets: hasDataSets)
+    case .summaries: try catalogue.summariesByName()
+    case .tags: try catalogue.tags()
+    case .trash: try catalogue.trash()
+    case .whoAmI: try request.answerWhoAmI()
+    case .checkCard:
+      _ = try request.body()
+      request.answer(["errors": [], "warnings": []])
+    case .create: try changes.create()
+    case .delete: try changes.delete()
+    case .move: try changes.move()
+    case .largeFile(let hash): try uploadHandler.largeFile(hash)
+    case .xorb(let session, let name): try forXet { try uploadHandler.xorb(name, of: session) }
+    case .shard(let session): try forXet { try uploadHandler.shard(of: session) }
+    case .unknown:
+      // Xet asks for newer paths first, and goes on over the same connection.
+      _ = try? request.body()
+      throw HubError(
+        404, "this server has no \(request.head.method) \(request.target.path); it serves models and data sets")
+    }
+  }
+
+  private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {
+    guard !TrashItem.isPlace(name) else { throw HubError.noModel(name) }
+    let (facts, download) = (
+      RepoInfoHandler(request, readerPool, mirrors), DownloadHandler(request, readerPool, mirrors)
+    )
+    let (changes, uploadHandler) = (
+      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, passes)
+    )
+    switch action {
+    case .information(let revision):
+      try RepoListHandler(request, readerPool, summaries).information(
+        name, mirrors.revision(name, revision, for: request))
+    case .tree(let revision, let folder): try facts.tree(name, revision, folder)
+    case .paths(let revision): try facts.paths(name, revision)
+    case .refs: try facts.refs(name)
+    case .commits(let revision): try facts.commits(name, revision)
+    case .versions: try facts.versions(name)
+    case .changes(let revision): try facts.changes(name, revision)
+    case .card(let revision): try download.card(name, revision)
+    case .file(let revision, let path): try download.file(name, revision, path, resumption)
+    case .link(let revision, let path): try download.link(name, revision, path, passes)
+    case .manifest(let choice): try download.manifest(name, choice)
+    case .blob(let digest): try download.blob(name, digest)
+    // With any other answer, transformers may post the model's name and a token to a public service.
+    case .discussions: throw HubError(403, "this server has no discussions and no pull requests")
+    case .page(let revision, let isCommit):
+      let tab =
+        revision.map { "&model.version=\(RequestTarget.encode($0))&model.tab=\(isCommit ? "commit" : "files")" } ?? ""
+      request.transfer.answer(
+        HTTPResponse(.found, ["Location": "\(request.base)/#entry=\(RequestTarget.encode(name))\(tab)"]))
+    case .checkRight(let writes):
+      do { try readerPool.read(name) { try $0.require(name) } } catch let error as HubError
+        where !writes && error.isAboutAbsentModel
+      {
+        _ = try mirrors.revision(name, ModelOperation.main, for: request)
+      }
+      request.answer([:])
+    case .preupload(let branch): try uploadHandler.preupload(name, branch)
+    case .offerFiles: try uploadHandler.offer(name)
+    case .xetToken: try uploadHandler.beginXet(name)
+    case .xetDownload:
+      throw HubError(
+        404,
+        "no download uses Xet here, though the client has that from another hub in its cache: set HF_HUB_DISABLE_XET=1")
+    case .commit(let branch): try changes.commit(name, branch)
+    case .makeTag(let revision): try changes.makeTag(name, revision)
+    case .makeBranch(let branch): try changes.makeBranch(branch, name)
+    case .duplicate: try changes.duplicate(name)
+    case .offerCopies: try uploadHandler.offerCopies(from: name)
+    case .deleteRef(let ref, let isTag): try changes.deleteRef(ref, isTag: isTag, name)
+    case .squash(let branch): try changes.squash(name, branch)
+    }
+  }
+
+  /// The client of Xet shows no message, and would go on trying for minutes after a status from 500 on.
+  private func forXet(_ body: () throws -> Void) throws {
+    do { try body() } catch let error as HubError {
+      let text = error.text + (error.status == 507 ? "; until its commit, an upload by Xet takes twice its size" : "")
+      readerPool.settings.warn("an upload is refused: \(text)")
+      throw HubError.bad(text)
+    }
+  }
+
+  private func response(to error: any Error) -> HTTPResponse {
+    switch error {
+    case let error as HubError: return error.response()
+    case let denial as Access.Denial:
+      var response = HubError(denial.status.rawValue, denial.text).response()
+      if denial.status == .unauthorized { response.fields["WWW-Authenticate"] = "Bearer realm=\"registry\"" }
+      return response
+    case let refusal as NodeClient.Refusal where refusal.code == .notAuthorized:
+      return HubError(403, refusal.reason).response()
+    case let refusal as NodeClient.Refusal where refusal.code == .noMajority:
+      return HubError(503, refusal.reason).response()
+    case LogError.blockNotAvailable, ModelFailure.missingBlock:
+      return HubError.stillFetching.response()
+    default: return readerPool.problem(error).response()
+    }
+  }
+}

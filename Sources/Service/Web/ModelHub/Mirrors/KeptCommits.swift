@@ -1,0 +1,83 @@
+import ByteCoding
+import HubProtocol
+import Models
+import Registry
+import RegistryNode
+import Synchronization
+import Upstream
+
+/// A commit of an upstream.
+struct Mirrored {
+  let name: String
+  var snapshot: HubSnapshot
+  /// The version with those of its files that are signed; nil until there is one.
+  let kept: Listing?
+
+  func file(_ path: String) throws(HubError) -> FileList.File {
+    guard let file = snapshot[path] else { throw .noFile(path, in: snapshot.commit) }
+    return file
+  }
+}
+
+/// Reads what the signed view has of an upstream's commits.
+final class KeptCommits: Sendable {
+  private static let snapshotCount = 16
+
+  private let readerPool: StoreReaderPool
+  private let snapshots = Mutex([(hash: Fixed32, snapshot: HubSnapshot)]())
+
+  init(_ readerPool: StoreReaderPool) { self.readerPool = readerPool }
+
+  /// Nil for an own version.
+  func snapshot(in version: ModelVersion) throws -> HubSnapshot? {
+    guard let file = Mirror.list(in: version), file.byteCount <= HubSnapshot.maximumByteCount else { return nil }
+    if let known = snapshots.withLock({ $0.first { $0.hash == file.hash } }) { return known.snapshot }
+    guard let snapshot = HubSnapshot(decoding: try VersionFiles(version, readerPool).bytes(of: file)) else {
+      throw HubError(500, "the list of files of a mirror cannot be read: \(version.message)")
+    }
+    snapshots.withLock { $0 = $0.suffix(Self.snapshotCount - 1) + [(file.hash, snapshot)] }
+    return snapshot
+  }
+
+  func commit(_ name: String, _ commit: VersionID) throws -> Mirrored? {
+    let head = try readerPool.now { registry in
+      try registry.notes.ref(name, Mirror.branch(of: commit)).map { try readerPool.listing(name, $0.id, registry) }
+    }
+    return try head.flatMap { head in
+      try snapshot(in: head.version).map { Mirrored(name: name, snapshot: $0, kept: head) }
+    }
+  }
+
+  /// The list that was signed first stays.
+  func commit(_ name: String, _ snapshot: HubSnapshot) throws -> Mirrored {
+    try commit(name, snapshot.commit) ?? Mirrored(name: name, snapshot: snapshot, kept: nil)
+  }
+
+  /// Nil for a version of an own model.
+  func commit(_ name: String, of listing: Listing) throws -> Mirrored? {
+    guard let id = Mirror.commit(of: listing.version) else { return nil }
+    if let found = try commit(name, id) { return found }
+    // Its branch was deleted, or an own model only has a mirror's files and message.
+    guard try readerPool.now({ try $0.notes.isMirror(name) }) else { return nil }
+    return try snapshot(in: listing.version).map { Mirrored(name: name, snapshot: $0, kept: listing) }
+  }
+
+  /// The same contents in any commit of a model, also under other paths.
+  func twins(of files: [FileList.File], in name: String) throws -> [FileList.File: MirrorWriter.Content] {
+    var (open, found) = (Dictionary(grouping: files, by: \.tag), [FileList.File: MirrorWriter.Content]())
+    let sizes = Set(files.map(\.byteCount))
+    for (_, id) in try readerPool.now({ try $0.notes.commits(of: name) }) where !open.isEmpty {
+      guard let version = try readerPool.now({ try $0.notes.version(name, id) }),
+        case let others = version.files.filter({ sizes.contains($0.byteCount) }),
+        !others.isEmpty, let snapshot = try snapshot(in: version)
+      else { continue }
+      for other in others {
+        for file in open.removeValue(forKey: snapshot[other.path]?.tag ?? "") ?? []
+        where file.byteCount == other.byteCount {
+          found[file] = MirrorWriter.Content(hash: other.hash, source: .version(other, version))
+        }
+      }
+    }
+    return found
+  }
+}

@@ -1,0 +1,115 @@
+import ByteCoding
+import Models
+import Registry
+import RegistryNode
+
+/// Keeps what readers have made nodes fetch within a limit: the least recently used commits go first, unless the upstream has lost them.
+struct MirrorEviction {
+  private struct Commit {
+    let name: String
+    let id: VersionID?
+    let refs: [VersionTable.Ref]
+    let time: UInt64
+    let sizes: [Fixed32: UInt64]
+    let isNewest: Bool
+
+    var isTagged: Bool { refs.contains(where: \.isTag) }
+    var isMain: Bool { refs.contains { $0.name == ModelOperation.main } }
+  }
+
+  private(set) var taggedByteCounts: [String: UInt64] = [:]
+  /// The models that would have gone if the upstream still had them, and whether they leave too little room.
+  private(set) var (lostNames, isFull) = (Set<String>(), false)
+  /// Whether any commit stays because of what the upstream has answered.
+  private(set) var isBlocked = false
+  private var commits: [Commit] = []
+  private var surplus: [String: [VersionTable.Ref]] = [:]
+
+  init(_ registry: SignedRegistry, newest: (name: String, commit: VersionID)) throws {
+    var last: String?
+    while let name = try registry.notes.name(after: last) {
+      last = name
+      // One that was renamed cannot be fetched again.
+      guard try registry.wasFetched(as: name, keptAt: name) == true else { continue }
+      let versions = try Dictionary(grouping: registry.notes.refs(of: name), by: \.id).map {
+        ($0.value, try registry.version(name, $0.key))
+      }
+      // A tag stays at a version that a fuller one has replaced.
+      for (id, same) in Dictionary(grouping: versions, by: { Mirror.commit(of: $0.1) })
+      where same.allSatisfy({ $0.1.author == Mirror.author }) {
+        let refs = same.flatMap(\.0)
+        commits.append(
+          Commit(
+            name: name, id: id, refs: refs, time: same.map(\.1.time).max() ?? 0,
+            sizes: Dictionary(same.flatMap(\.1.files).map { ($0.hash, min($0.byteCount, 1 << 50)) }) { first, _ in first
+            },
+            isNewest: name == newest.name && refs.contains { $0.name == Mirror.branch(of: newest.commit) }))
+      }
+    }
+  }
+
+  /// Decides what goes.
+  ///
+  /// - Parameters:
+  ///   - incoming: the sizes of files that the newest commit is about to get.
+  ///   - uses: is asked only beyond the limit.
+  ///   - isLost: whether the upstream no longer gives a commit; nil if it does not say, and then the commit stays for now.
+  mutating func plan(
+    limit: UInt64, incoming: [Fixed32: UInt64] = [:], uses: () throws -> [VersionID: UInt64],
+    isLost: (String, VersionID) -> Bool?
+  ) rethrows {
+    func byteCount(_ commits: some Sequence<Commit>, and more: [Fixed32: UInt64] = [:]) -> UInt64 {
+      commits.reduce(into: more) { $0.merge($1.sizes) { $1 } }.values.reduce(0) { min($0 + $1, 1 << 62) }
+    }
+    taggedByteCounts = Dictionary(grouping: commits.filter(\.isTagged), by: \.name).mapValues { byteCount($0) }
+    var total = byteCount(commits, and: incoming)
+    guard total > limit, case let times = try uses() else { return }
+    var holders = Dictionary((commits.flatMap(\.sizes.keys) + incoming.keys).map { ($0, 1) }, uniquingKeysWith: +)
+    func lastUse(_ commit: Commit) -> UInt64 { max(commit.time, commit.id.flatMap { times[$0] } ?? 0) }
+    // The commit of `main` goes only after all others of its model.
+    var staying = Dictionary(commits.map { ($0.name, 1) }, uniquingKeysWith: +)
+    let latest = Dictionary(commits.map { ($0.name, lastUse($0)) }, uniquingKeysWith: max)
+    func rank(_ commit: Commit) -> (UInt64, Int) {
+      commit.isMain ? (latest[commit.name] ?? 0, 1) : (lastUse(commit), 0)
+    }
+    for commit in commits.sorted(by: { rank($0) < rank($1) }) where total > limit {
+      guard !commit.isTagged, !commit.isNewest, !commit.isMain || staying[commit.name] == 1 else { continue }
+      let isGone = commit.id.map { isLost(commit.name, $0) } ?? true
+      if isGone != false { isBlocked = true }
+      guard isGone != true else {
+        lostNames.insert(commit.name)
+        continue
+      }
+      if isGone == false { surplus[commit.name, default: []] += commit.refs }
+      staying[commit.name, default: 0] -= 1
+      for (hash, size) in commit.sizes {
+        holders[hash, default: 0] -= 1
+        if holders[hash] == 0 { total -= min(total, size) }
+      }
+    }
+    isFull = total > limit && !lostNames.isEmpty
+  }
+
+  func drop(_ access: RegistryAccess, warn: (String) -> Void) throws {
+    for (name, refs) in surplus {
+      let all = try access.read().notes.refs(of: name)
+      // The branch `main` goes only with its model.
+      let main = all.first { $0.name == ModelOperation.main }?.id
+      let going = Set(all) == Set(refs) ? refs : refs.filter { $0.id != main }
+      guard !going.isEmpty else { continue }
+      if going.count == all.count {
+        try access.deleteModel(name)
+        let notes = try access.read().notes
+        try access.empty(notes.trash(of: name).prefix(1).filter { try Set(notes.refs(of: $0.place)) == Set(refs) })
+      } else {
+        guard
+          try access.carryOut(.moveRefs(name: name, going.map { .init($0.name, from: $0.id, to: nil) }), "the deletion")
+        else { continue }
+        _ = try access.prune(name, Array(Set(going.map(\.id))))
+      }
+      for commit in going.compactMap({ Mirror.commit(ofBranch: $0.name) }) {
+        warn("\(name)@\(commit.short) is dropped, to stay within --upstream-keep")
+      }
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import HubProtocol
+import Models
+import Registry
+
+extension SignedRegistry {
+  /// The model that a client means by a name: the one that has it, has it in another case, or had it before a move.
+  ///
+  /// - Parameter owner: whom an upload by this client puts before a name without one.
+  func model(meantBy name: String, owner: String?, followsMoves: Bool) throws -> String? {
+    guard HubName.isValid(name) else { return try has(name) ? name : nil }
+    let isDataSet = HubName.isDataSet(name)
+    func owned() throws -> String? {
+      guard let owner, HubName.owner(of: name) == nil else { return nil }
+      return try model(
+        meantBy: HubName.name(of: "\(owner)/\(HubName.id(of: name))", isDataSet: isDataSet), owner: nil,
+        followsMoves: followsMoves)
+    }
+    // Any reader can make a node fetch a stranger's model of that short name.
+    if owner != nil, HubName.owner(of: name) == nil, try notes.isMirror(notes.name(like: name) ?? name),
+      let own = try owned()
+    {
+      return own
+    }
+    func same(_ found: String) -> String? { HubName.isDataSet(found) == isDataSet ? found : nil }
+    if try has(name) { return name }
+    // Another case uses the name again, too: an upload would go there.
+    if let found = try notes.name(like: name).flatMap(same) { return found }
+    if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try has(moved) {
+      return same(moved)
+    }
+    return try owned()
+  }
+}
+
+extension StoreReaderPool {
+  func model(meantBy name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String {
+    do { try read(name) { try $0.require(name) } } catch let error as HubError where error == .noModel(name) {
+      return try model(insteadOf: name, for: request, followsMoves: followsMoves)
+    }
+    return try HubName.owner(of: name) == nil ? model(insteadOf: name, for: request, followsMoves: followsMoves) : name
+  }
+
+  /// Call it once the node has caught up.
+  func model(insteadOf name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String {
+    let owner = request.ownerOfToken
+    guard let found = try read(name, "", { try $0.model(meantBy: name, owner: owner, followsMoves: followsMoves) })
+    else {
+      throw HubError.noModel(name)
+    }
+    return found
+  }
+}

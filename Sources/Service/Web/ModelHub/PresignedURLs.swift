@@ -1,0 +1,49 @@
+import ByteCoding
+import Corestore
+import HTTP
+import HubProtocol
+import HypercoreCrypto
+import RegistryCalls
+import RegistryHTTP
+import RegistryNode
+
+/// Addresses that give the right to one request, for clients that send no token there. They end with the process, and with
+/// the right of the token that has asked for them.
+struct PresignedURLs {
+  private let key = Fixed32.random().bytes
+  private let access: Access
+
+  init(_ access: Access) { self.access = access }
+
+  /// The query that admits a request for some hours.
+  func query(for route: HubRoute, size: UInt64? = nil, hours: UInt64, of caller: Access.Caller?) -> String {
+    let (until, size) = ("\(SystemClock.milliseconds() / 1_000 + hours * 3_600)", size.map { "\($0)" })
+    return "?" + (size.map { "size=\($0)&" } ?? "") + "until=\(until)&pass=\(pass(route, size, until, caller))"
+  }
+
+  /// - Parameter hasBegun: whether the request was admitted before, so that the time no longer counts.
+  func admits(_ target: RequestTarget, to route: HubRoute, hasBegun: Bool) -> Bool {
+    guard let until = target["until"], hasBegun || UInt64(until) ?? 0 > SystemClock.milliseconds() / 1_000,
+      let given = try? Fixed32(sha256: target["pass"])
+    else { return false }
+    let callers: [Access.Caller?] = access.permits().allBearers.filter { !route.writes || $0.grant.right != .read }
+    return (callers + (access.isOpen && !route.writes ? [nil] : [])).contains {
+      constantTimeEqual(given, pass(route, target["size"], until, $0))
+    }
+  }
+
+  private func pass(_ route: HubRoute, _ size: String?, _ until: String, _ caller: Access.Caller?) -> Fixed32 {
+    let subject: [String] =
+      switch route {
+      case .largeFile(let hash): [hash]
+      case .model(let name, .file(let revision, let path)): [name, revision, path]
+      default: []
+      }
+    let texts = [caller?.token ?? "", size ?? "", until] + subject
+    return Blake2b.hash(Writer.bytes { writer in for text in texts { writer.string(text) } }, key: key)
+  }
+}
+
+extension RequestTarget {
+  subscript(parameter: String) -> String? { parameters.last { $0.name == parameter && !$0.value.isEmpty }?.value }
+}

@@ -1,0 +1,171 @@
+import Basics
+import HubProtocol
+import JSON
+import Models
+import Registry
+import RegistryNode
+
+/// Answers which models and data sets there are, and what they are.
+struct RepoListHandler {
+  private static let pageSize = 1_000
+  /// How many models a request looks at, unless it needs all.
+  private static let scanCount = 5_000
+
+  private let request: HubRequest
+  private let readerPool: StoreReaderPool
+  private let summaries: Summaries
+
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ summaries: Summaries) {
+    (self.request, self.readerPool, self.summaries) = (request, readerPool, summaries)
+  }
+
+  func information(_ name: String, _ revision: Revision) throws {
+    let (members, isWhole) = try summaries.whole(name, revision, mayFetch: true)
+    if !isWhole {
+      request.warn("the card of \(HubName.id(of: name)) cannot be read at this node, so its task and tags are missing")
+    }
+    request.answer(try completed(members, files: revision.list))
+  }
+
+  private func completed(_ members: JSONObject, files: FileList?) throws -> JSON {
+    var members = members
+    (members["private"], members["siblings"]) = (
+      .bool(request.isPrivate), files?.siblings(withSizes: request.isSet("blobs"))
+    )
+    // Clients take the absence of these for a no.
+    for member in request.all("expand", "expand[]")
+    where members[member] == nil && !["pipeline_tag", "library_name", "cardData", "xetEnabled"].contains(member) {
+      throw HubError.unsupported("expand=\(member)")
+    }
+    return .object(members)
+  }
+
+  // MARK: Lists
+
+  private typealias Item = (name: String, id: VersionID)
+
+  /// A mirror that was only asked for by id has no `main`.
+  private static func item(_ name: String, _ notes: VersionTable) throws -> Item? {
+    try (notes.ref(name, ModelOperation.main)?.id ?? notes.commits(of: name).first?.id).map { (name, $0) }
+  }
+
+  /// - Returns: also the last name that was looked at, unless it is the last of all.
+  private func items(
+    after start: String? = nil, scanning count: Int = .max, taking limit: Int = .max, where isWanted: (String) -> Bool
+  ) throws -> (items: [Item], last: String?) {
+    try readerPool.read(nil) { registry in
+      var (items, last) = ([Item](), start)
+      for _ in 0..<count {
+        last = try registry.notes.name(after: last)
+        guard let name = last else { break }
+        if HubName.isValid(name), isWanted(name), let item = try Self.item(name, registry.notes) { items.append(item) }
+        if items.count == limit { break }
+      }
+      return (items, last)
+    }
+  }
+
+  /// Leaves out a version that cannot be read.
+  private func summarize(_ items: [Item]) -> [(item: Item, members: JSONObject)] {
+    let found = items.map { ($0, try? summaries.short($0.name, $0.id)) }
+    if case let count = found.count(where: { $0.1?.isWhole != true }), count > 0 {
+      request.warn("this node cannot read \(counted(count, "card")), so some tags or models are missing")
+    }
+    return found.compactMap { item, summary in summary.map { (item, $0.members) } }
+  }
+
+  private static func tags(_ members: JSONObject) -> [String] {
+    (members["tags"]?.array ?? []).compactMap(\.string)
+      + [("pipeline_tag", "pipeline_tag"), ("library", "library_name")].compactMap { kind, member in
+        members[member]?.string.map { "\(kind):\($0)" }
+      }
+  }
+
+  func list(hasDataSets: Bool) throws {
+    let (limit, owner) = (try request.limit(Self.pageSize), request["author"]?.lowercased())
+    let words = request["search"]?.lowercased().split(separator: " ") ?? []
+    let wanted = Set(
+      request.all("filter") + ["pipeline_tag", "library"].flatMap { kind in request.all(kind).map { "\(kind):\($0)" } })
+    let key = request["sort"].map { ["last_modified": "lastModified", "created_at": "createdAt"][$0] ?? $0 }
+    guard [nil, "lastModified", "createdAt"].contains(key) else {
+      throw HubError.unsupported("sort=\(key ?? ""), only lastModified and createdAt")
+    }
+    guard request["direction"] == nil || key != nil && ["1", "-1"].contains(request["direction"]) else {
+      throw HubError.bad("direction is 1 or -1, and needs sort")
+    }
+    let scan = try items(
+      after: key == nil ? request["cursor"] : nil, scanning: key == nil ? Self.scanCount : .max,
+      taking: key == nil && wanted.isEmpty ? limit : .max
+    ) { name in
+      HubName.isDataSet(name) == hasDataSets && (owner == nil || owner == HubName.owner(of: name)?.lowercased())
+        && words.allSatisfy { HubName.id(of: name).lowercased().contains($0) }
+    }
+    var found = summarize(scan.items).filter {
+      wanted.isEmpty || wanted.isSubset(of: Self.tags($0.members))
+    }
+    // A time and a name, unlike a position, keep their place when models come and go.
+    func place(_ one: (item: Item, members: JSONObject)) -> String {
+      key.map { "\(one.members[$0]?.string ?? "") \(one.item.name)" } ?? one.item.name
+    }
+    if key != nil {
+      let isBefore: (String, String) -> Bool = request["direction"] == "1" ? (<) : (>)
+      found = found.map { (place($0), $0) }.filter { place, _ in request["cursor"].map { isBefore($0, place) } ?? true }
+        .sorted { isBefore($0.0, $1.0) }.map(\.1)
+    }
+    let next = found.count > limit ? place(found[limit - 1]) : scan.last
+    let expanded = request.all("expand", "expand[]")
+    let hasFiles = request.isSet("full") || expanded.contains("siblings")
+    let hasCards = request.isSet("cardData") || expanded.contains("cardData")
+    let page = try found.prefix(limit).map { item, members in
+      let revision = try hasFiles || hasCards ? summaries.revision(item.name, item.id) : nil
+      var members = members
+      if hasCards, let revision {
+        members["cardData"] = try summaries.whole(item.name, revision, mayFetch: false).members["cardData"]
+      }
+      return try completed(members, files: hasFiles ? revision?.list : nil)
+    }
+    request.answer(.array(page), at: hasDataSets ? "api/datasets" : "api/models", next: next)
+  }
+
+  // MARK: For the page
+
+  func summariesByName() throws {
+    let names = request.all("name").filter { !TrashItem.isPlace($0) }
+    guard names.count <= 100 else { throw HubError.tooLarge("a request names at most 100 entries") }
+    let items = try readerPool.read(nil) { registry in try names.compactMap { try Self.item($0, registry.notes) } }
+    request.answer(
+      .object(JSONObject(try summarize(items).map { ($0.item.name, try completed($0.members, files: nil)) })))
+  }
+
+  func tags() throws {
+    var counts: [Bool: [String: Int]] = [:]
+    for (item, members) in summarize(try items { _ in true }.items) {
+      for tag in Set(Self.tags(members))
+      where ["pipeline_tag:", "task_categories:", "library:", "license:"].contains(where: tag.hasPrefix) {
+        counts[HubName.isDataSet(item.name), default: [:]][tag, default: 0] += 1
+      }
+    }
+    func list(_ counts: [String: Int]?) -> JSON {
+      .object(JSONObject((counts ?? [:]).sorted(by: <).map { ($0, .count($1)) }))
+    }
+    request.answer(["models": list(counts[false]), "datasets": list(counts[true])])
+  }
+
+  func trash() throws {
+    let (items, counts, length) = try readerPool.read(nil) { registry in
+      let items = try registry.notes.trash()
+      return (
+        items, try items.map { try registry.notes.standings(of: $0.place).count(where: \.standing.isFinished) },
+        registry.length
+      )
+    }
+    let expiries = try items.isEmpty ? [] : readerPool.ownAccess().expiries(of: items, at: length)
+    let rows = items.enumerated().map { index, item -> JSON in
+      [
+        "name": .string(item.name), "time": Summaries.time(item.time), "expiry": Summaries.time(expiries[index]),
+        "versions": .count(counts[index]), "wholeModel": .bool(item.isWholeModel),
+      ]
+    }
+    request.answer(.array(rows))
+  }
+}

@@ -1,0 +1,191 @@
+import Basics
+import ByteCoding
+import Corestore
+import HTTP
+import HubProtocol
+import Hypercore
+import HypercoreCrypto
+import Models
+import Pipelines
+import Registry
+import RegistryClient
+import RegistryNode
+import Synchronization
+import Transport
+import Upstream
+
+/// Lets the threads of requests read the store, a few at a time.
+final class StoreReaderPool: @unchecked Sendable {
+  private static let readerCount = 4
+  /// Clients ask for each file of a version by itself.
+  private static let listingCount = 4
+  private static let timeoutMilliseconds = TimeScale.scaled(UInt64(60_000))
+
+  let settings: Hub.Settings
+  /// A reader is opened when it is first needed.
+  private let readers = Monitor([StoreMember?](repeating: nil, count: readerCount))
+  /// The names, in lower case, of the models that requests are making.
+  private let newNames = Monitor(Set<String>())
+  private let listings = Mutex([Listing]())
+  private let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
+  /// For callers without a token.
+  private let stranger = KeyPair.random()
+  /// The signed length at which waiting for more was in vain.
+  private let stuckLength = Mutex(UInt64?.none)
+
+  init(_ settings: Hub.Settings) { self.settings = settings }
+
+  /// Lets one request at a time make a model of this name, in whatever case.
+  func reserving(_ name: String, _ body: () throws -> Void) rethrows {
+    let name = name.lowercased()
+    newNames.change(when: { !$0.contains(name) }) { _ = $0.insert(name) }
+    defer { newNames.change { _ = $0.remove(name) } }
+    try body()
+  }
+
+  /// `body` must wait for nothing but the disk.
+  func borrow<R>(_ body: (StoreMember) throws -> R) throws -> R {
+    var member = readers.change(when: { !$0.isEmpty }) { $0.removeLast() }
+    defer { readers.change { $0.append(member) } }
+    let reader = try member ?? StoreMember(directory: settings.directory)
+    member = reader
+    return try body(reader)
+  }
+
+  /// Reads the signed view, once that has what the node had of a model when the request came. Clients hide a refusal behind what
+  /// they have cached, so this rather waits for blocks that are on their way.
+  ///
+  /// - Parameters:
+  ///   - name: nil for all models.
+  ///   - revision: the one that the client names. Where there is no such model or revision, the node catches up first.
+  func read<R>(_ name: String?, _ revision: String = "", _ body: (SignedRegistry) throws -> R) throws -> R {
+    do { return try readAsItIs(name, revision, body) } catch let error as HubError where error.isAboutAbsentModel {
+      guard try SignedRegistry.catchUp(for: revision, at: client) else { throw error }
+      return try readAsItIs(name, revision, body)
+    }
+  }
+
+  /// Reads the signed view without waiting for signatures or a majority.
+  func now<R>(_ body: (SignedRegistry) throws -> R) throws -> R {
+    try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in
+      try borrow { try body(SignedRegistry($0, waitingWith: nil)) }
+    }
+  }
+
+  func catchUp(for request: HubRequest) throws {
+    let client = try client()
+    try borrow { RegistryAccess(.store($0, client: { client })) }.catchUp { try request.transfer.checkWaiting() }
+  }
+
+  func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
+
+  private func readAsItIs<R>(_ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R) throws -> R {
+    try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in
+      let result: R? = try borrow { member in
+        let registry = try SignedRegistry(member, waitingWith: nil)
+        guard registry.isBehind, registry.length != stuckLength.withLock({ $0 }),
+          try name.map({ try registry.awaitsChange(of: $0, revision, at: member) }) ?? true, member.isRunning
+        else { return try body(registry) }
+        return nil
+      }
+      if let result { return result }
+      let isStuck = try SignedRegistry.awaitSignatures(at: client) { try borrow(SignedRegistry.lengths).lengths }
+      return try borrow { member in
+        let registry = try SignedRegistry(member, waitingWith: nil)
+        if isStuck { stuckLength.withLock { $0 = registry.length } }
+        return try body(registry)
+      }
+    }
+  }
+
+  func listing(_ name: String, _ revision: String) throws -> Listing {
+    try read(name, revision) { try listing(name, $0.resolve(name, revision), $0) }
+  }
+
+  func listing(_ name: String, _ id: VersionID, _ registry: SignedRegistry) throws -> Listing {
+    if let known = listings.withLock({ $0.first { $0.id == id } }) { return known }
+    let listing = Listing(id, try registry.version(name, id))
+    listings.withLock { $0 = $0.suffix(Self.listingCount - 1) + [listing] }
+    return listing
+  }
+
+  /// A reader of its own and the way to the node, for a request that changes something.
+  func access(for caller: PermissionTable.Bearer?) throws -> RegistryAccess {
+    try access(as: caller?.keyPair ?? stranger)
+  }
+
+  /// The same, with the rights of the node itself.
+  func ownAccess() throws -> RegistryAccess { try access(as: nil) }
+
+  private func access(as keyPair: KeyPair?) throws -> RegistryAccess {
+    let member = try StoreMember(directory: settings.directory)
+    return RegistryAccess(.store(member, client: clients.way(to: member, as: keyPair)))
+  }
+
+  /// A node gives one loan to each connection, so each download needs its own.
+  func readThroughClient(of drive: Fixed32) -> ReadThroughClient {
+    ReadThroughClient(
+      drive, nodes: [{ [self] in try borrow { try $0.client(timeoutMilliseconds: Self.timeoutMilliseconds) } }])
+  }
+
+  /// The answer for an error of the store or of a node. The operator hears of those that are not the client's doing.
+  func problem(_ error: any Error) -> HubError {
+    if let failure = error as? UpstreamFailure, let hub = settings.upstream?.hub.address {
+      return switch failure {
+      case .noModel: HubError(404, failure.text(of: hub), code: "RepoNotFound")
+      case .noRevision: .noRevision(failure.text(of: hub))
+      case .gated: HubError(403, failure.text(of: hub), code: "GatedRepo")
+      case .unavailable, .wrong: HubError(503, failure.text(of: hub))
+      }
+    }
+    let problem = error as? HubError ?? settings.explain(error)
+    if problem.status == 500, !(error is HTTPTransfer.Gone) { settings.warn(problem.text) }
+    return problem
+  }
+
+  func openToWrite() throws -> Corestore {
+    try Corestore(directory: settings.directory, options: StoreOptions(create: false))
+  }
+}
+
+extension HubError {
+  static let stillFetching = HubError(503, "the node is still fetching the registry")
+}
+
+extension SignedRegistry {
+  /// Whether the node has an unsigned change of what a revision names; without one, of any branch or tag of the model.
+  fileprivate func awaitsChange(of name: String, _ revision: String, at member: StoreMember) throws -> Bool {
+    func refs(_ notes: VersionTable) throws -> [VersionTable.Ref?] {
+      try revision.isEmpty || revision == Self.head ? notes.refs(of: name) : [notes.ref(name, revision)]
+    }
+    return try refs(notes) != member.current { try refs(VersionTable($0.records.bee)) }
+  }
+
+  /// What git calls the default branch.
+  static let head = "HEAD"
+
+  func require(_ name: String) throws {
+    guard try !has(name) else { return }
+    guard length > 0 || !isBehind else { throw HubError.stillFetching }
+    throw HubError.noModel(name)
+  }
+
+  /// The version that a branch, a tag or an id names. One that no branch or tag has ever named may not have its copies.
+  func resolve(_ name: String, _ revision: String) throws -> VersionID {
+    if let id = try ref(name, revision) { return id }
+    try require(name)
+    if revision == Self.head { return try resolve(name, ModelOperation.main) }
+    if let id = try? id(of: name, revision), try notes.standing(name, id)?.isFinished == true { return id }
+    guard try notes.refs(of: name).isEmpty else {
+      throw HubError.noRevision("\(name) has no branch, tag or version \(revision)")
+    }
+    throw HubError.noRevision("\(name) has no versions; \(Self.pinning(name))")
+  }
+
+  /// The finished versions of a model, with that of `main` first.
+  func finished(_ name: String) throws -> [VersionID] {
+    let main = try notes.ref(name, ModelOperation.main)?.id
+    return try [main].compactMap(\.self)
+      + notes.standings(of: name).filter { $0.standing.isFinished && $0.id != main }.map(\.id)
+  }
+}

@@ -1,0 +1,144 @@
+import Basics
+import ByteCoding
+import Glibc
+import HubProtocol
+import HypercoreCrypto
+import JSON
+import ModelCard
+import Models
+import Registry
+import RegistryNode
+import Synchronization
+import Upstream
+
+/// Says what a model is, from its version and the head of its card. A version never changes, so lists read each card once.
+final class Summaries: Sendable {
+  private struct Key: Hashable {
+    let name: String
+    let id: VersionID
+  }
+
+  private static let rememberedCount = 50_000
+  /// What lists have. The other members can be long.
+  private static let short: Set = [
+    "_id", "id", "modelId", "entry", "sha", "author", "lastModified", "createdAt", "gated", "disabled", "tags",
+    "downloads", "likes",
+    "pipeline_tag", "library_name", "size", "files", "upstream",
+  ]
+
+  private let readerPool: StoreReaderPool
+  private let kept: KeptCommits
+  private let known = Mutex([Key: JSONObject]())
+  private let firstVersions = Mutex([String: (id: VersionID, time: UInt64)]())
+
+  init(_ readerPool: StoreReaderPool, _ kept: KeptCommits) { (self.readerPool, self.kept) = (readerPool, kept) }
+
+  /// Stands for the key that a model has in the public hub's database.
+  static func number(of name: String) -> JSON { .string(String(Blake2b.hash(Array(name.utf8)).description.prefix(24))) }
+
+  /// A publisher chooses the time, and clients fail on years of five digits.
+  static func time(_ milliseconds: UInt64) -> JSON { .string(timeText(milliseconds: min(milliseconds, 1 << 47))) }
+
+  /// A time that the upstream has named, or else that of the fetch.
+  static func time(_ member: String, of snapshot: HubSnapshot) -> JSON {
+    guard let named = snapshot.information[member], isTime(named) else { return time(snapshot.time) }
+    return named
+  }
+
+  /// A client fails on a whole list if one of its times has another form.
+  private static func isTime(_ json: JSON?) -> Bool {
+    guard let text = json?.string, text.hasSuffix("Z"), text.utf8.count == 20 || text.utf8.count == 24 else {
+      return false
+    }
+    let numbers = text.split { !$0.isASCII || !$0.isNumber }.compactMap { Int($0) }
+    guard numbers.count >= 6 else { return false }
+    var parts = tm()
+    (parts.tm_year, parts.tm_mon, parts.tm_mday) = (
+      Int32(clamping: numbers[0] - 1900), Int32(clamping: numbers[1] - 1), Int32(clamping: numbers[2])
+    )
+    (parts.tm_hour, parts.tm_min, parts.tm_sec) = (
+      Int32(clamping: numbers[3]), Int32(clamping: numbers[4]), Int32(clamping: numbers[5])
+    )
+    let whole = timeText(
+      milliseconds: UInt64(clamping: min(timegm(&parts), 1 << 37)) * 1_000 + UInt64(numbers.dropFirst(6).first ?? 0)
+        % 1_000)
+    return whole == text || whole.prefix(19) + "Z" == text
+  }
+
+  func revision(_ name: String, _ id: VersionID) throws -> Revision {
+    let listing = try readerPool.now { Listing(id, try $0.version(name, id)) }
+    return try kept.commit(name, of: listing).map { .mirrored($0) } ?? .own(listing)
+  }
+
+  /// For lists, which must not wait for peers.
+  ///
+  /// - Returns: also whether the card could be read.
+  func short(_ name: String, _ id: VersionID) throws -> (members: JSONObject, isWhole: Bool) {
+    if let members = known.withLock({ $0[Key(name: name, id: id)] }) { return (members, true) }
+    let (members, isWhole) = try whole(name, revision(name, id), mayFetch: false)
+    return (Self.shortened(members), isWhole)
+  }
+
+  private static func shortened(_ members: JSONObject) -> JSONObject {
+    JSONObject(members.filter { short.contains($0.key) }.map { ($0.key, $0.value) })
+  }
+
+  func whole(_ name: String, _ revision: Revision, mayFetch: Bool) throws -> (members: JSONObject, isWhole: Bool) {
+    let (list, id) = (revision.list, JSON.string(HubName.id(of: name)))
+    var members = JSONObject([
+      ("_id", Self.number(of: name)), ("id", id), ("modelId", id), ("entry", .string(name)),
+      ("sha", .string("\(list.id)")),
+      ("author", HubName.owner(of: name).map { .string($0) } ?? .null), ("gated", false), ("disabled", false),
+      ("size", .count(list.byteCount)), ("files", .count(list.files.count)),
+    ])
+    var (isWhole, version) = (true, VersionID?.none)
+    switch revision {
+    case .own(let listing):
+      let file = (try? listing.file("README.md")).flatMap { $0.byteCount <= DownloadHandler.cardByteCount ? $0 : nil }
+      // A card that cannot be read must not stop a download.
+      let card = try? file.map { try VersionFiles(listing.version, readerPool, mayFetch: mayFetch).bytes(of: $0) } ?? []
+      let head = CardHead(card ?? [])
+      (isWhole, version) = (card != nil, listing.id)
+      (members["lastModified"], members["createdAt"]) = (
+        Self.time(listing.version.time), try created(name).map(Self.time)
+      )
+      members["tags"] = .array(head.tags(isOfDataSet: HubName.isDataSet(name)).map { .string($0) })
+      (members["pipeline_tag"], members["library_name"]) = (
+        head.task.map { .string($0) }, head.library.map { .string($0) }
+      )
+      members["cardData"] = head.dataForClients.map { .object($0) }
+    case .mirrored(let commit):
+      let (snapshot, count) = (commit.snapshot, commit.kept.map { $0.files.count - 1 } ?? 0)
+      members["upstream"] = [
+        "url": .string(snapshot.source), "commit": .string("\(list.id)"), "fetched": Self.time(snapshot.time),
+        "keptFiles": .count(count),
+      ]
+      for (key, value) in snapshot.information where members[key] == nil { members[key] = value }
+      for key in ["lastModified", "createdAt"] { members[key] = Self.time(key, of: snapshot) }
+      members["tags"] = .array(members["tags"]?.array?.filter { $0.string != nil } ?? [])
+      version = commit.kept?.id
+    }
+    for key in ["downloads", "likes"] where members[key] == nil { members[key] = 0 }
+    if isWhole, let version {
+      known.withLock { known in
+        if known.count >= Self.rememberedCount { known = [:] }
+        known[Key(name: name, id: version)] = Self.shortened(members)
+      }
+    }
+    return (members, isWhole)
+  }
+
+  private func created(_ name: String) throws -> UInt64? {
+    try readerPool.now { registry in
+      if let first = firstVersions.withLock({ $0[name] }), try registry.notes.standing(name, first.id) != nil {
+        return first.time
+      }
+      let first = try registry.history(of: name).last
+      firstVersions.withLock { known in
+        if known.count >= Self.rememberedCount { known = [:] }
+        known[name] = first.map { ($0.id, $0.time) }
+      }
+      return first?.time
+    }
+  }
+}

@@ -1,0 +1,187 @@
+import ByteCoding
+import Corestore
+import HTTP
+import HubProtocol
+import HypercoreCrypto
+import JSON
+import Models
+import Registry
+import RegistryNode
+import SystemPackage
+
+/// Takes the large files of a commit, by LFS or by Xet. Nothing here changes the registry.
+struct UploadHandler {
+  private let request: HubRequest
+  private let readerPool: StoreReaderPool
+  private let uploads: Uploads
+  private let passes: PresignedURLs
+
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ uploads: Uploads, _ passes: PresignedURLs) {
+    (self.request, self.readerPool, self.uploads, self.passes) = (request, readerPool, uploads, passes)
+  }
+
+  /// Tells a client which files to send how. It refuses all that it can before any of them travels.
+  func preupload(_ name: String, _ branch: String) throws {
+    let body = try request.json()
+    let files = body["files"]?.array ?? []
+    let listing = try readerPool.read(name, branch) {
+      try readerPool.listing(name, CommitHandler.head(of: branch, name, $0, for: request), $0)
+    }
+    let present = Dictionary(listing.files.map { (ExactText($0.path), $0) }) { first, _ in first }
+    func stored(_ file: ModelVersion.File) throws -> [UInt8] {
+      try GitIgnore.check(byteCount: file.byteCount)
+      return try VersionFiles(listing.version, readerPool).bytes(of: file)
+    }
+    let rules = try GitIgnore(
+      body["gitIgnore"]?.string.map { Array($0.utf8) } ?? present[".gitignore"].map(stored) ?? [])
+    var sizes: [UInt64] = []
+    let answers = try files.map { file -> JSON in
+      let (path, size) = (file["path"]?.string ?? "", min(file["size"]?.unsigned ?? 0, 1 << 50))
+      if path.utf8.count <= 1_024, rules.ignores(path) {
+        return ["path": .string(path), "uploadMode": "regular", "shouldIgnore": true]
+      }
+      try Commit.check(path: path)
+      if present[path]?.byteCount != size { sizes.append(size) }
+      // The library `datasets` frees each shard before the commit.
+      let isLarge = size > (path.hasSuffix(".parquet") ? 0 : Commit.inlineByteCount)
+      var answer = JSONObject([
+        ("path", .string(path)), ("uploadMode", isLarge ? "lfs" : "regular"), ("shouldIgnore", false),
+      ])
+      // Of a small file, the client would compare git's id.
+      if isLarge { answer["oid"] = present[path].map { .string("\($0.hash)") } }
+      return .object(answer)
+    }
+    // Clients of Xet show no message of their own requests.
+    try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
+    if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
+      let text =
+        "the Python client cannot download a file above 50 GB, such as \(RequestTarget.encode(file["path"]?.string ?? "", keeping: "/")): save it in shards"
+      request.warn(text)
+      readerPool.settings.warn("\(name): \(text)")
+    }
+    request.answer(["files": .array(answers)])
+  }
+
+  /// The next commit will name contents of this model.
+  func offerCopies(from name: String) throws {
+    let body = try request.json(taking: ["target", "files"])
+    _ = try HubName.name(of: "", type: body["target"]?["type"]?.string)
+    let hashes = try (body["files"]?.array ?? []).map { try Fixed32(sha256: $0["sha256"]?.string) }
+    let found = try readerPool.read(name) { try readerPool.find(Set(hashes), in: name, $0) }
+    uploads.note(found.keys, in: name)
+    let failed = hashes.filter { found[$0] == nil }.map { hash -> JSON in
+      ["sha256": .string("\(hash)"), "error": .string("\(name) has no such file")]
+    }
+    request.answer(["failed": .array(failed)])
+  }
+
+  // MARK: LFS
+
+  func offer(_ name: String) throws {
+    let body = try request.json()
+    guard body["operation"] == "upload" else {
+      throw HubError.bad("LFS takes uploads alone; files are at /NAME/resolve")
+    }
+    let objects = try (body["objects"]?.array ?? []).map {
+      (hash: try Fixed32(sha256: $0["oid"]?.string), size: $0["size"]?.unsigned ?? 0)
+    }
+    var known: Set<Fixed32> = []
+    // Most contents are new, and a search in all versions would make each checkpoint slower than the last.
+    try readerPool.read(name) { registry in
+      try registry.require(name)
+      let branch = body["ref"]?["name"]?.string ?? ModelOperation.main
+      var (next, room) = (
+        try (registry.notes.ref(name, branch) ?? registry.notes.ref(name, ModelOperation.main))?.id, 32_000
+      )
+      while room > 0, let id = next, let version = try? registry.notes.version(name, id) {
+        known.formUnion(version.files.lazy.filter { $0.kind != .link }.map(\.hash))
+        (next, room) = (version.parent, room - max(1_000, version.files.count))
+      }
+    }
+    let answers = objects.map { hash, size -> JSON in
+      var answer = JSONObject([("oid", .string("\(hash)")), ("size", .count(size))])
+      if uploads[.content(hash)] == nil, !known.contains(hash) {
+        let query = passes.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24, of: request.caller)
+        answer["actions"] = ["upload": ["href": .string(request.address("api/lfs", "\(hash)") + query)]]
+      }
+      return .object(answer)
+    }
+    // Rust's client knows only Xet. Those in Python and JavaScript, which names the hash in its own way, do better without.
+    let isXet =
+      body["transfers"]?.array?.contains("xet") == true && body["hash_algo"] == "sha256"
+      && request.head.fields["User-Agent"]?.contains("python/") != true
+    request.answer(
+      ["transfer": isXet ? "xet" : "basic", "objects": .array(answers)],
+      ["Content-Type": "application/vnd.git-lfs+json"])
+  }
+
+  func largeFile(_ hash: String) throws {
+    let declared = request.transfer.byteCount.map { UInt64($0) }
+    guard let size = request["size"].flatMap({ UInt64($0) }) ?? declared, size == declared ?? size else {
+      throw HubError.bad("the body does not have the size that was named")
+    }
+    try uploads.receive(size, expected: Fixed32(sha256: hash), request.transfer.read)
+    request.answer([:])
+  }
+
+  // MARK: Xet
+
+  func beginXet(_ name: String) throws {
+    let token = request.caller?.token ?? ""
+    let address = request.address("api/xet", "\(uploads.session(of: token, name))")
+    let end = SystemClock.milliseconds() / 1_000 + 24 * 3_600
+    request.answer(
+      ["casUrl": .string(address), "accessToken": .string(token), "exp": .count(end)],
+      [
+        "X-Xet-Cas-Url": address, "X-Xet-Access-Token": token, "X-Xet-Token-Expiration": "\(end)",
+        "Cache-Control": "no-store",
+      ])
+  }
+
+  func xorb(_ name: String, of session: String) throws {
+    let name = try Uploads.Name.xorb(session: Fixed32(sha256: session), Fixed32(sha256: name))
+    let size = request.transfer.byteCount.map { UInt64($0) } ?? Xorb.maximumByteCount
+    guard size <= Xorb.maximumByteCount else { throw HubError.tooLarge("a xorb has at most 65 MiB") }
+    var xorb = Xorb()
+    let file = try uploads.write(size) { write in
+      try request.transfer.read { bytes in
+        try xorb.read(bytes)
+        try write(bytes)
+      }
+    }
+    try xorb.checkEnd()
+    uploads.add(Uploads.Item(file: file, chunks: xorb.chunks), as: name)
+    request.answer(["was_inserted": true])
+  }
+
+  func shard(of session: String) throws {
+    let session = try Fixed32(sha256: session)
+    var bytes: [UInt8] = []
+    try request.transfer.read { bytes += $0.prefix(Shard.maximumByteCount - bytes.count) }
+    let (decoder, files) = (ChunkDecoder(), try Shard(bytes).files)
+    // The client finds out only now that a file has not changed, and then no commit takes it.
+    let present = Set(
+      uploads.model(of: session).flatMap { try? readerPool.listing($0, ModelOperation.main) }?.files.map(\.hash) ?? [])
+    for file in files where file.hash.map({ !present.contains($0) && uploads[.content($0)] == nil }) ?? true {
+      try uploads.receive(file.byteCount, expected: file.hash) { write in
+        for piece in file.pieces {
+          guard let xorb = uploads[.xorb(session: session, piece.xorb)], piece.chunks.upperBound <= xorb.chunks.count
+          else {
+            throw HubError.bad("the shard names chunks that have not arrived here, or too long ago: upload again")
+          }
+          try request.transfer.checkWaiting()
+          let input = try xorb.file.open()
+          defer { try? input.close() }
+          for chunk in xorb.chunks[piece.chunks] {
+            let stored = try StoreError.telling("read", xorb.file.path) {
+              try input.bytes(Int(chunk.storedByteCount), from: UInt64(chunk.offset))
+            }
+            try decoder.decode(chunk, stored).withUnsafeBytes(write)
+          }
+        }
+      }
+    }
+    uploads.release(files.flatMap { $0.pieces.map { .xorb(session: session, $0.xorb) } })
+    request.answer(["result": 1])
+  }
+}

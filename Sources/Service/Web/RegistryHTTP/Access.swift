@@ -1,0 +1,176 @@
+import CSodium
+package import HTTP
+import JSON
+import RegistryCalls
+package import RegistryNode
+
+/// Decides what a request may do. Writing always needs a token, and reading does unless the server is open.
+///
+/// A token comes as `Authorization: Bearer TOKEN`, or as the password of `Basic`. Other credentials are meant for a proxy
+/// that has passed them on, and count as none.
+///
+/// Browsers let any page send requests to any address, so a page could use the server through the browser of a user who
+/// can reach it:
+///
+/// * by a request from its own origin: browsers name that in `Origin` and `Sec-Fetch-Site`;
+/// * by letting its own name lead to this machine (DNS rebinding): without a token, `Host` must therefore be a name that
+///   always means this machine. A server with a public address also takes the name in that, and IP addresses.
+public struct Access: Sendable {
+  package typealias Caller = PermissionTable.Bearer
+
+  package struct Denial: Error {
+    /// With other words, clients of a hub would report that the model is missing.
+    package static let unknownToken = "Invalid credentials in Authorization header"
+
+    package let status: HTTPStatus
+    package let text: String
+  }
+
+  /// Give the present tokens, and whether reading needs one, whatever the server's options say.
+  package var permits: @Sendable () -> PermissionTable = { PermissionTable() }
+  package var isPrivate: @Sendable () -> Bool = { false }
+  /// The pages that may read models.
+  package var leases: [Origin] = []
+  private let isOpenIfPublic: Bool
+  private let checksHost: Bool
+  let address: PublicAddress?
+
+  /// - Parameters:
+  ///   - isOpen: whether reading a public registry needs no token.
+  ///   - checksHost: whether that depends on the name under which the server is asked.
+  public init(isOpen: Bool, checksHost: Bool = true, address: PublicAddress? = nil) {
+    (isOpenIfPublic, self.checksHost, self.address) = (isOpen, checksHost, address)
+  }
+
+  package var isOpen: Bool { isOpenIfPublic && !isPrivate() }
+
+  /// The right of a request, which includes the one that it needs.
+  func right(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Refusal) -> RegistryRights.Need {
+    try checkOrigin(request)
+    return try admit(caller(of: request), of: request, needing: need)?.grant.right ?? .read
+  }
+
+  /// For the clients of a hub. They send their user's token for another server unasked, so that one counts as none.
+  package func caller(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Denial) -> Caller? {
+    var isUnknown = false
+    do throws(Refusal) {
+      if need != .read || lease(of: request) == nil { try checkOrigin(request) }
+      var caller: Caller?
+      do { caller = try self.caller(of: request) } catch { isUnknown = true }
+      return try admit(caller, of: request, needing: need)
+    } catch {
+      throw Denial(
+        status: error.status, text: isUnknown && error.status == .unauthorized ? Denial.unknownToken : error.text)
+    }
+  }
+
+  /// The origin of a request, if it is one of ``leases``.
+  package func lease(of request: HTTPRequest) -> String? {
+    request.fields["Origin"].flatMap { Origin($0).map(leases.contains) == true ? $0 : nil }
+  }
+
+  /// The line of the audit log for a request that is refused before the node hears of it; nil for one that only reads.
+  ///
+  /// - Parameter names: those that its body has, if that was read.
+  package func auditLine(refusing request: HTTPRequest, with status: HTTPStatus, names: [String] = []) -> AuditLine? {
+    guard status.rawValue >= 400, ["PUT", "PATCH", "POST", "DELETE"].contains(request.method) else { return nil }
+    // A query may hold a pass.
+    let path = ownPath(String(request.target.prefix { $0 != "?" }.prefix(1_200)))
+    return AuditLine(
+      (try? caller(of: request))?.grant, key: nil, request.method,
+      names: ([(try? RequestTarget.decode(path.utf8[...])) ?? path] + names).map { .string(String($0.prefix(1_200))) },
+      result: [.unauthorized, .forbidden].contains(status)
+        ? FailureCode.notAuthorized.rawValue : "HTTP_\(status.rawValue)")
+  }
+
+  /// The server's own path for that of a request.
+  package func ownPath(_ path: String) -> String { address?.inner(path) ?? path }
+
+  /// The address under which a client knows the server. Only the operator can tell that a proxy has another name.
+  package func base(of request: HTTPRequest) -> String {
+    let host = request.fields["Host"]
+    guard let address, host == nil || host.flatMap({ Origin(authority: $0) })?.host == address.origin.host else {
+      // A client must not be sent from TLS to plain HTTP with its token.
+      return (request.fields["X-Forwarded-Proto"] == "https" ? "https://" : "http://") + (host ?? "localhost")
+    }
+    return address.text
+  }
+
+  private func admit(
+    _ caller: Caller?, of request: HTTPRequest, needing need: RegistryRights.Need
+  ) throws(Refusal) -> Caller? {
+    let name = need == .admin ? "admin" : "write"
+    if let caller {
+      guard caller.grant.right.includes(need) else {
+        throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token has not the right \(name)")
+      }
+      return caller
+    }
+    guard isOpen else { throw unauthorized("this needs a token: Authorization: Bearer TOKEN") }
+    if checksHost, let host = request.fields["Host"] { try check(host) }
+    guard need == .read else {
+      throw unauthorized("this needs a token with the right \(name): Authorization: Bearer TOKEN")
+    }
+    return nil
+  }
+
+  /// Nil when the request has no token.
+  private func caller(of request: HTTPRequest) throws(Refusal) -> Caller? {
+    var found: Caller?
+    for value in request.fields.values("Authorization") {
+      let words = value.split(separator: " ").map(String.init)
+      switch words.first?.lowercased() ?? "" {
+      case "bearer" where words.count == 2:
+        guard let caller = bearer(of: words[1]) else { throw unauthorized("the server does not know this token") }
+        return caller
+      case "basic" where words.count == 2: found = found ?? Self.password(words[1]).flatMap { bearer(of: $0) }
+      case let scheme where scheme == "bearer" || words.count == 1:
+        throw unauthorized("the field is Authorization: Bearer TOKEN")
+      default: break
+      }
+    }
+    return found
+  }
+
+  private func bearer(of text: String) -> Caller? { permits().bearer(of: text) }
+
+  /// The password in the credentials of `Basic`: `USER:PASSWORD` in base 64.
+  private static func password(_ credentials: String) -> String? {
+    let size = credentials.utf8.count
+    var bytes = [UInt8](repeating: 0, count: size)
+    var count = 0
+    guard sodium_base642bin(&bytes, size, credentials, size, nil, &count, nil, sodium_base64_VARIANT_ORIGINAL) == 0,
+      let colon = bytes[..<count].firstIndex(of: UInt8(ascii: ":"))
+    else { return nil }
+    return String(decoding: bytes[(colon + 1)..<count], as: UTF8.self)
+  }
+
+  private func unauthorized(_ text: String) -> Refusal {
+    Refusal(.unauthorized, "NOT_AUTHORIZED", text, ["WWW-Authenticate": "Bearer realm=\"registry\""])
+  }
+
+  private func check(_ host: String) throws(Refusal) {
+    if let place = Origin(authority: host) {
+      if place.isLocal || address != nil && place.isNumeric || place.host == address?.origin.host { return }
+    }
+    let names = address.map { "\($0.origin.host), localhost and IP addresses" } ?? "localhost, 127.0.0.1 and [::1]"
+    throw Refusal(
+      .forbidden, "FOREIGN_HOST",
+      "without a token, this server answers only to \(names), not to \(host)\(Self.remedy)")
+  }
+
+  private static let remedy = "; rpc-serve --http-url names the address of a proxy"
+
+  private func checkOrigin(_ request: HTTPRequest) throws(Refusal) {
+    let (host, text) = (request.fields["Host"], "pages of other origins may not use this server")
+    for value in request.fields.values("Origin") {
+      guard let origin = Origin(value),
+        origin == address?.origin || origin == host.flatMap({ Origin(authority: $0, isSecure: origin.isSecure) })
+      else { throw Refusal(.forbidden, "FOREIGN_ORIGIN", text + Self.remedy) }
+    }
+    guard let site = request.fields["Sec-Fetch-Site"], site != "same-origin", site != "none" else { return }
+    // The user follows a link. The page with the link sees nothing of the answer.
+    let isVisit = request.fields["Sec-Fetch-Mode"] == "navigate" && request.fields["Sec-Fetch-Dest"] == "document"
+    guard isVisit, request.method == "GET" else { throw Refusal(.forbidden, "FOREIGN_ORIGIN", text) }
+  }
+}

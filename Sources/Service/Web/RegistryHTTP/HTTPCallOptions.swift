@@ -1,0 +1,53 @@
+import HTTP
+import Registry
+import RegistryNode
+
+/// What a request asks beside its content: `consistency`, `wait=signed`, and the headers `Idempotency-Key` and `Prefer`.
+struct HTTPCallOptions: Sendable {
+  static let representation = "return=representation"
+
+  let call: CallOptions
+  /// Whether the client would like to get what it has written (RFC 7240).
+  let prefersRecords: Bool
+
+  init(_ request: HTTPRequest, _ query: Parameters, path: String) throws(Refusal) {
+    prefersRecords = (request.fields["Prefer"] ?? "").split(separator: ",").contains {
+      $0.prefix { $0 != ";" }.filter { !" \t\"".contains($0) }.lowercased() == Self.representation
+    }
+    var consistency = try query.waits() ? Consistency.settled : .local
+    if let name = query.option(Resource.consistency) {
+      guard consistency == .local else { throw .badRequest("wait=signed takes no consistency") }
+      do { consistency = try Consistency(named: name) } catch { throw .badRequest("consistency=\(name): \(error)") }
+    }
+    guard let key = request.fields["Idempotency-Key"]?.filter({ $0 != "\"" }) else {
+      call = CallOptions(consistency)
+      return
+    }
+    guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
+    // The id of release 0.2.0.
+    let conditions = ["If-Match", "If-None-Match"].compactMap { name in request.fields[name].map { "\n\(name): \($0)" }
+    }
+    let id = WriteID(
+      key: Array(key.utf8), method: "\(request.method) \(path)" + conditions.joined(), request: request.body)
+    call = CallOptions(consistency, id: id, key: WriteKey(key))
+  }
+
+  /// Whether a request that cannot be read as a whole asks for a fresh state.
+  static func asksForFresh(_ request: HTTPRequest) -> Bool {
+    (try? RequestTarget(request.target))?.parameters.contains {
+      $0.name == "wait" || $0.name == Resource.consistency && $0.value == Consistency.fresh.description
+    } == true
+  }
+
+  var consistency: Consistency { call.consistency }
+  var waits: Bool { consistency == .settled }
+}
+
+extension Step {
+  /// The same steps, of which the first waits until the node has a state that they may show.
+  func reading(_ consistency: Consistency) -> Step {
+    guard case .ask(var call, let next) = self else { return self }
+    call.terms = CallOptions(consistency)
+    return .ask(call, next)
+  }
+}

@@ -1,0 +1,119 @@
+import ByteCoding
+import CompactEncoding
+import HTTP
+import JSON
+import Registry
+import RegistryNode
+import SchemaJSON
+
+/// `POST /calls/METHOD`: a call of any method, with requests and replies as `rpc-call` takes and prints them.
+enum MethodCall {
+  /// A method that a command answers. Its requests and replies are any bytes.
+  case command(String)
+  /// A method with binary requests and replies.
+  case typed(RegistryMethod)
+  case ofDefinition(DatabaseMethod)
+
+  /// - Parameter definition: is asked only for a method that not every node has.
+  init(_ name: String, commands: [String], definition: () throws -> Definition) throws {
+    let typed = RegistryMethod.named(name)
+    if commands.containsExactly(name) {
+      self = .command(name)
+    } else if let typed, try !Self.isAboutEntries(name) || definition().isRegistry || definition().method(name) == nil {
+      self = .typed(typed)
+    } else if let method = try definition().method(name) {
+      self = .ofDefinition(method)
+    } else {
+      let definition = try definition()
+      let common = RegistryMethod.all.map(\.name).filter { definition.isRegistry || !Self.isAboutEntries($0) }
+      let known = common + definition.methodNames.filter { !common.contains($0) } + commands
+      throw Refusal(
+        .notFound, "UNKNOWN_METHOD", "there is no method \(name); there are: \(known.joined(separator: ", "))")
+    }
+  }
+
+  private static func isAboutEntries(_ name: String) -> Bool {
+    name.split(separator: "-").contains { $0 == "entry" || $0 == "entries" }
+  }
+
+  var need: RegistryRights.Need {
+    switch self {
+    case .command: .write
+    case .typed(let method): method.need
+    case .ofDefinition(let method): method.writes ? .write : .read
+    }
+  }
+
+  private var storesRecords: Bool {
+    switch self {
+    case .ofDefinition(.put), .ofDefinition(.patch), .ofDefinition(.write): true
+    case .typed(let method): ["put-entry", "ensure-entry"].contains(method.name)
+    default: false
+    }
+  }
+
+  var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
+
+  func step(
+    _ request: HTTPRequest, right: RegistryRights.Need, terms: HTTPCallOptions, definition: () throws -> Definition
+  ) throws -> Step {
+    var call: RegistryService.Call
+    var answer = WriteAnswer(terms: terms)
+    switch self {
+    case .command where ![.local, .settled].contains(terms.consistency):
+      throw Refusal.badRequest("a command answers this method, so it has no consistency")
+    case .command where terms.call.countsOnce:
+      throw Refusal.badRequest("a command answers this method, so it takes no Idempotency-Key")
+    case .command(let name): return .run(method: name, value: request.body)
+    case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
+      throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
+    case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
+    case .ofDefinition(.patch(let collection)) where JSONBody.isMergePatch(request):
+      let patch = collection.patch(merging: try JSONBody.parse(request, isFlat: false))
+      call = .init(right: right, method: DatabaseMethod.patch(collection).name, value: patch.utf8())
+      answer.explain = \.ofMergePatch
+    case .ofDefinition(.write) where JSONBody.isMergePatch(request):
+      let write = try definition().write(merging: JSONBody.parse(request, isFlat: false))
+      call = .init(right: right, method: DatabaseMethod.write.name, value: write.utf8())
+      answer.explain = \.ofMergePatch
+    case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
+    }
+    guard need == .read else {
+      if terms.prefersRecords, terms.waits, storesRecords {
+        func applied(_ reply: JSON) -> HTTPResponse {
+          .json(Decision(reply: reply).bytes, .ok, ["Preference-Applied": HTTPCallOptions.representation])
+        }
+        if case .typed = self {
+          // An entry is stored as it is sent.
+          let entry = try RecordCollection.entries.json(Entry(decoding: call.value).value)
+          return answer.step(call) { applied(["records": [entry]]) }
+        }
+        call.prefersRecords = true
+        answer.replied = applied
+      }
+      if case .typed(let method) = self, method.name == Renaming.method {
+        answer.hidesTicket = true
+        answer.explain = { Renaming.refusal($0.code, $0.text).map { Refusal(.refused($0.text, $0.code)) } ?? $0 }
+      }
+      return answer.step(call) { HTTPResponse(.noContent) }
+    }
+    return Step.ask(call) { result in .answering { try response(result.refusing()) } }.reading(terms.consistency)
+  }
+
+  private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {
+    guard method.request != .nothing else { return [] }
+    let json = try JSONBody.parse(request, isFlat: true)
+    do { return try method.bytes(ofRequest: json) } catch { throw Refusal.badRequest("\(method.name): \(error)") }
+  }
+
+  private func response(_ reply: [UInt8]) throws -> HTTPResponse {
+    if case .ofDefinition(.get(let collection)) = self, reply == JSON.null.utf8() {
+      throw Refusal(.notFound, "NO_SUCH_RECORD", "there is no such \(collection.name)")
+    }
+    guard case .typed(let method) = self, let json = try method.json(ofReply: reply) else {
+      return reply.isEmpty ? HTTPResponse(.noContent) : .json(reply)
+    }
+    guard !json.isNull else { throw Refusal(.notFound, "NO_SUCH_ENTRY", "there is no such entry") }
+    return .json(json)
+  }
+}

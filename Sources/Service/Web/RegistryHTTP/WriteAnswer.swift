@@ -1,0 +1,57 @@
+import HTTP
+import HypercoreCrypto
+import JSON
+import Registry
+import RegistryNode
+
+/// Answers a write, which the common order may still refuse after the node has stored it.
+struct WriteAnswer {
+  let terms: HTTPCallOptions
+  /// Gives the refusals of the common order in the terms of the request.
+  var explain: (Refusal) -> Refusal = { $0 }
+  /// Whether a client that does not wait gets the answer of a write that has held, though that has a ticket.
+  var hidesTicket = false
+  /// Makes the answer to a write that has a reply; nil leaves the reply out.
+  var replied: (JSON) throws -> HTTPResponse? = { .json(Decision(reply: $0).bytes) }
+
+  /// - Parameter held: makes the answer to a write that has held.
+  func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
+    let progress = CallState()
+    var call = call
+    (call.terms, call.progress) = (terms.call, progress)
+    let waits = terms.waits
+    return .ask(call) { result in
+      .continuing {
+        func marked(_ response: HTTPResponse) -> Step {
+          var response = response
+          if progress.isReplay { response.fields["Idempotent-Replayed"] = "true" }
+          return .answer(response)
+        }
+        if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
+        let (reply, response) = (try result.refusing(), try held())
+        if let decision = Decision(reply) { return marked(try decision.reply.flatMap(replied) ?? response) }
+        guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
+        let ticket = try Ticket(JSON(parsing: reply))
+        let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
+        let link = "<\(path)>; rel=\"status\""
+        if waits { return decided(ticket, response, link: link) }
+        return .answer(hidesTicket ? response : .json(ticket.json, .accepted, ["Location": path, "Link": link]))
+      }
+    }
+  }
+
+  private func decided(_ ticket: Ticket, _ response: HTTPResponse, link: String) -> Step {
+    .ask(Self.outcome(of: ticket)) { result in
+      guard case .failure(let failure) = result else {
+        return .answering { try Decision(result.refusing())?.reply.flatMap(replied) ?? response }
+      }
+      var refusal = explain(Refusal(failure))
+      refusal.fields["Link"] = link
+      return .answer(refusal.response)
+    }
+  }
+
+  static func outcome(of ticket: Ticket) -> RegistryService.Call {
+    RegistryService.Call(right: .read, method: DatabaseMethod.outcome.name, value: ticket.json.utf8())
+  }
+}
