@@ -4,7 +4,10 @@ import Hypercore
 import Registry
 package import RegistryCalls
 
-/// Why a call failed, or why a node cannot continue. A failed call has written nothing.
+/// Why a call failed, or why a node cannot continue.
+///
+/// A failed write may still take effect. After `NOT_SIGNED` it is stored and only lacks signatures, and after a failure of the
+/// store its commit may have reached the disk. Retry such a write only with an idempotency key.
 public enum RegistryFailure: Error, Sendable, Hashable {
   case unknownMethod(String)
   /// The request does not decode as the method's request type.
@@ -96,4 +99,16 @@ extension RegistryFailure {
     let canRecover = error.category == .localIO || error.category == .temporary
     self = .store(error.problem, remedy: error.remedy, isDamaged: !canRecover)
   }
+}
+
+extension RegistryFailure {
+  package static let twoHistories = RegistryFailure.refused(
+    "Another copy of this node's store has run, so what this one has stored may not count", .notWritable)
+
+  package static let shutOut = RegistryFailure.refused(
+    "Not writable: the registry is private, and its members do not let this node in", .notWritable)
+
+  package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
+
+  package static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
 }

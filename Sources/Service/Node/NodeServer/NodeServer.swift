@@ -176,7 +176,7 @@ package final class NodeServer: @unchecked Sendable {
     ending()
     if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
     side?.finish()
-    loop.execute { [host] in host?.calls.stopWaiting() }
+    loop.execute { [host] in host?.calls.beginShutdown() }
     let time = configuration.drainMilliseconds
     let deadline = ContinuousClock.now + .milliseconds(time)
     waiting { [keeper, side] in

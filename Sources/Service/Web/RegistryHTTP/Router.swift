@@ -51,7 +51,8 @@ public struct Router: Sendable {
     else { return first }
     let hash = try observer.node.definition().hash
     return .ask(call) { result in
-      let hasWritten = call.writes && ((try? result.get()) != nil || result == .failure(.notSigned))
+      var hasWritten = call.writes
+      if case .failure(let failure) = result, FailureCode(failure.code) != .notSigned { hasWritten = false }
       return hasWritten || (try? observer.node.definition().hash) ?? hash == hash ? next(result) : step(for: request)
     }
   }

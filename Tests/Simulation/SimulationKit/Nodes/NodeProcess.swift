@@ -26,7 +26,7 @@ final class NodeProcess {
   /// When the gate of a private registry next looks at its decisions, as a server's does every second.
   private var reviewTime: UInt64?
   /// The calls that have arrived in this step.
-  private var asked: [RequestScheduler.LateCall] = []
+  private var asked: [RequestScheduler.Request] = []
   private var answers: [() -> Void] = []
 
   init(_ owner: SimulatedNode) throws {
@@ -54,9 +54,9 @@ final class NodeProcess {
     // It dials these, as with `--peer`.
     gate.vouched = Set(owner.world.nodes[..<owner.index].map(\.publicKey))
     reviewTime = owner.world.isPrivate ? 0 : nil
-    calls.turn = { [unowned calls] step in
+    calls.runStep = { [unowned calls] step in
       step()
-      calls.look()
+      calls.wake()
     }
     driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
     driver.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
@@ -76,11 +76,11 @@ final class NodeProcess {
   ///   - answered: gets the length of the node's own log, or nil when the call was refused; after all commits that it waits for.
   func call(_ call: RegistryService.Call, done: @escaping () -> Void = {}, answered: @escaping (UInt64?) -> Void) {
     asked.append(
-      calls.late(call) { [unowned self] result in
+      calls.request(call) { [unowned self] result in
         let length = try? result.map { _ in node.base.local?.length ?? 0 }.get()
         if length != nil { done() }
         answers.append { answered(length) }
-      } postpone: { [unowned self] in
+      } resubmit: { [unowned self] in
         owner.post("is asked again", isRoutine: true) { $0.call(call, done: done, answered: answered) }
       })
   }
@@ -90,7 +90,7 @@ final class NodeProcess {
     var call = call
     call.progress = call.progress ?? CallState()
     asked.append(
-      calls.late(call, reply: reply) { [unowned self, call] in
+      calls.request(call, reply: reply) { [unowned self, call] in
         owner.post("is asked again", isRoutine: true) { $0.ask(call, reply: reply) }
       })
   }
@@ -141,7 +141,7 @@ final class NodeProcess {
     try wiring.deliver()
     replicator.readCompleted()
     driver.received(at: now)
-    calls.look()
+    calls.wake()
     if !asked.isEmpty { calls.answer(exchange(&asked, with: [])) }
     let answers = answers
     self.answers.removeAll()

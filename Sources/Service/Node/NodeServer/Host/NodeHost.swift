@@ -54,7 +54,7 @@ package final class NodeHost: @unchecked Sendable {
   private var alarm: Alarm?
   private var callAlarm: Alarm?
   /// The calls of ``ask(_:_:)`` that have arrived at this moment.
-  private var asked: [RequestScheduler.LateCall] = []
+  private var asked: [RequestScheduler.Request] = []
   private var isTurnScheduled = false
   private let isFollowScheduled = Atomic(false)
   private let wasLastCommitOwn = Atomic(false)
@@ -105,10 +105,11 @@ package final class NodeHost: @unchecked Sendable {
     service.presentRights = { [rights] in rights.current.rights }
     index = IndexUpdater(node, directory: directory, reporter)
     service.index = index.index
-    calls = RequestScheduler(driver, service, writeMilliseconds: UInt64(store.patienceMilliseconds)) {
+    calls = RequestScheduler(
+      driver, service, writeMilliseconds: UInt64(store.patienceMilliseconds), scale: TimeScale.scaled
+    ) {
       TransportLoop.now
     }
-    calls.patienceMilliseconds = TimeScale.scaled(calls.patienceMilliseconds)
     driver.cards.contact.tools = try store.keyPair(named: "replicate").publicKey
     gate = try ConnectionGate(
       driver, rights, ownKeys: Set([driver.cards.contact.tools, relay?.keyPair.publicKey].compactMap(\.self)))
@@ -132,7 +133,8 @@ package final class NodeHost: @unchecked Sendable {
     alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
     callAlarm = Alarm(on: loop) { [unowned self] _ in calls.expire() }
     calls.onDeadline = { [unowned self] in callAlarm?.set(calls.nextDeadline) }
-    calls.turn = { [unowned self] in turn($0) }
+    calls.assertOnThread = { [unowned loop] in loop.assertOnThread() }
+    calls.runStep = { [unowned self] in turn($0) }
     calls.writeAhead { loop.execute($0) }
     if stage == nil {
       backgroundApplier = BackgroundApplier(driver, directory: directory, programs: programs, on: loop) {
@@ -225,7 +227,7 @@ package final class NodeHost: @unchecked Sendable {
     if driver.problem != nil { node.store.tendReserve() }
     node.store.context.turn {
       body()
-      calls.look()
+      calls.wake()
       onTurn?()
       index.follow()
     }
@@ -365,7 +367,7 @@ package final class NodeHost: @unchecked Sendable {
     loop.assertOnThread()
     if asked.isEmpty { loop.execute { [self] in calls.answer(exchange(&asked, with: [])) } }
     asked.append(
-      calls.late(call, reply: reply) { [self] in
+      calls.request(call, reply: reply) { [self] in
         loop.turns.add { [self] in call.isAbandoned() ? reply(.failure(.abandoned)) : ask(call, reply) }
       })
   }

@@ -61,9 +61,9 @@ final class CallRouter: RPCService, @unchecked Sendable {
     return node.answer(asked) { index in
       var call = calls[index]
       call.progress = asked[index].progress
-      return node.late(asked[index]) { [call, progress = asked[index].progress] in
+      return node.request(asked[index]) { [call, progress = asked[index].progress] in
         call.reply($0.mapError { RPCError($0, of: progress) })
-      } postpone: { [call] in
+      } resubmit: { [call] in
         call.postpone()
       }
     }.enumerated().map { index, answer in answer.map { RPCOutcome($0, of: asked[index].progress) } ?? .deferred }

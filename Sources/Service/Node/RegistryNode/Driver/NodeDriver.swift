@@ -207,13 +207,13 @@ public final class NodeDriver {
     // The stage for calls orders, too, when it appends.
     node.base.followed = permit?.followed
     guard let permit, node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
-    else {
-      holdTime = nil
-      return false
-    }
+    else { return false }
     if exchange(&holdTime, with: holdTime ?? now) == nil, notes != nil { tell(at: now) }
     return true
   }
+
+  /// Notes that the held writes are running, so that the next ones get the full delay.
+  func releaseWrites() { holdTime = nil }
 
   /// Takes in what another process may have committed to the store. Does nothing when the commit was the node's own,
   /// as most are.

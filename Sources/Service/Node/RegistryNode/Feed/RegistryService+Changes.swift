@@ -26,7 +26,7 @@ extension RegistryService {
     let events = try read(&cursor, for: call.progress).events
     if cursor.position == before, let progress = call.progress, progress.knownLength == nil {
       progress.knownLength = try ChangeSource(node).signedLength
-      throw RegistryFailure.noNews
+      throw Wait.changes
     }
     let changes = try events.map { event in
       var object = try event.json(in: node.records.definition())

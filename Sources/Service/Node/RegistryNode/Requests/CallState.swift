@@ -5,7 +5,8 @@ package import JSON
 import QueryIndex
 import Registry
 
-/// What a call has achieved that is made again until it has its answer. Use it on the thread of the node.
+/// The state of a call across its suspensions. Its handler runs again from the start at each wake-up, so scan positions and
+/// signing goals are kept here. Only handlers change it, which ``RequestScheduler`` runs on the event loop.
 package final class CallState: @unchecked Sendable {
   private var scan: RecordScan?
   private var list: (any ListScan)?
@@ -39,7 +40,7 @@ package final class CallState: @unchecked Sendable {
 
   package init() {}
 
-  /// - Throws: ``RegistryFailure/repliesAreLarge`` when the work is used up before the page is complete.
+  /// - Throws: ``Wait/yield`` when the work is used up before the page is complete.
   func page(
     _ query: RecordRange, in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool
   ) throws
@@ -47,7 +48,7 @@ package final class CallState: @unchecked Sendable {
   {
     if scan == nil { scan = RecordScan(query) }
     guard let page = try scan?.advance(in: database, work: &work, where: isWanted) else {
-      throw RegistryFailure.repliesAreLarge
+      throw Wait.yield
     }
     return page
   }
@@ -63,7 +64,7 @@ package final class CallState: @unchecked Sendable {
     var reply: [UInt8]?
     do { reply = try indexScan?.reply(work: &work) } catch { indexScan = nil }
     if indexScan == nil { reply = try list?.answer(in: database, work: &work, where: plan.query.wants)?.utf8() }
-    guard let reply else { throw RegistryFailure.repliesAreLarge }
+    guard let reply else { throw Wait.yield }
     return reply
   }
 
@@ -108,29 +109,4 @@ package final class CallState: @unchecked Sendable {
     if node.isRefusedClone || node.base.local?.hasConflict == true { throw RegistryFailure.twoHistories }
     return isSigned && !node.base.isRecovering
   }
-}
-
-extension RegistryFailure {
-  package static let notSigned = RegistryFailure.refused(
-    "The node has stored its writes, but a majority of the indexers has not signed them yet",
-    .notSigned)
-
-  static let unjudged = RegistryFailure.refused(
-    "Nothing was stored: the write depends on records that a majority of the indexers has not signed yet", .noMajority)
-
-  static let unconfirmed = RegistryFailure.refused(
-    "A majority of the indexers has not confirmed that the node's state is current", .noMajority)
-
-  static let twoHistories = RegistryFailure.refused(
-    "Another copy of this node's store has run, so what this one has stored may not count", .notWritable)
-
-  static let shutOut = RegistryFailure.refused(
-    "Not writable: the registry is private, and its members do not let this node in", .notWritable)
-
-  package static let stopping = RegistryFailure.refused("The node is stopping", .stopping)
-
-  /// A caller gets it only from a node that cannot hold the call any more.
-  static let noNews = RegistryFailure.refused("The node is stopping, and has no further changes", .stopping)
-
-  package static let abandoned = RegistryFailure.refused("The caller has given up", .abandoned)
 }

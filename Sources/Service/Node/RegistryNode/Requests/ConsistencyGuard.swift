@@ -2,14 +2,14 @@ import Autobase
 import JSON
 import Registry
 
-/// Holds a call to its ``CallOptions``: a repeated write counts once, and no final answer comes from an old state.
+/// Enforces the ``CallOptions`` of a call: a retried write is applied once, and no final answer comes from a stale state.
 struct ConsistencyGuard {
   let service: RegistryService
   let call: RegistryService.Call
 
   private var terms: CallOptions { call.terms }
 
-  /// Refuses terms that have no meaning for the method.
+  /// Refuses options that have no meaning for the method.
   func check(_ need: RegistryRights.Need) throws(RegistryFailure) {
     guard terms != CallOptions() else { return }
     if need != .read, ![.local, .settled].contains(terms.consistency) {
@@ -22,7 +22,10 @@ struct ConsistencyGuard {
 
   // MARK: Writes
 
-  /// - Returns: the reply.
+  /// Adds the operations of the call to a batch, and returns the reply.
+  ///
+  /// A refusal, or a write that changes nothing, leaves no log entry for the indexers to sign. For a `settled` call, such an
+  /// answer is therefore checked against the fresh, signed records.
   func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws -> [UInt8] {
     guard let answer = try attempt(operations, grant, &batch) else {
       guard batch.turn.isLeftToOrder else { return batch.turn.ticket?.json.utf8() ?? [] }
@@ -37,7 +40,7 @@ struct ConsistencyGuard {
       try requireFresh()
       if !batch.isSigned {
         var trial = WriteBatch(service, isReadingOnly: false, trying: try service.records(.signed))
-        guard let signed = try attempt(operations, grant, &trial) else { throw untilSigned(.unjudged) }
+        guard let signed = try attempt(operations, grant, &trial) else { throw untilSigned(isStored: false) }
         final = signed
       }
     }
@@ -64,64 +67,77 @@ struct ConsistencyGuard {
     return batch.turn.hasAdded ? nil : .success(())
   }
 
-  /// The ids under which the write may have been noted. It gets the first one.
+  /// The ids under which an earlier attempt may have stored the write. A new write gets the first one.
   func ids(of request: WriteRequest, besideEarlierRelease: () throws -> Bool) throws -> [WriteID] {
     let ids = [try terms.key?.id(of: request), terms.id].compactMap(\.self)
-    // A retry at such a member would not look for any other.
+    // A member of an earlier release looks a retry up only by the caller's own id.
     return try ids.count > 1 && besideEarlierRelease() ? ids.reversed() : ids
   }
 
-  /// The notes about a write that the view has. Until that is signed, another order can give it another outcome.
+  /// The signed idempotency table, once it has this write. Before that, a reordering can still change the outcome.
   func signedNotes(of id: WriteID) throws -> IdempotencyTable {
     var seen = IdempotencyTable(try service.records(.signed))
-    guard try seen.outcome(of: id) != nil else { throw untilSigned(.notSigned) }
+    guard try seen.outcome(of: id) != nil else { throw untilSigned(isStored: true) }
     if let progress = call.progress { progress.isReplay = terms.key != nil && !progress.hasStored }
     return seen
   }
 
-  /// Has the call made again when all that the node has now is signed.
-  private func untilSigned(_ failure: RegistryFailure) -> RegistryFailure {
+  /// The wait until everything that the node has applied by now is signed.
+  private func untilSigned(isStored: Bool) -> Wait {
     call.progress?.forgetGoal()
-    return failure
+    return .signature(isStored: isStored)
   }
 
-  /// The same for a call that will then find its own id in the view.
-  private func untilDecided(_ refusal: RegistryFailure?) -> RegistryFailure {
+  /// The wait of a write that was stored under an id. Its next attempt finds the outcome under that id.
+  private func untilDecided(_ refusal: RegistryFailure?) -> Wait {
     call.progress?.hasStored = true
     call.progress?.ownRefusal = refusal
-    return untilSigned(.notSigned)
+    return untilSigned(isStored: true)
   }
 
   // MARK: Fresh states
 
   /// Lets a read wait until the signed state is one that it may show.
   func requireState() throws {
-    // Two methods wait for what their requests name.
+    // `wait-signed` and `outcome` wait only for the writes that their requests name.
     guard terms.consistency == .fresh || terms.consistency == .settled, !RegistryMethod.waits(call.method)
     else { return }
     if terms.consistency == .settled, try !(call.progress ?? CallState()).isSigned(by: service.node) {
-      throw RegistryFailure.notSigned
+      throw Wait.signature(isStored: true)
     }
     try requireFresh()
   }
 
-  /// The failure, or the wait for a schema that may know the method and its fields.
-  func judging(_ failure: RegistryFailure) -> RegistryFailure {
+  /// Replaces a failure that a newer schema could prevent, such as an unknown method, with the wait for a fresh state.
+  func checkingSchema(_ failure: RegistryFailure) -> Outcome {
     guard FailureCode(failure.code)?.dependsOnSchema == true,
       terms.consistency == .settled || terms.consistency == .fresh && !call.writes,
       FailureCode(failure.code) == .unknownMethod || !service.node.isPlainRegistry
-    else { return failure }
-    do { try requireFresh() } catch { return error }
-    return failure
+    else { return .failed(failure) }
+    do { try requireFresh() } catch { return Outcome(error) }
+    return .failed(failure)
   }
 
-  /// Does nothing for a caller that has asked for no such state.
-  func requireFresh() throws(RegistryFailure) {
+  /// Suspends a `fresh` or `settled` call until a majority has confirmed the state. If none can, only a `fresh` call fails.
+  func requireFresh() throws {
     guard terms.consistency == .fresh || terms.consistency == .settled else { return }
     guard try !service.isConfirmed(call.progress), terms.consistency == .fresh else { return }
-    throw .refused(
+    throw RegistryFailure.refused(
       "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
       .memberInDoubt)
+  }
+}
+
+extension RegistryService {
+  /// Whether a majority has confirmed, since a call came, that the node has all that is signed; false if it cannot.
+  ///
+  /// - Throws: ``Wait/quorum``, which lets the call wait for the answers.
+  func isConfirmed(_ progress: CallState?) throws(Wait) -> Bool {
+    guard let majority, let progress else { return false }
+    if majority.hasConfirmed(progress) { return true }
+    guard !progress.hasGivenUpAsking, majority.prospect != .hopeless else { return false }
+    progress.question = progress.question ?? majority.join()
+    throw .quorum
   }
 }
 

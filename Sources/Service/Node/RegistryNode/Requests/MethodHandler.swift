@@ -19,7 +19,7 @@ enum MethodHandler: Sendable {
     RegistryMethod.waitSigned: .read { service, call in
       let progress = call.progress ?? CallState()
       if !call.value.isEmpty { try progress.follow(decode(call.value), at: service.node) }
-      guard try progress.confirmsWrites(at: service.node) else { throw RegistryFailure.notSigned }
+      guard try progress.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
@@ -128,7 +128,7 @@ enum MethodHandler: Sendable {
       self = .read { service, call in
         let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallState())
         try progress.follow(ticket) { try service.indexersSignAllValues() }
-        guard try progress.confirmsWrites(at: service.node) else { throw RegistryFailure.notSigned }
+        guard try progress.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
         try service.node.records.refusal(of: ticket).map {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
         }

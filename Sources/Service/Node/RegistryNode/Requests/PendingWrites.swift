@@ -4,27 +4,25 @@ import Hypercore
 
 /// Batches of writes that are committed, and not on disk yet. Another thread waits for that, so the node can decode, apply
 /// and hash the next batch meanwhile. Nobody learns of them before: anything else that uses the store waits for the disk first.
-///
-/// Use it only on the thread of the node.
 final class PendingWrites: @unchecked Sendable {
-  typealias Answer = (late: RequestScheduler.LateCall, result: RequestScheduler.Answer)
+  typealias Answer = (request: RequestScheduler.Request, result: RequestScheduler.Answer)
 
-  /// With fewer calls there is hardly a next batch, and waking two threads only delays them.
+  /// The smallest batch that is worth it. After a smaller one there is hardly a next one, and waking two threads only delays it.
   private static let leastCount = 8
-  /// Readers hear of so many writes together, since telling them waits for the newest batch.
+  /// How many writes the driver is told of together. Telling it stalls the node until the newest batch is on disk.
   private static let untoldLimit = 192
 
   private let node: RegistryNode
   private let execute: @Sendable (@escaping @Sendable () -> Void) -> Void
   private let reply: ([Answer]) -> Void
-  private let tell: ([RequestScheduler.Answer]) -> Void
+  private let tell: ([Outcome]) -> Void
   private lazy var sync = BackgroundSync(node.store)
   private var batches: [[Answer]] = []
-  private var untold: [RequestScheduler.Answer] = []
+  private var untold: [Outcome] = []
 
   init(
     _ node: RegistryNode, execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void,
-    reply: @escaping ([Answer]) -> Void, tell: @escaping ([RequestScheduler.Answer]) -> Void
+    reply: @escaping ([Answer]) -> Void, tell: @escaping ([Outcome]) -> Void
   ) {
     (self.node, self.execute, self.reply, self.tell) = (node, execute, reply, tell)
   }
@@ -42,18 +40,18 @@ final class PendingWrites: @unchecked Sendable {
   /// Whether to make two batches of so many calls. Callers that wait for all their answers would otherwise never send a next one.
   func halves(_ count: Int) -> Bool { batches.isEmpty && count >= 4 * Self.leastCount }
 
-  /// - Parameter results: those of all calls, also of the postponed ones, which are not in `batch`.
-  func add(_ batch: [Answer], of results: [RequestScheduler.Answer]) {
+  /// - Parameter outcomes: those of all calls, also of the suspended ones, which are not in `batch`.
+  func add(_ batch: [Answer], of outcomes: [Outcome]) {
     batches.append(batch)
-    untold += results
+    untold += outcomes
     sync?.start { [self] outcome in execute { [self] in finish(outcome) } }
   }
 
   private func finish(_ outcome: BackgroundSync.Outcome) {
     var batch = batches.removeFirst()
     do { try sync?.finish(outcome) } catch {
-      batch = batch.map { ($0.late, $0.result.flatMap { _ in .failure(RegistryFailure(error)) }) }
-      untold.append(.failure(RegistryFailure(error)))
+      batch = batch.map { ($0.request, $0.result.flatMap { _ in .failure(RegistryFailure(error)) }) }
+      untold.append(.failed(RegistryFailure(error)))
     }
     reply(batch)
     if batches.isEmpty || untold.count - callCount >= Self.untoldLimit {

@@ -6,25 +6,25 @@ import Registry
 
 /// Asks the indexers how far they have got, on behalf of all calls that want a fresh state at one moment.
 final class QuorumRead {
-  /// What asking promises, where JavaScript nodes or earlier releases are among the indexers: they sign, and do not answer.
+  /// Whether a quorum read can succeed. JavaScript indexers and those of early releases count toward the majority, but confirm no reads.
   enum Prospect: UInt64 {
-    /// Those that answer are no majority.
+    /// The indexers that can confirm reads are not a majority.
     case hopeless
-    /// Whatever majority is up can answer, too.
+    /// If a majority of the indexers is up, it can confirm reads.
     case good
-    /// The majority that is up needs one that does not answer, unless the node has just not heard of the others yet.
+    /// The indexers known to be up are a majority only with one that cannot confirm reads.
     case poor
   }
 
-  /// Whether a call waits for a question that has not gone out yet.
-  private(set) var isDue = false
+  /// When to call ``ask()`` while calls wait. The question is repeated, since an indexer may have had no connection.
+  private(set) var nextQuestionTime: UInt64 = 0
   private unowned let driver: NodeDriver
   private let now: () -> UInt64
   private var freshness = Freshness()
   private var asked: UInt64
   private var own: Freshness.Answer?
 
-  /// The stage for peers outlasts that for calls, so the numbers begin above all that an earlier process can have used.
+  /// Question numbers begin at the clock's time: the stage for peers may still hold answers to an earlier stage for calls.
   init(_ driver: NodeDriver, now: @escaping () -> UInt64) {
     (self.driver, self.now, asked) = (driver, now, now() << 10)
   }
@@ -33,9 +33,9 @@ final class QuorumRead {
 
   var prospect: Prospect { driver.prospect(at: now()) }
 
-  /// The number of the next question. One that is on its way may have been answered before the call came.
+  /// Returns the number of the next question. A call cannot use one in flight, whose answers may be older than the call.
   func join() -> UInt64 {
-    isDue = true
+    nextQuestionTime = 0
     return asked + 1
   }
 
@@ -44,7 +44,8 @@ final class QuorumRead {
     return !progress.isAboutMembers || hasAppliedVotes(before: question)
   }
 
-  /// A change of the members need not change the view, so no mark shows it. But a majority has voted for one that is final.
+  /// Whether the node has applied a majority's logs as far as their answers say. Only that reveals a final change of the
+  /// members, which need not change the view.
   private func hasAppliedVotes(before question: UInt64) -> Bool {
     let answers = driver.answers
     let isSo = try? node.base.reading {
@@ -57,13 +58,13 @@ final class QuorumRead {
   }
 
   func ask() {
-    (asked, isDue) = (asked + 1, false)
+    (asked, nextQuestionTime) = (asked + 1, now() + 100)
     own = node.answer(to: asked)
     driver.ask(asked, at: now())
   }
 
   /// Takes in the answers, and new signatures.
-  func look() {
+  func update() {
     var answers = driver.answers.filter { $0.value.question <= asked }
     if let key = node.localKey { answers[key] = own }
     try? node.base.reading {

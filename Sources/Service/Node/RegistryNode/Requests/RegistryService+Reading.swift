@@ -63,17 +63,6 @@ extension RegistryService {
     return try share(of: call.caller) { try answer(progress, &$0) }
   }
 
-  /// Whether a majority has confirmed, since a call came, that the node has all that is signed; false if it cannot.
-  ///
-  /// - Throws: ``RegistryFailure/unconfirmed``, which lets the call wait for the answers.
-  func isConfirmed(_ progress: CallState?) throws(RegistryFailure) -> Bool {
-    guard let majority, let progress else { return false }
-    if majority.hasConfirmed(progress) { return true }
-    guard !progress.hasGivenUpAsking, majority.prospect != .hopeless else { return false }
-    progress.question = progress.question ?? majority.join()
-    throw .unconfirmed
-  }
-
   /// Refuses a query whose answer would lack records.
   package func requireComplete(_ query: RecordRange, in records: DatabaseView? = nil) throws {
     guard try (records ?? node.records).isIncomplete(for: query) else { return }

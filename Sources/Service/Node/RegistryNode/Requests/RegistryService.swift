@@ -22,7 +22,7 @@ public final class RegistryService {
     /// Whether the caller has gone or given up. The node then drops a call that writes: the caller may have repeated it
     /// at another node, and made newer calls that it would undo.
     package var isAbandoned: @Sendable () -> Bool = { false }
-    /// Set by an owner that makes the call again after a postponement. Only then is a long call answered in parts.
+    /// Set for a call that a ``RequestScheduler`` can suspend. Only then is a long read done in time slices.
     package var progress: CallState?
     package var terms = CallOptions()
     /// Whether a write of records is to reply with them, if all members know how.
@@ -125,7 +125,12 @@ public final class RegistryService {
   public func respond(
     to calls: [Call], isReadingOnly: Bool = false, replyByteCount: Int = .max
   ) -> [Result<[UInt8], RegistryFailure>] {
-    var results = [Result<[UInt8], RegistryFailure>](repeating: .success([]), count: calls.count)
+    attempt(calls, isReadingOnly: isReadingOnly, replyByteCount: replyByteCount).map(\.result)
+  }
+
+  /// Makes one attempt at each call: first all writes in one transaction, then the reads.
+  func attempt(_ calls: [Call], isReadingOnly: Bool, replyByteCount: Int) -> [Outcome] {
+    var results = [Outcome](repeating: .reply([]), count: calls.count)
     var reads: [(index: Int, answer: MethodHandler.Answer)] = []
     var writes: [(index: Int, operations: MethodHandler.Operations, grant: Grant)] = []
     var looksAtRecords = false
@@ -133,18 +138,18 @@ public final class RegistryService {
     let rights = calls.contains(where: \.writes) ? presentRights?() ?? rights : rights
     let isShutOut = calls.contains(where: \.writes) && isShutOut()
     for (index, call) in calls.enumerated() {
-      do throws(RegistryFailure) {
+      do {
         let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
         switch try admit(call, grant.right) {
         case .read(let answer): reads.append((index, answer))
-        case .write where isShutOut: throw .shutOut
+        case .write where isShutOut: throw RegistryFailure.shutOut
         case .write(let operations, let looks):
           writes.append((index, operations, grant))
           looksAtRecords = looksAtRecords || looks || node.base.isPassive
         }
         looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.terms != CallOptions()
       } catch {
-        results[index] = .failure(error)
+        results[index] = outcome(of: error)
       }
     }
 
@@ -154,53 +159,51 @@ public final class RegistryService {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
-          results[index] = .success(
+          results[index] = .reply(
             try ConsistencyGuard(service: self, call: calls[index]).write(operations, grant, to: &batch))
         } catch
           where error is RegistryFailure || error is FormError || error is WriteRefusal || error is CannotApply
-          || error is MembersInDoubt || error is MemberRefusal
+          || error is MembersInDoubt || error is MemberRefusal || error is Wait
         {
-          results[index] = .failure(RegistryFailure(error))
+          results[index] = Outcome(error)
         }
       }
       try batch.flush()
     }
-    do throws(RegistryFailure) {
-      try attempt {
-        guard looksAtRecords, !isReadingOnly else { return try append() }
+    do {
+      if looksAtRecords, !isReadingOnly {
         // One transaction, so that no other process changes the records between reading them and the commit.
         try node.store.write {
           try node.base.advance()
           try append()
         }
+      } else {
+        try append()
       }
     } catch {
-      for (index, _, _) in writes {
-        // A call that waits for its signature has lost its operation, too.
-        if (try? results[index].get()) != nil || results[index] == .failure(.notSigned) {
-          results[index] = .failure(error)
-        }
-      }
+      for (index, _, _) in writes where results[index].isStored { results[index] = outcome(of: error) }
       // The reads below must see the stored state, not the state that failed to commit.
       try? node.base.refresh()
     }
     var byteCount = 0
     for (index, answer) in reads {
-      results[index] = Result { () throws(RegistryFailure) in
-        guard byteCount < replyByteCount else { throw .repliesAreLarge }
+      do {
+        guard byteCount < replyByteCount else { throw Wait.yield }
         let call = calls[index]
-        let reply = try attempt {
+        let reply =
           try node.base.reading {
             try ConsistencyGuard(service: self, call: call).requireState()
             return try call.isReport ? nil : answer(self, call)
           } ?? answer(self, call)
-        }
         byteCount += reply.count
-        return reply
+        results[index] = .reply(reply)
+      } catch {
+        results[index] = outcome(of: error)
       }
     }
-    return zip(calls, results).map { call, result in
-      result.mapError { ConsistencyGuard(service: self, call: call).judging($0) }
+    return zip(calls, results).map { call, outcome in
+      guard case .failed(let failure) = outcome else { return outcome }
+      return ConsistencyGuard(service: self, call: call).checkingSchema(failure)
     }
   }
 
@@ -228,7 +231,7 @@ public final class RegistryService {
     )
     if definition.isRegistry, let ofRegistry { return ofRegistry }
     if call.method == DatabaseMethod.describe.name, node.base.info.members == 0 {
-      throw RegistryFailure.missingBlock("The node has not got the first log entry yet, which says what database it is")
+      throw Wait.blocks("The node has not got the first log entry yet, which says what database it is")
     }
     let method = definition.method(call.method)
     if ofRegistry != nil, method == nil || (try? MethodHandler.json(call.value))?.object == nil {
@@ -240,8 +243,8 @@ public final class RegistryService {
     return MethodHandler(method, of: definition)
   }
 
-  private func admit(_ call: Call, _ right: RegistryRights.Need) throws(RegistryFailure) -> MethodHandler {
-    let handler = try attempt { try node.base.reading { try self.handler(of: call) } }
+  private func admit(_ call: Call, _ right: RegistryRights.Need) throws -> MethodHandler {
+    let handler = try node.base.reading { try self.handler(of: call) }
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
     guard right.includes(need) || NodeMethod(rawValue: call.method)?.isOpenToStrangers == true else {
       if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
@@ -250,10 +253,10 @@ public final class RegistryService {
         trial.turn = WriteBatch.Turn(Grant(.read), notes: call.progress)
         try? node.base.reading { try operations(&trial, call.value) }
       }
-      throw .refused("Not authorized", .notAuthorized)
+      throw RegistryFailure.refused("Not authorized", .notAuthorized)
     }
     guard need == .read || call.value.count <= Self.maximumOperationSize else {
-      throw .refused(
+      throw RegistryFailure.refused(
         "The request has \(call.value.count) bytes, more than \(Self.maximumOperationSize)", .tooLarge)
     }
     try ConsistencyGuard(service: self, call: call).check(need)
@@ -262,13 +265,12 @@ public final class RegistryService {
 
   func status() throws -> Status { try node.status(peers: peerCount, software: software) }
 
-  private func attempt<R>(_ body: () throws -> R) throws(RegistryFailure) -> R {
-    do { return try body() } catch {
-      let error = (error as? WriteBatch.Failed)?.cause ?? error
-      guard case AutobaseError.notWritable = error, node.base.isRecovering else { throw RegistryFailure(error) }
-      throw .refused(
+  private func outcome(of error: any Error) -> Outcome {
+    let error = (error as? WriteBatch.Failed)?.cause ?? error
+    guard case AutobaseError.notWritable = error, node.base.isRecovering else { return Outcome(error) }
+    return .failed(
+      .refused(
         "Not writable: the end of the node's log may be lost, and its peers have not yet confirmed where it ends",
-        .notWritable)
-    }
+        .notWritable))
   }
 }

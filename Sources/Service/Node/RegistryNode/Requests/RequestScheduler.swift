@@ -4,367 +4,251 @@ import Hypercore
 import Registry
 import Synchronization
 
-/// Answers the calls of a running node, either at once or after what they need has arrived.
+/// Runs the calls of a node in batches, whether they came by RPC, by HTTP or from Swift.
 ///
-/// While another process writes to the store, or another indexer has its turn, calls that write wait, and all others are answered. A call that needs
-/// missing blocks of the view waits until they have arrived, `wait-signed` until the indexers have signed, and a fresh
-/// read until a majority has answered. Writes
-/// keep their order, whatever they wait for.
+/// ``RegistryService`` makes one attempt at each call. A call whose ``Outcome`` is `suspended` stays in the ``WaitQueue``, while
+/// the others are answered. Writes that wait for the lock or for blocks keep their order.
 ///
-/// It does no I/O. Its owner calls ``look()`` after each step of the driver, and ``expire()`` at ``nextDeadline``, all on
-/// the thread of the node.
+/// The scheduler has no sockets or timers. Its owner calls ``wake()`` after each step of the driver, and ``expire()`` at
+/// ``nextDeadline``.
 package final class RequestScheduler {
   package typealias Answer = Result<[UInt8], RegistryFailure>
 
-  /// A call that is not answered at once, whatever it came over.
-  package struct LateCall {
+  /// A call, with the means to answer it later.
+  package final class Request {
     let call: RegistryService.Call
-    let reply: (Answer) -> Void
-    let postpone: () -> Void
+    /// When the call was submitted.
     let start: UInt64
-    /// Its place in the order of arrival.
-    let number: Int
+    /// The call's place in the order of arrival.
+    fileprivate let number: Int
+    fileprivate let reply: (Answer) -> Void
+    fileprivate let resubmit: () -> Void
+
+    fileprivate init(
+      _ call: RegistryService.Call, start: UInt64, number: Int, reply: @escaping (Answer) -> Void,
+      resubmit: @escaping () -> Void
+    ) {
+      (self.call, self.start, self.number, self.reply, self.resubmit) = (call, start, number, reply, resubmit)
+    }
   }
 
   /// Runs a step of the driver, and all that the owner does after one.
-  package var turn: (() -> Void) -> Void = { $0() }
-  /// Called for each final answer, and after each group of them.
+  package var runStep: (() -> Void) -> Void = { $0() }
+  /// Traps unless it is called on the node's event loop. Each batch and each wake-up begins with it.
+  package var assertOnThread: () -> Void = {}
+  /// Called for each final answer.
   package var onAnswer: ((RegistryService.Call, Answer) -> Void)?
+  /// Called after each group of answers.
   package var afterBatch: (() -> Void)?
+  /// Called when ``nextDeadline`` has become earlier.
   package var onDeadline: (() -> Void)?
-  package private(set) var nextDeadline: UInt64?
-  /// How long calls wait for blocks and for signatures.
-  package var patienceMilliseconds: UInt64 = 30_000
-  /// How long they wait for a majority to confirm the state. Callers give up after ten seconds, and should hear the reason.
-  private static let majorityMilliseconds: UInt64 = 5_000
-  /// How long they wait for changes, for the same reason.
-  private static let watchMilliseconds: UInt64 = 5_000
+  package var nextDeadline: UInt64? { waits.nextDeadline }
 
   private let driver: NodeDriver
   private let service: RegistryService
   private let now: () -> UInt64
-  /// How long calls that write wait for other processes that are writing.
-  private let writeMilliseconds: UInt64
-  private var node: RegistryNode { driver.node }
-  /// Calls that wait until the node may write, in the order in which they arrived.
-  private var writing: [LateCall] = []
-  private var fetching: [LateCall] = []
-  /// Each with its answer if the signatures do not come.
-  private var signing: [(late: LateCall, failure: RegistryFailure)] = []
-  /// Each with the time at which it began to wait for a majority.
-  private var confirming: [(late: LateCall, since: UInt64)] = []
-  /// Calls that wait for signed changes.
-  private var watching: [LateCall] = []
-  private let majority: QuorumRead
-  /// When to ask the majority again. An indexer may have had no connection, or no answer yet.
-  private var questionTime: UInt64 = 0
-  /// When writes last waited for a program, which has a time limit of its own.
-  private var programTime: UInt64 = 0
+  private let waits: WaitQueue
   private var pending: PendingWrites?
-  private var lateCount = 0
-  /// Whether the node is stopping. It then hears no more votes.
-  private var isStopping = false
-  private var isRetrying = false
+  private var requestCount = 0
   private let current = Mutex<(count: Int, start: UInt64)?>(nil)
+  private var node: RegistryNode { driver.node }
 
-  /// The limit for the total size of the replies in one batch, in bytes: they stay in memory until the callers read
-  /// them.
+  /// The limit for the total size of the replies in one batch, in bytes: they stay in memory until the callers read them.
   private static let replyByteCount = 512 << 10
-  /// How often to check whether another process is still writing.
-  private static let turnMilliseconds: UInt64 = 5
-  private static let questionMilliseconds: UInt64 = 100
 
-  /// - Parameter now: the driver's clock.
-  package init(_ driver: NodeDriver, _ service: RegistryService, writeMilliseconds: UInt64, now: @escaping () -> UInt64)
-  {
-    (self.driver, self.service, self.writeMilliseconds, self.now) = (driver, service, writeMilliseconds, now)
-    majority = QuorumRead(driver, now: now)
-    (service.majority, service.trashMilliseconds) = (majority, driver.settings.trashMilliseconds)
+  /// - Parameters:
+  ///   - writeMilliseconds: how long writes wait for the store's lock.
+  ///   - scale: shortens the time limit for blocks and signatures, in tests.
+  ///   - now: the driver's clock.
+  package init(
+    _ driver: NodeDriver, _ service: RegistryService, writeMilliseconds: UInt64, scale: (UInt64) -> UInt64 = { $0 },
+    now: @escaping () -> UInt64
+  ) {
+    (self.driver, self.service, self.now) = (driver, service, now)
+    waits = WaitQueue(driver, writeMilliseconds: writeMilliseconds, now: now)
+    waits.timeoutMilliseconds = scale(waits.timeoutMilliseconds)
+    waits.onDeadline = { [unowned self] in onDeadline?() }
+    (service.majority, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
     service.isShutOut = { [unowned driver] in driver.isShutOut }
-    driver.onAnswer = { [weak self] in self?.setAlarm(after: 0) }
     service.membersInDoubt = { [unowned driver] in try driver.membersInDoubt(about: $0) }
     service.card = { [unowned driver] in driver.card(of: $0) }
   }
 
   /// Lets another thread wait for the disk, while this one works on the next writes.
   ///
-  /// - Parameter execute: runs its argument on the thread of the node.
+  /// - Parameter execute: runs its argument on the event loop.
   package func writeAhead(execute: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void) {
     pending = PendingWrites(node, execute: execute) { [unowned self] batch in
-      for (late, result) in batch { reply(late, result) }
+      assertOnThread()
+      for (request, result) in batch { reply(request, result) }
       afterBatch?()
     } tell: { [unowned self] in
       tellDriver($0.map { (true, $0) })
     }
   }
 
+  /// The number of calls that wait for the lock, the disk, blocks, a quorum or signatures.
+  package var waitingCount: Int { waits.count + (pending?.callCount ?? 0) }
+
+  /// The batch that the node is working on. Can be read from any thread.
+  package var batch: (count: Int, start: UInt64)? { current.withLock { $0 } }
+
+  // MARK: Batches
+
+  /// Makes the request for a call that has just arrived.
+  ///
   /// - Parameters:
   ///   - reply: answers the caller.
-  ///   - postpone: called instead, to have the call made again after the caller has read earlier replies.
-  package func late(
-    _ call: RegistryService.Call, reply: @escaping (Answer) -> Void, postpone: @escaping () -> Void
-  ) -> LateCall {
-    lateCount += 1
-    return LateCall(call: call, reply: reply, postpone: postpone, start: now(), number: lateCount)
+  ///   - resubmit: called instead, to have the call submitted again after the caller has read earlier replies.
+  package func request(
+    _ call: RegistryService.Call, reply: @escaping (Answer) -> Void, resubmit: @escaping () -> Void
+  ) -> Request {
+    requestCount += 1
+    return Request(call, start: now(), number: requestCount, reply: reply, resubmit: resubmit)
   }
 
-  /// Answers at once what need not wait.
+  /// Runs calls as one batch, and returns the answers that are ready. Most are, and so need no ``Request``.
   ///
-  /// - Parameter late: makes the ``late(_:reply:postpone:)`` form of the call at an index, which few of them need.
-  /// - Returns: nil for the calls that are answered later.
-  package func answer(_ calls: [RegistryService.Call], late: (Int) -> LateCall) -> [Answer?] {
+  /// - Parameter request: makes the request for the call at an index.
+  /// - Returns: nil for the calls that are answered through their requests.
+  package func answer(_ calls: [RegistryService.Call], request: (Int) -> Request) -> [Answer?] {
+    assertOnThread()
     guard !calls.isEmpty else { return [] }
     if pending?.takes(calls) == true {
-      answer(calls.indices.map(late))
+      answer(calls.indices.map(request))
       return calls.map { _ in nil }
     }
-    let isReadingOnly = mustWait(calls)
     defer { afterBatch?() }
-    let earlier = isReadingOnly ? [] : takeWrites(before: calls)
-    let results = ask(earlier.map(\.call) + calls, isReadingOnly)
-    for (late, result) in zip(earlier, results) { settle(late, result) }
-    return results[earlier.count...].enumerated().map { index, result in
-      if case .failure = result, postpone(late(index), result) { return nil }
+    let (earlier, isReadingOnly) = beginBatch(calls)
+    let outcomes = run(earlier.map(\.call) + calls, isReadingOnly)
+    for (request, outcome) in zip(earlier, outcomes) { settle(request, outcome) }
+    return outcomes[earlier.count...].enumerated().map { index, outcome in
+      guard let result = finalAnswer(request(index), outcome) else { return nil }
       onAnswer?(calls[index], result)
       return result
     }
   }
 
-  /// Answers calls in one batch, each by its own function.
-  package func answer(_ calls: [LateCall], isHalf: Bool = false) {
+  /// Runs requests as one batch.
+  package func answer(_ requests: [Request]) {
+    assertOnThread()
     defer { afterBatch?() }
-    let isReadingOnly = mustWait(calls.lazy.map(\.call))
-    let all = (isReadingOnly ? [] : takeWrites(before: calls.map(\.call))) + calls
+    let (earlier, isReadingOnly) = beginBatch(requests.lazy.map(\.call))
+    let all = (earlier + requests).sorted { $0.number < $1.number }
     guard !all.isEmpty else { return }
-    if !isReadingOnly, let pending, pending.takes(all.lazy.map(\.call)) {
-      if pending.halves(all.count), !isHalf {
-        for half in [all[..<(all.count / 2)], all[(all.count / 2)...]] { answer(Array(half), isHalf: true) }
-        return
-      }
-      let results = node.store.context.aheadOfDisk { respond(to: all.map(\.call), false) }
-      return pending.add(zip(all, results).filter { !postpone($0, $1) }, of: results)
+    guard !isReadingOnly, let pending, pending.takes(all.lazy.map(\.call)) else {
+      for (request, outcome) in zip(all, run(all.map(\.call), isReadingOnly)) { settle(request, outcome) }
+      return
     }
-    for (late, result) in zip(all, ask(all.map(\.call), isReadingOnly)) { settle(late, result) }
+    let first = all.prefix(pending.halves(all.count) ? all.count / 2 : all.count)
+    let outcomes = node.store.context.aheadOfDisk { attempt(first.map(\.call), false) }
+    pending.add(
+      zip(first, outcomes).compactMap { request, outcome in finalAnswer(request, outcome).map { (request, $0) } },
+      of: outcomes)
+    if first.count < all.count { answer(Array(all[first.count...])) }
   }
 
-  /// Whether those of the calls that write, and the writes that wait already, cannot be answered now.
-  private func mustWait(_ calls: some Sequence<RegistryService.Call>) -> Bool {
-    !driver.isOurTurn || awaitsProgram()
-      || (!writing.isEmpty || calls.contains(where: \.writes)) && driver.holdsWrites(at: now())
+  /// Decides whether a batch may write, and takes the suspended writes that go ahead of its calls.
+  private func beginBatch(_ calls: some Sequence<RegistryService.Call>) -> (earlier: [Request], isReadingOnly: Bool) {
+    let hasWrites = calls.contains(where: \.writes) || waits.isLockAwaited
+    guard waits.mayWrite(hasWrites: hasWrites) else { return ([], true) }
+    guard hasWrites else { return ([], false) }
+    driver.releaseWrites()
+    return (waits.takeWrites().sorted { $0.number < $1.number }, false)
   }
 
-  private func awaitsProgram() -> Bool {
-    guard node.application.programs?.isAwaited == true else { return false }
-    programTime = now()
-    return true
-  }
-
-  /// The writes that have waited, oldest first. They go ahead of new ones, or an old value would replace a newer one.
-  private func takeWrites(before calls: [RegistryService.Call]) -> [LateCall] {
-    // An attempt is expensive while blocks are missing.
-    guard !fetching.isEmpty, !writing.isEmpty || calls.contains(where: \.writes) else { return take(&writing) }
-    defer { fetching.removeAll(where: \.call.writes) }
-    return (fetching.filter(\.call.writes) + take(&writing)).sorted { $0.number < $1.number }
-  }
-
-  private func ask(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Answer] {
-    let results = zip(calls, respond(to: calls, isReadingOnly)).map { call, result in
-      RegistryMethod.waits(call.method) ? onDisk(result) : result
+  private func run(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Outcome] {
+    let outcomes = zip(calls, attempt(calls, isReadingOnly)).map { call, outcome in
+      RegistryMethod.waits(call.method) ? onDisk(outcome) : outcome
     }
-    tellDriver(zip(calls, results).map { ($0.writes, $1) })
-    return results
+    tellDriver(zip(calls, outcomes).map { ($0.writes, $1) })
+    return outcomes
   }
 
-  private func respond(to calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Answer] {
+  private func attempt(_ calls: [RegistryService.Call], _ isReadingOnly: Bool) -> [Outcome] {
     current.withLock { $0 = (calls.count, now()) }
     defer { current.withLock { $0 = nil } }
     return node.store.context.turn {
-      service.respond(to: calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
+      service.attempt(calls, isReadingOnly: isReadingOnly, replyByteCount: Self.replyByteCount)
     }
   }
 
-  /// The commit that has stored the signatures of the quorum may not have waited for the disk.
-  private func onDisk(_ result: Answer) -> Answer {
-    guard case .success = result, node.store.waitsForDisk else { return result }
-    return Result { try node.store.makeDurable() }.mapError { RegistryFailure($0) }.flatMap { result }
+  /// Syncs the store before a caller hears that its write is signed: the commit that stored the signatures may not have.
+  private func onDisk(_ outcome: Outcome) -> Outcome {
+    guard case .reply = outcome, node.store.waitsForDisk else { return outcome }
+    do { try node.store.makeDurable() } catch { return Outcome(error) }
+    return outcome
   }
 
-  private func tellDriver(_ results: [(writes: Bool, result: Answer)]) {
+  /// Tells the driver of new log entries to replicate, of blocks to fetch, and of whether the store works.
+  private func tellDriver(_ outcomes: [(writes: Bool, outcome: Outcome)]) {
     var failure: RegistryFailure?
     // Reading may still work while the store fails. Only a commit shows that the store works again.
-    var hasWritten = false
-    var isCatchingUp = false
-    for (writes, result) in results {
-      switch result {
-      case .success: hasWritten = hasWritten || writes
-      case .failure(let error):
-        if case .store = error { failure = error }
-        if case .missingBlock = error { isCatchingUp = true }
-        if writes, error == .notSigned { hasWritten = true }
-      }
+    var (hasWritten, lacksBlocks) = (false, false)
+    for (writes, outcome) in outcomes {
+      if writes, outcome.isStored { hasWritten = true }
+      if case .suspended(.blocks) = outcome { lacksBlocks = true }
+      if case .failed(let error) = outcome, case .store = error { failure = error }
     }
     if failure != nil || hasWritten { driver.callsWrote(failure) }
-    if hasWritten || isCatchingUp { turn { driver.committed(at: now()) } }
+    if hasWritten || lacksBlocks { runStep { driver.committed(at: now()) } }
   }
 
-  private func take<Call>(_ calls: inout [Call]) -> [Call] {
-    defer { calls = [] }
-    return calls
+  // MARK: Answers
+
+  private func settle(_ request: Request, _ outcome: Outcome) {
+    if let result = finalAnswer(request, outcome) { reply(request, result) }
   }
 
-  // MARK: Waiting
-
-  /// Number of calls that wait for another process, for the disk, for blocks or for signatures.
-  package var waitingCount: Int {
-    writing.count + fetching.count + signing.count + confirming.count + (pending?.callCount ?? 0)
+  /// The answer that an outcome leads to; nil if the request was suspended or resubmitted.
+  private func finalAnswer(_ request: @autoclosure () -> Request, _ outcome: Outcome) -> Answer? {
+    guard case .suspended(let wait) = outcome else { return outcome.result }
+    let request = request()
+    return waits.add(request, wait).flatMap { finalAnswer(request, after: $0) }
   }
 
-  /// The batch that the node is working on. Can be read from any thread.
-  package var batch: (count: Int, start: UInt64)? { current.withLock { $0 } }
-
-  package func look() {
-    // Another stage or indexer may have just ended its turn.
-    if !writing.isEmpty { answer([LateCall]()) }
-    retryFetching()
-    answerSigned()
-    answerConfirmed()
-    answerWatching()
-  }
-
-  private func hasTime(_ late: LateCall) -> Bool { late.start + patienceMilliseconds > now() }
-
-  private func settle(_ late: LateCall, _ result: Answer) {
-    if !postpone(late, result) { reply(late, result) }
-  }
-
-  private func reply(_ late: LateCall, _ result: Answer) {
-    onAnswer?(late.call, result)
-    late.reply(result)
-  }
-
-  /// Keeps a call for later if it can still succeed. Returns false if the call must be answered now.
-  private func postpone(_ late: LateCall, _ result: Answer) -> Bool {
-    switch result {
-    case .failure(.busy):
-      writing.append(late)
-      setAlarm(after: Self.turnMilliseconds)
-    case .failure(.repliesAreLarge): late.postpone()
-    case .failure(.missingBlock) where hasTime(late): fetching.append(late)
-    case .failure(let failure) where (failure == .notSigned || failure == .unjudged) && hasTime(late) && !isStopping:
-      signing.append((late, failure))
-    case .failure(.unconfirmed) where !isStopping:
-      confirming.append((late, now()))
-      setAlarm(after: 0)
-    case .failure(.noNews) where !isStopping:
-      watching.append(late)
-      setAlarm(after: Self.watchMilliseconds)
-    default: return false
+  private func finalAnswer(_ request: Request, after action: WaitQueue.Action) -> Answer? {
+    guard case .fail(let failure) = action else {
+      request.resubmit()
+      return nil
     }
-    return true
+    if case .store = failure { driver.callsWrote(failure) }
+    return .failure(failure)
   }
 
-  private func setAlarm(after milliseconds: UInt64) {
-    nextDeadline = min(nextDeadline ?? .max, now() + milliseconds)
-    onDeadline?()
+  private func reply(_ request: Request, _ result: Answer) {
+    onAnswer?(request.call, result)
+    request.reply(result)
   }
 
-  /// Repeats waiting calls that write once no other process is writing, and fails those that have waited too long.
+  // MARK: Suspended requests
+
+  /// Continues the requests whose wait is over, and fails those that may not wait any longer.
+  package func wake() {
+    assertOnThread()
+    resume(waits.takeFinished())
+  }
+
   package func expire() {
-    nextDeadline = nil
-    _ = awaitsProgram()
-    let end = writing.firstIndex { max($0.start, programTime) + writeMilliseconds > now() } ?? writing.count
-    if end > 0 {
-      let expired = writing[..<end]
-      writing.removeFirst(end)
-      let path = ((node.store.context.storage as? SQLiteStorage)?.directory ?? ".") + "/" + SQLiteStorage.fileName
-      let failure = RegistryFailure(StoreError.busy(path: path, timeoutMilliseconds: Int(writeMilliseconds)))
-      driver.callsWrote(failure)
-      for late in expired { reply(late, .failure(failure)) }
-    }
-    answer([LateCall]())
-    if !writing.isEmpty { setAlarm(after: Self.turnMilliseconds) }
-    answerWatching()
-    if let start = watching.map(\.start).min() {
-      setAlarm(after: Self.watchMilliseconds - min(Self.watchMilliseconds, now() - start))
-    }
-    guard !confirming.isEmpty else { return }
-    if majority.isDue || now() >= questionTime {
-      questionTime = now() + Self.questionMilliseconds
-      majority.ask()
-    }
-    answerConfirmed()
-    if !confirming.isEmpty { setAlarm(after: questionTime - min(questionTime, now())) }
+    waits.expire()
+    wake()
   }
 
-  private func answerConfirmed() {
-    guard !confirming.isEmpty else { return }
-    majority.look()
-    let prospect = majority.prospect
-    var confirmed: [LateCall] = []
-    for (late, since) in take(&confirming) {
-      let mayGiveUp = prospect == .poor || late.call.progress?.outlastsNoMajority == true
-      if late.call.progress.map(majority.hasConfirmed) == true {
-        confirmed.append(late)
-      } else if prospect == .hopeless || mayGiveUp && since + Self.majorityMilliseconds / 2 <= now() {
-        late.call.progress?.hasGivenUpAsking = true
-        confirmed.append(late)
-      } else if since + Self.majorityMilliseconds > now() {
-        confirming.append((late, since))
-      } else {
-        reply(late, .failure(.unconfirmed))
-      }
+  /// Answers the requests that wait for other nodes, so that their callers fail over. A stopping node gets no more votes.
+  package func beginShutdown() {
+    waits.beginShutdown()
+    wake()
+  }
+
+  /// Fails the requests that still wait when the connections have drained.
+  package func close() { resume(waits.takeAll()) }
+
+  private func resume(_ finished: [(request: Request, action: WaitQueue.Action)]) {
+    guard !finished.isEmpty else { return }
+    for (request, action) in finished where action != .run {
+      if let result = finalAnswer(request, after: action) { reply(request, result) }
     }
-    if !confirmed.isEmpty { answer(confirmed) }
-  }
-
-  private func answerWatching() {
-    guard !watching.isEmpty else { return }
-    let length = try? node.base.view(RegistryView.name).signedLength
-    for late in take(&watching) {
-      let waits = late.call.progress?.knownLength == length && late.start + Self.watchMilliseconds > now()
-      if waits { watching.append(late) } else { late.postpone() }
-    }
-  }
-
-  private func retryFetching() {
-    guard let first = fetching.first, !isRetrying else { return }
-    // An attempt is expensive, and cannot succeed before the blocks have arrived.
-    guard !driver.isFetching || !hasTime(first) else { return }
-    isRetrying = true
-    defer { isRetrying = false }
-    let calls = (take(&fetching) + take(&writing)).sorted { $0.number < $1.number }
-    answer(calls)
-  }
-
-  /// Sends those who wait for signatures to other nodes.
-  package func stopWaiting() {
-    isStopping = true
-    for (late, failure) in take(&signing) {
-      // Another node would answer for the write that the other run has in the same place.
-      let isLost = node.isRefusedClone && RegistryMethod.waits(late.call.method)
-      reply(late, .failure(isLost ? .twoHistories : failure))
-    }
-    for (late, _) in take(&confirming) { reply(late, .failure(.stopping)) }
-    for late in take(&watching) { reply(late, .failure(.stopping)) }
-  }
-
-  /// Fails the calls that still wait at the very end. None of them has written anything.
-  package func close() {
-    for late in take(&writing) + take(&fetching) { reply(late, .failure(.stopping)) }
-  }
-
-  private func answerSigned() {
-    for (late, failure) in take(&signing) {
-      let (progress, isAboutWrites) = (late.call.progress, RegistryMethod.waits(late.call.method))
-      switch try? node.base.reading({
-        try isAboutWrites ? progress?.confirmsWrites(at: node) : progress?.isSigned(by: node)
-      }) {
-      case true where late.call.method == RegistryMethod.waitSigned: reply(late, onDisk(.success([])))
-      case false where hasTime(late) && !late.call.isAbandoned(): signing.append((late, failure))
-      case false: reply(late, .failure(failure))
-      // The call itself finds out what is wrong, or what became of a write.
-      default: late.postpone()
-      }
-    }
+    let woken = finished.filter { $0.action == .run }.map(\.request)
+    if woken.isEmpty { afterBatch?() } else { answer(woken) }
   }
 }

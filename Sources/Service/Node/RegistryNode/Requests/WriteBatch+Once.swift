@@ -12,7 +12,7 @@ extension WriteBatch {
   package mutating func isNew(_ request: WriteRequest) throws -> Bool {
     guard let keeper = turn.keeper, keeper.call.terms.countsOnce else { return true }
     try claim(request)
-    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard !isReadingOnly else { throw Wait.otherWriter }
     let ids = try keeper.ids(of: request, besideEarlierRelease: gate.hasEarlierRelease)
     let hasKey = keeper.call.terms.key != nil
     if hasKey, keyed.contains(ids[0]) { try flush() }

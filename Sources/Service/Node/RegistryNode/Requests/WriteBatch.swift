@@ -173,7 +173,7 @@ package struct WriteBatch {
 
   /// Appends and applies the operations that wait, as one atomic batch.
   package mutating func flush() throws {
-    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard !isReadingOnly else { throw Wait.otherWriter }
     guard trial == nil else { return }
     let operations = waiting
     (waiting, unread, targets, keyed) = ([], [], [], turn.id.map { [$0] } ?? [])
@@ -198,7 +198,7 @@ package struct WriteBatch {
 
   /// Applies the waiting operations if they may change one of these records. Most do not, and stay one batch.
   private mutating func applyOperations(on changes: [Change]) throws {
-    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard !isReadingOnly else { throw Wait.otherWriter }
     for operation in unread {
       switch operation {
       case .change(let change): targets.insert(try change.target())
@@ -321,7 +321,7 @@ package struct WriteBatch {
 
   /// Notes the writer that comes with an invitation among the ``PendingJoins``. A member stays what it is: the bearer has not proved that it has that log.
   mutating func useInvitation(_ request: [UInt8]) throws {
-    guard !isReadingOnly else { throw RegistryFailure.writtenByOthers }
+    guard !isReadingOnly else { throw Wait.otherWriter }
     guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
     notes?.names = [.string(KeyIdentifier.encode(key))]
     var invitations = try Invitations(of: node)
@@ -359,10 +359,6 @@ package struct WriteBatch {
     gate.forget()
     try add(operations)
   }
-}
-
-extension RegistryFailure {
-  static let writtenByOthers = RegistryFailure.busy("Another process is writing to the store")
 }
 
 extension DatabaseOperation {

@@ -1,0 +1,242 @@
+import Autobase
+import Corestore
+import Hypercore
+import Registry
+
+/// Holds the suspended requests of a ``RequestScheduler``, and decides when and how each wait ends.
+final class WaitQueue {
+  typealias Request = RequestScheduler.Request
+
+  /// What to do with a request that leaves the queue.
+  enum Action: Equatable {
+    /// Run it now, in one batch with the others that wake up.
+    case run
+    /// Return it to its connection, which submits it again when the caller has read earlier replies.
+    case resubmit
+    case fail(RegistryFailure)
+  }
+
+  private struct Entry {
+    let request: Request
+    let wait: Wait
+    /// When this wait began. A request can go through several.
+    let since: UInt64
+  }
+
+  private struct Rule {
+    /// Whether the wait is over. It is checked after each step of the node, and at `pollTime`.
+    let isOver: (WaitQueue, Entry) -> Bool
+    var pollTime = UInt64.max
+    let onWake: Action
+    let deadline: UInt64
+    let onTimeout: Action
+    /// The answer when the node begins to stop. Nil if the request can still finish while connections drain.
+    let onShutdown: RegistryFailure?
+  }
+
+  /// The table of all waits.
+  private func rule(for entry: Entry, at now: UInt64) -> Rule {
+    let (request, wait) = (entry.request, entry.wait)
+    return switch wait {
+    case .writeLock:
+      Rule(
+        isOver: { queue, _ in queue.snapshot.mayWrite }, pollTime: now + Self.lockPollMilliseconds, onWake: .run,
+        deadline: max(request.start, programTime) + writeMilliseconds, onTimeout: .fail(lockTimeout), onShutdown: nil)
+    case .blocks:
+      Rule(
+        isOver: { $0.mayHaveBlocks($1.request) }, onWake: .run,
+        deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: nil)
+    case .quorum:
+      Rule(
+        isOver: { $0.isQuorumDecided($1) }, pollTime: max(now, quorum.nextQuestionTime), onWake: .run,
+        deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
+    case .signature:
+      Rule(
+        isOver: { $0.isSigned($1.request.call) },
+        onWake: request.call.method == RegistryMethod.waitSigned ? .run : .resubmit,
+        deadline: request.call.isAbandoned() ? 0 : request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
+        onShutdown: wait.failure)
+    case .changes:
+      Rule(
+        isOver: { $0.snapshot.signedLength != $1.request.call.progress?.knownLength }, onWake: .resubmit,
+        deadline: request.start + Self.shortTimeoutMilliseconds, onTimeout: .resubmit, onShutdown: .stopping)
+    case .yield:
+      Rule(isOver: { _, _ in true }, onWake: .resubmit, deadline: 0, onTimeout: .resubmit, onShutdown: nil)
+    }
+  }
+
+  /// The time limit for a quorum and for a long poll. Callers give up after ten seconds, and should get an answer before.
+  private static let shortTimeoutMilliseconds: UInt64 = 5_000
+  /// Nothing signals that another process has released the store's lock without a commit.
+  private static let lockPollMilliseconds: UInt64 = 5
+
+  /// The time limit for blocks and for signatures.
+  var timeoutMilliseconds: UInt64 = 30_000
+  /// The answer to a write that has not got the store's lock in time.
+  private let lockTimeout: RegistryFailure
+  let quorum: QuorumRead
+  /// When to call ``expire()``. It can be earlier than needed, since a request that leaves does not move it.
+  private(set) var nextDeadline: UInt64?
+  var onDeadline: (() -> Void)?
+
+  private let driver: NodeDriver
+  private let now: () -> UInt64
+  private let writeMilliseconds: UInt64
+  private var entries: [Entry] = []
+  /// When writes last waited for a program. That time does not count, since a program has a time limit of its own.
+  private var programTime: UInt64 = 0
+  private var isStopping = false
+  private lazy var snapshot = Snapshot(self)
+  private var node: RegistryNode { driver.node }
+
+  /// The facts that many waits depend on. Each is read at most once in a pass over the queue.
+  private struct Snapshot {
+    private unowned let queue: WaitQueue
+    lazy var mayWrite = queue.mayWrite(hasWrites: true)
+    lazy var signedLength = try? queue.node.base.view(RegistryView.name).signedLength
+    lazy var prospect = queue.quorum.prospect
+
+    init(_ queue: WaitQueue) { self.queue = queue }
+  }
+
+  init(_ driver: NodeDriver, writeMilliseconds: UInt64, now: @escaping () -> UInt64) {
+    (self.driver, self.writeMilliseconds, self.now) = (driver, writeMilliseconds, now)
+    quorum = QuorumRead(driver, now: now)
+    let directory = (driver.node.store.context.storage as? SQLiteStorage)?.directory ?? "."
+    lockTimeout = RegistryFailure(
+      StoreError.busy(path: directory + "/" + SQLiteStorage.fileName, timeoutMilliseconds: Int(writeMilliseconds)))
+    driver.onAnswer = { [weak self] in self?.setAlarm(now()) }
+  }
+
+  /// The number of requests that are held up. Long polls wait by choice, and are not counted.
+  var count: Int { entries.count { $0.wait != .changes } }
+
+  // MARK: Entering and leaving
+
+  /// Suspends a request. Returns what to do instead if it cannot wait.
+  func add(_ request: Request, _ wait: Wait) -> Action? {
+    _ = awaitsProgram()
+    let entry = Entry(request: request, wait: wait, since: now())
+    let rule = rule(for: entry, at: entry.since)
+    if let action = cutOff(request, by: rule, at: entry.since) { return action }
+    entries.append(entry)
+    return nil
+  }
+
+  /// Removes the requests whose wait is over, has timed out, or ends with the shutdown.
+  func takeFinished() -> [(request: Request, action: Action)] {
+    guard !entries.isEmpty else { return [] }
+    if isQuorumAwaited { quorum.update() }
+    _ = awaitsProgram()
+    snapshot = Snapshot(self)
+    let now = now()
+    var finished: [(request: Request, action: Action)] = []
+    entries = entries.filter { entry in
+      let rule = rule(for: entry, at: now)
+      guard let action = rule.isOver(self, entry) ? rule.onWake : cutOff(entry.request, by: rule, at: now) else {
+        return true
+      }
+      finished.append((entry.request, action))
+      return false
+    }
+    return finished
+  }
+
+  /// Removes the writes that wait for the lock or for blocks. They must run before newer writes, or an old value would replace
+  /// a newer one.
+  func takeWrites() -> [Request] {
+    var writes: [Request] = []
+    entries.removeAll { entry in
+      switch entry.wait {
+      case .writeLock: break
+      case .blocks where entry.request.call.writes: break
+      default: return false
+      }
+      writes.append(entry.request)
+      return true
+    }
+    return writes
+  }
+
+  /// Handles ``nextDeadline``. Call ``takeFinished()`` afterwards, which sets the next one.
+  func expire() {
+    nextDeadline = nil
+    if isQuorumAwaited, quorum.nextQuestionTime <= now() { quorum.ask() }
+  }
+
+  func beginShutdown() { isStopping = true }
+
+  /// Removes the requests that are left when the node ends.
+  func takeAll() -> [(request: Request, action: Action)] {
+    exchange(&entries, with: []).map { ($0.request, fail($0.request, with: .stopping)) }
+  }
+
+  /// The action for a request that may not wait any longer. For any other, sets the alarm and returns nil.
+  private func cutOff(_ request: Request, by rule: Rule, at now: UInt64) -> Action? {
+    if isStopping, let failure = rule.onShutdown { return fail(request, with: failure) }
+    guard now >= rule.deadline else {
+      setAlarm(min(rule.pollTime, rule.deadline))
+      return nil
+    }
+    return if case .fail(let failure) = rule.onTimeout { fail(request, with: failure) } else { rule.onTimeout }
+  }
+
+  /// A request about a stored write gets `NOT_SIGNED`, whatever it waited for last: other codes say that nothing was stored.
+  private func fail(_ request: Request, with failure: RegistryFailure) -> Action {
+    let asksForOutcome = RegistryMethod.waits(request.call.method)
+    // If the caller asked another node, that would answer for the write that the clone's original has in the same log position.
+    if asksForOutcome, node.isRefusedClone { return .fail(.twoHistories) }
+    let isStored = asksForOutcome || request.call.progress?.hasStored == true
+    return .fail(isStored ? Wait.signature(isStored: true).failure : failure)
+  }
+
+  private func setAlarm(_ time: UInt64) {
+    guard time < nextDeadline ?? .max else { return }
+    nextDeadline = time
+    onDeadline?()
+  }
+
+  // MARK: Wake-ups
+
+  /// Whether the node may append now.
+  ///
+  /// - Parameter hasWrites: whether a write is waiting. The driver limits how long it holds writes back from that moment on.
+  func mayWrite(hasWrites: Bool) -> Bool {
+    driver.isOurTurn && !awaitsProgram() && !(hasWrites && driver.holdsWrites(at: now()))
+  }
+
+  /// Whether a request waits for the right to append.
+  var isLockAwaited: Bool { entries.contains { if case .writeLock = $0.wait { true } else { false } } }
+
+  private var isQuorumAwaited: Bool { entries.contains { $0.wait == .quorum } }
+
+  private func awaitsProgram() -> Bool {
+    guard node.application.programs?.isAwaited == true else { return false }
+    programTime = now()
+    return true
+  }
+
+  /// An attempt is expensive, so none is made while the node fetches. But those may be the blocks of other requests, so there
+  /// is a last one at the deadline.
+  private func mayHaveBlocks(_ request: Request) -> Bool {
+    !driver.isFetching || now() >= request.start + timeoutMilliseconds
+  }
+
+  /// Whether a majority has confirmed the state, or the request should go on without that.
+  private func isQuorumDecided(_ entry: Entry) -> Bool {
+    guard let progress = entry.request.call.progress, !quorum.hasConfirmed(progress) else { return true }
+    let mayGiveUp = snapshot.prospect == .poor || progress.outlastsNoMajority
+    progress.hasGivenUpAsking =
+      snapshot.prospect == .hopeless || mayGiveUp && now() >= entry.since + Self.shortTimeoutMilliseconds / 2
+    return progress.hasGivenUpAsking
+  }
+
+  /// Whether the signatures have arrived. An error wakes the call, too: its handler then reports it.
+  private func isSigned(_ call: RegistryService.Call) -> Bool {
+    let isSigned = try? node.base.reading {
+      try RegistryMethod.waits(call.method)
+        ? call.progress?.confirmsWrites(at: node) : call.progress?.isSigned(by: node)
+    }
+    return isSigned != false
+  }
+}
