@@ -21,25 +21,32 @@ package final class JSONCalls: Sendable {
 
   package init() {}
 
-  /// The one that the node has last described. A newer one only adds to it.
+  /// The schema that the node last sent. A newer one only adds to it.
   package var definition: Definition? { last.withLock { $0 } }
 
-  /// - Parameter name: may have terms.
+  /// - Parameter name: the method, with its call options.
   package func call(_ name: String, _ request: JSON, to node: any CallTarget) async throws(RPCError) -> JSON {
     var bare = name
-    _ = CallOptions(takenFrom: &bare)
+    let options = CallOptions(takenFrom: &bare)
     var binary = RegistryMethod.named(bare)
     // Another database may have a collection `entry`.
     if binary != nil, NodeMethod(rawValue: bare) == nil {
       if definition == nil { try await describe(node) }
       if definition?.isRegistry == false { binary = nil }
     }
+    if binary != nil, EntryQuery.isNeeded(bare, request) {
+      let query: JSON
+      do { query = try EntryQuery.request(request) } catch {
+        throw .requestFailed(RPCError.Cause("\(error)", code: FailureCode.badRequest.rawValue))
+      }
+      return EntryQuery.reply(try await call(options.method(EntryQuery.sentMethod), query, to: node))
+    }
     let reply = try await node.answer(name, Self.bytes(of: request, for: binary))
     if bare == NodeMethod.describe.rawValue { keep(reply) }
     return try Self.json(of: reply, from: binary)
   }
 
-  private func describe(_ node: any CallTarget) async throws(RPCError) {
+  func describe(_ node: any CallTarget) async throws(RPCError) {
     do { keep(try await node.answer(NodeMethod.describe.rawValue, [])) } catch {
       guard error.code == .unknownMethod else { throw error }
       assumeRegistry()

@@ -7,8 +7,8 @@ package import Replication
 import Synchronization
 package import Transport
 
-/// Calls one of several nodes of a database, and the next one when that is gone or cut off. Its methods block, and several threads may
-/// use it at once.
+/// The blocking client of the tools and the hub. It calls one of several nodes, and fails over as ``RetryPolicy`` says,
+/// with one attempt at each. Several threads may use it at once.
 package final class NodeClient: @unchecked Sendable {
   /// A node has answered a call with an error.
   package struct Refusal: Error {
@@ -23,8 +23,14 @@ package final class NodeClient: @unchecked Sendable {
     }
 
     package var code: FailureCode? { FailureCode(error.cause?.code ?? error.code?.rawValue) }
-    /// In the node's words.
+    /// The node's message.
     package var reason: String { error.cause?.message ?? error.message }
+
+    /// Whether a caller that waits for the cluster until `deadline` should make the call again.
+    package func allowsRetry(until deadline: UInt64) -> Bool {
+      let left = deadline - min(deadline, TransportLoop.now)
+      return RetryPolicy.action(after: .init(error), .ifUnanswered, millisecondsLeft: left, waits: true) == .retry
+    }
   }
 
   package enum NoAnswer: Error {
@@ -32,7 +38,7 @@ package final class NodeClient: @unchecked Sendable {
     /// The call may have been carried out. The server is nil for the node of the caller's own store.
     case silent(PeerAddress?, RPCError)
 
-    /// It is the least useful reason of several: the other nodes may answer later.
+    /// A wrong key is reported last among the failures of several nodes, since the others may answer later.
     package var isWrongKey: Bool {
       if case .unreachable(.secureStream(.unexpectedRemoteKey)) = self { true } else { false }
     }
@@ -44,8 +50,9 @@ package final class NodeClient: @unchecked Sendable {
   private let socket: AnyObject?
   private let persists: Bool
   private let onFailover: (NoAnswer) -> Void
-  private let rotation: Mutex<ServerRotation>
-  // These belong to the event loop.
+  /// The index of the server that gets new calls.
+  private let current = Mutex(0)
+  // Accessed only on the event loop.
   private var last: (line: NodeConnection?, count: Int) = (nil, 0)
   private var served: StoreReplicator?
 
@@ -59,10 +66,9 @@ package final class NodeClient: @unchecked Sendable {
   ) {
     (self.servers, self.connections, self.socket, self.onFailover) = (servers, connections, socket, onFailover)
     self.persists = persists && servers.count == 1
-    rotation = Mutex(ServerRotation(count: servers.count, startingAt: 0))
   }
 
-  package var server: PeerAddress { servers[rotation.withLock(\.current)] }
+  package var server: PeerAddress { servers[current.withLock { $0 }] }
   package var timeoutMilliseconds: UInt64 { connections.timeoutMilliseconds }
   package var isOfStore: Bool { socket != nil }
   package var place: String { Self.place(of: isOfStore ? nil : server) }
@@ -76,33 +82,45 @@ package final class NodeClient: @unchecked Sendable {
   /// Offers the logs of a store to each node that is called from now on. The store then belongs to the event loop.
   package func serve(_ store: StoreReplicator) { connections.perform { [self] in served = store } }
 
-  /// Leaves the node for the next one.
-  package func moveOn() { rotation.withLock { $0.failed(isFinal: false) } }
+  /// Makes the next server the current one.
+  package func failOver() { failOver(from: current.withLock { $0 }) }
 
-  /// Makes a call that may be made twice.
+  /// Calls that fail together at one server advance the current server only once.
+  private func failOver(from index: Int) { current.withLock { if $0 == index { $0 = (index + 1) % servers.count } } }
+
+  /// Makes a call, which must be safe to repeat after a lost answer.
   ///
   /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
   package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] { try begin(method, request)() }
 
   /// Sends such a call, and returns a function that waits for its reply. Calls in between share its round trip.
   package func begin(_ method: String, _ request: [UInt8] = []) -> () throws -> [UInt8] {
-    let (asked, first) = (server, send(method, request, within: timeoutMilliseconds))
-    return { [self] in try finish(method, request, asked == server ? first : nil) }
+    let asked = current.withLock { $0 }
+    let first = send(method, request, to: servers[asked], within: timeoutMilliseconds)
+    return { [self] in
+      let start = current.withLock { $0 }
+      return try finish(method, request, startingAt: start, asked == start ? first : nil)
+    }
   }
 
   private typealias Attempt = (line: NodeConnection, result: () -> Result<[UInt8], RPCError>?)
 
-  private func finish(_ method: String, _ request: [UInt8], _ first: Attempt?) throws -> [UInt8] {
+  private func finish(_ method: String, _ request: [UInt8], startingAt start: Int, _ first: Attempt?) throws -> [UInt8]
+  {
     var (problems, refusals, first): ([NoAnswer], [Refusal], Attempt?) = ([], [], first)
-    repeat {
-      let (line, result) = first.take() ?? send(method, request, within: timeoutMilliseconds)
+    for index in servers.indices.map({ (start + $0) % servers.count }) {
+      let (line, result) = first.take() ?? send(method, request, to: servers[index], within: timeoutMilliseconds)
       do { return try connections.wait(for: result).get() } catch {
-        let named = isOfStore ? nil : server
-        guard [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code) else {
-          let refusal = Refusal(server: named, caller: connections.keyPair, method: method, error: error)
-          guard refusal.code == .noMajority else { throw refusal }
+        let (named, failure) = (isOfStore ? nil : servers[index], RetryPolicy.Failure(error))
+        let refusal = Refusal(server: named, caller: connections.keyPair, method: method, error: error)
+        // Each server gets the whole time limit, and this loop ends after the last one.
+        let action = RetryPolicy.action(
+          after: failure, Repeatability(method, request) == .always ? .always : .ifUnanswered, millisecondsLeft: .max,
+          hasUntriedServer: true)
+        guard action == .nextServer else { throw refusal }
+        failOver(from: index)
+        guard failure == .noAnswer else {
           refusals.append(refusal)
-          moveOn()
           continue
         }
         let problem: NoAnswer = connections.perform {
@@ -111,15 +129,18 @@ package final class NodeClient: @unchecked Sendable {
           return .silent(named, error)
         }
         problems.append(problem)
-        moveOn()
         if servers.count > 1 { onFailover(problem) }
       }
-    } while problems.count + refusals.count < servers.count
-    if let refusal = refusals.first { throw refusal }
-    throw problems.first { !$0.isWrongKey } ?? problems[0]
+    }
+    // STOPPING says nothing about the cluster, and would hide that a silent node may have applied the call.
+    if let refusal = refusals.first(where: { $0.code != .stopping }) { throw refusal }
+    if let problem = problems.first(where: { !$0.isWrongKey }) { throw problem }
+    throw refusals.first ?? problems[0]
   }
 
-  private func send(_ method: String, _ request: [UInt8], within milliseconds: UInt64) -> Attempt {
+  private func send(
+    _ method: String, _ request: [UInt8], to server: PeerAddress, within milliseconds: UInt64
+  ) -> Attempt {
     connections.perform { [self] in
       let line = connections.line(to: server, persists: persists)
       line.whenDialled { [self] in
@@ -140,7 +161,7 @@ package final class NodeClient: @unchecked Sendable {
 
   /// Returns when the node says that all it has is signed, when it cannot say so, or when the time is over.
   package func awaitSignatures(within milliseconds: UInt64) {
-    _ = connections.wait(for: send(RegistryMethod.waitSigned, [], within: milliseconds).result)
+    _ = connections.wait(for: send(RegistryMethod.waitSigned, [], to: server, within: milliseconds).result)
   }
 
   /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of

@@ -20,11 +20,13 @@ public import Transport
 /// for try await entry in registry.entries(ListRequest(owner: "me")) { print(entry.name) }
 /// ```
 public struct RegistryClient: Sendable {
-  /// The connection, for calls of other methods.
+  /// The connection, for calls of other methods. With several nodes it is the first one made, and does not fail over.
   public let connection: RPCClient
 
   package private(set) var terms = ClientOptions()
   package let jsonCalls = JSONCalls()
+  private var failover: FailoverCaller?
+  private var target: any CallTarget { failover ?? connection }
 
   /// Makes a client on an existing connection.
   public init(_ connection: RPCClient) { self.connection = connection }
@@ -39,7 +41,32 @@ public struct RegistryClient: Sendable {
     RegistryClient(try await RPCClient.connect(to: node, keyPair: keyPair, on: loop))
   }
 
-  /// A client on the same connection whose reads show such a state.
+  /// Connects to the first reachable one of several nodes of a database. The client then reconnects and fails over by
+  /// itself, and retries each call that is safe to repeat (docs/consistency.md, "Retries").
+  ///
+  /// - Parameter timeoutMilliseconds: how long a call may take, with all its attempts.
+  /// - Throws: the error of the first node, if none can be reached.
+  public static func connect(
+    toAnyOf nodes: [PeerAddress], keyPair: KeyPair = .random(), timeoutMilliseconds: UInt64 = 60_000,
+    on loop: TransportLoop = .shared
+  ) async throws(TransportError) -> RegistryClient {
+    // The bound keeps deadlines from overflowing.
+    let timeout = min(timeoutMilliseconds, 1 << 40)
+    let dialTime = min(FailoverCaller.attemptMilliseconds, max(1, timeout / UInt64(max(1, nodes.count))))
+    let connections = ServerConnections(nodes, keyPair: keyPair, dialMilliseconds: dialTime, on: loop)
+    var client = RegistryClient(try await connections.connectToAny())
+    client.failover = FailoverCaller(connections, schema: client.jsonCalls, timeoutMilliseconds: timeout)
+    return client
+  }
+
+  /// A client for one write and the wait for its signature, which must not depend on earlier writes at a lost node.
+  package func isolatingWrites() -> RegistryClient {
+    var client = self
+    client.failover = failover?.isolated()
+    return client
+  }
+
+  /// A client on the same connection whose reads have this consistency.
   public func reading(_ consistency: Consistency) -> RegistryClient {
     var client = self
     client.terms.consistency = consistency
@@ -75,7 +102,7 @@ public struct RegistryClient: Sendable {
   }
 
   /// Returns when all that the node has stored so far is final and signed. No later write, at any node, can then come
-  /// before it in the order.
+  /// before it in the order. A client of several nodes waits for each node that has stored one of its writes.
   ///
   /// - Throws: also an error with the code `NOT_SIGNED` when that takes the node longer than 30 seconds.
   public func waitUntilSigned() async throws(RPCError) { try await waitUntilSigned(.null) }
@@ -105,22 +132,22 @@ public struct RegistryClient: Sendable {
 
   /// Lets the node with this local key write. Needs the right `admin`.
   public func addWriter(_ key: Fixed32) async throws(RPCError) {
-    _ = try await connection.callUnlessCancelled("add-writer", WriterKey(key).encoded())
+    _ = try await target.answer("add-writer", WriterKey(key).encoded())
   }
 
   /// Takes the right to write from the node with this local key. Needs the right `admin`.
   public func removeWriter(_ key: Fixed32) async throws(RPCError) {
-    _ = try await connection.callUnlessCancelled("remove-writer", WriterKey(key).encoded())
+    _ = try await target.answer("remove-writer", WriterKey(key).encoded())
   }
 
   /// The same, with `force` also if the node differs, or too few indexers would be up to sign.
   public func addWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
-    _ = try await connection.callUnlessCancelled("add-writer", MemberRequest(key, isForced: force).encoded())
+    _ = try await target.answer("add-writer", MemberRequest(key, isForced: force).encoded())
   }
 
   /// The same, with `force` also if the node has the last copy of a version, or too few indexers would be up to sign.
   public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
-    _ = try await connection.callUnlessCancelled("remove-writer", MemberRequest(key, isForced: force).encoded())
+    _ = try await target.answer("remove-writer", MemberRequest(key, isForced: force).encoded())
   }
 
   /// Calls a method with JSON, such as `get-order` of a database of your own. A binary one is translated.
@@ -128,8 +155,12 @@ public struct RegistryClient: Sendable {
   /// - Returns: the reply; null when there is none. That of a write is its ticket, if it may still be refused.
   @discardableResult
   public func call(_ method: String, json request: JSON = [:]) async throws(RPCError) -> JSON {
-    try await terms.call(method, json: request) { (name) throws(RPCError) in
-      try await jsonCalls.call(name, request, to: connection)
+    // Only the schema tells a plain put, which may be repeated, from a program's operation.
+    if let failover, jsonCalls.definition == nil, Repeatability(method, []) == .never {
+      do { try await jsonCalls.describe(failover) } catch { if error.kind == .unavailable { throw error } }
+    }
+    return try await terms.call(method, json: request) { (name) throws(RPCError) in
+      try await jsonCalls.call(name, request, to: target)
     }
   }
 
@@ -139,6 +170,7 @@ public struct RegistryClient: Sendable {
   /// - Throws: the refusal, such as one with the code `CONDITION_FAILED`, or `NOT_SIGNED` after 30 seconds.
   public func waitUntilSigned(_ reply: JSON) async throws(RPCError) {
     let (method, request) = Self.call(awaiting: reply)
+    if let failover { return _ = try await failover.answer(method, request) }
     _ = try await connection.callUnlessCancelled(method, request, timeoutMilliseconds: 60_000)
   }
 
@@ -148,12 +180,15 @@ public struct RegistryClient: Sendable {
       ? (NodeMethod.waitSigned.rawValue, []) : (NodeMethod.outcome.rawValue, reply.utf8())
   }
 
-  /// Closes the connection.
-  public func close() { connection.close() }
+  /// Closes the client's connections. Later calls fail.
+  public func close() {
+    failover?.connections.close()
+    connection.close()
+  }
 
   private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
     try await terms.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
-      try await connection.callUnlessCancelled(name, request)
+      try await target.answer(name, request)
     } ?? []
   }
 

@@ -5,7 +5,7 @@ import RegistryClient
 
 /// A database with what a program has asked of its calls. All typed calls go through it.
 struct ConfiguredAccess: DatabaseAccess {
-  private let database: any DatabaseAccess
+  private var database: any DatabaseAccess
   private let known: JSONCalls?
   var terms = ClientOptions()
 
@@ -45,15 +45,17 @@ struct ConfiguredAccess: DatabaseAccess {
 
   /// - Parameter asked: the request before stored values were added to it.
   func send(_ method: String, _ request: JSON, asked: JSON? = nil, _ wait: WriteWait) async throws -> JSON {
+    var access = self
+    if wait.isSigned, let client = database as? RegistryClient { access.database = client.isolatingWrites() }
     do throws(RPCError) {
       let reply: JSON
       do throws(RPCError) {
-        reply = try await call(method, request, asked: asked ?? request, waits: wait.isSigned)
+        reply = try await access.call(method, request, asked: asked ?? request, waits: wait.isSigned)
       } catch {
         guard wait.isSigned, error.code == .unknownMethod else { throw error }
-        reply = try await call(method, request, asked: asked ?? request, waits: false)
+        reply = try await access.call(method, request, asked: asked ?? request, waits: false)
       }
-      if wait.isSigned { try await waitUntilSigned(reply) }
+      if wait.isSigned { try await access.waitUntilSigned(reply) }
       return reply
     } catch {
       throw error.orCancellation

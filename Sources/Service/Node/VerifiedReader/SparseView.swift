@@ -23,6 +23,8 @@ package final class SparseView: @unchecked Sendable {
   private let environment: any ReaderEnvironment
   private let provers: Provers
   private var hasHead = false
+  /// The peers that were last asked for the view.
+  private var peers: [PeerAddress] = []
 
   // The following properties belong to the event loop.
   private let store: StoreReplicator
@@ -110,6 +112,7 @@ package final class SparseView: @unchecked Sendable {
 
   /// The answers of the peers that were reached, which is at least one. All are dialled at once, so each can have the whole time.
   private func survey(_ peers: [PeerAddress]) throws -> [PeerAnswer] {
+    self.peers = peers
     let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
       peers.map { offer(on: connections.line(to: $0, persists: true)) }
     }
@@ -176,16 +179,23 @@ package final class SparseView: @unchecked Sendable {
   /// - Parameter block: nil for the head.
   private func fetch(_ block: UInt64?, _ ask: @escaping (_ done: @escaping () -> Void) -> Void) throws {
     var (isAsked, isDone) = (false, false)
-    let result: Void? = try connections.wait(within: connections.timeoutMilliseconds) { [self] in
-      if !exchange(&isAsked, with: true) {
-        ask { isDone = true }
-        core.flush()
+    func isFetched() throws -> Bool {
+      let result: Bool? = connections.wait(within: connections.timeoutMilliseconds) { [self] in
+        if !exchange(&isAsked, with: true) {
+          ask { isDone = true }
+          core.flush()
+        }
+        return isDone || core.peers.isEmpty ? isDone : nil
       }
-      guard !isDone, core.peers.isEmpty else { return isDone ? () : nil }
-      let reason = if case .ended(let reason)? = line?.state { reason } else { TransportError.closed }
-      throw ReadFailure.lastPeerLost(reason)
+      guard let result else { throw lateness(of: block) }
+      return result
     }
-    if result == nil { throw lateness(of: block) }
+    if try isFetched() { return }
+    let reason = connections.perform { [self] in
+      if case .ended(let reason)? = line?.state { reason } else { TransportError.closed }
+    }
+    // A rolling restart ends every connection in turn, but the peers that were lost first are back by now.
+    guard peers.count > 1, (try? survey(peers)) != nil, try isFetched() else { throw ReadFailure.lastPeerLost(reason) }
   }
 
   private func lateness(of block: UInt64?) -> ReadFailure {

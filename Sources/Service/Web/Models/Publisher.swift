@@ -119,7 +119,7 @@ package struct Publisher {
         case .hold(let id):
           reply = try holding(client.begin(NodeMethod.holdVersion.rawValue, HoldReply.request(id, waiting: patience)))
         }
-      } catch let refusal as NodeClient.Refusal where refusal.code == .catchingUp {
+      } catch let refusal as NodeClient.Refusal where refusal.allowsRetry(until: .max) {
       } catch let silence as NodeClient.NoAnswer {
         throw ModelFailure.stalled(name, .silence(silence), isNew: isNew)
       }
@@ -131,7 +131,7 @@ package struct Publisher {
       if let obstacle = reply?.obstacle, refusals + 1 < client.servers.count {
         onRefusal(client.place, obstacle)
         refusals += 1
-        client.moveOn()
+        client.failOver()
         continue
       }
       guard reply?.obstacle == nil, TransportLoop.now < time + client.timeoutMilliseconds else {

@@ -17,7 +17,7 @@ extension RegistryAccess {
       let start = TransportLoop.now
       do { return try ages(ids.map(\.bytes), length) } catch let refusal as NodeClient.Refusal {
         if refusal.code == .unknownMethod { return nil }
-        guard refusal.code == .notYet, start < end else { throw refusal }
+        guard refusal.allowsRetry(until: end) else { throw refusal }
       }
       NodeClient.pause(since: start)
     }

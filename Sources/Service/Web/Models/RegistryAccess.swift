@@ -1,6 +1,7 @@
 package import ByteCoding
 import Glibc
 import JSON
+import ProtomuxRPC
 package import Registry
 package import RegistryClient
 package import RegistryNode
@@ -60,8 +61,9 @@ package struct RegistryAccess {
       do { return try client.freshStatus() } catch let refusal as NodeClient.Refusal {
         // Among JavaScript nodes and earlier releases, the node's own state must do.
         guard refusal.code?.kind == .temporary else { return nil }
-        guard refusal.code == .noMajority else { throw refusal }
-        guard 2 * TransportLoop.now - start < end else { throw ModelFailure.unconfirmed(waits: waits()) }
+        guard refusal.allowsRetry(until: end) else {
+          throw refusal.code == .noMajority ? ModelFailure.unconfirmed(waits: waits()) : refusal
+        }
       } catch let silence as NodeClient.NoAnswer {
         guard case .silent = silence, case let waits = waits(), !waits.isEmpty else { throw silence }
         throw ModelFailure.unconfirmed(waits: waits)
@@ -177,9 +179,13 @@ package struct RegistryAccess {
   /// Deletes an entry with its versions, and waits until that is signed.
   package func deleteModel(_ name: String) throws {
     _ = try signing("the deletion") { client in
-      _ = try client.call("delete-entry", EntryName(name).encoded())
-      // Another node would not know which write to wait for.
-      _ = try client.call(RegistryMethod.waitSigned, client.call(NodeMethod.status.rawValue))
+      // The status tells any node which write to wait for, but only if it comes from the node that has stored it.
+      for _ in client.servers {
+        _ = try client.call("delete-entry", EntryName(name).encoded())
+        let (server, status) = (client.server, try client.call(NodeMethod.status.rawValue))
+        if server == client.server { return _ = try client.call(RegistryMethod.waitSigned, status) }
+      }
+      throw NodeClient.NoAnswer.silent(client.server, .closed)
     }
   }
 

@@ -3,11 +3,12 @@ import DequeModule
 import Glibc
 import ProtomuxRPC
 import RegistryCalls
+import RegistryClient
 import ToolKit
 import Transport
 import TransportToolKit
 
-/// Makes calls in order over one connection at a time, and switches to another server when one fails.
+/// Makes calls in order over one connection at a time, and fails over as `RetryPolicy` says.
 ///
 /// Use it only on the main thread. Connections, replies and input arrive as events from other threads; the runner
 /// acts only on an event or when a deadline has passed. A call has one deadline for all attempts. After a run that has
@@ -20,8 +21,6 @@ final class CallRunner {
   static let maximumByteCount = 8 << 20
   /// The most input that may wait, in units of ``CallEvent/requests(_:weight:)``.
   static let maximumInputWeight = 4 << 20
-  /// A little more than a node takes to say that it reaches no majority.
-  private static let majorityMilliseconds: UInt64 = 5_500
 
   let mailbox = Mailbox<CallEvent>(limit: maximumInputWeight)
   private let settings: CallSettings
@@ -36,6 +35,11 @@ final class CallRunner {
   private var terms = RunTerms()
   /// Whether the calls are, or prepare, writes that wait for signatures. They wait for a majority as long as the time allows.
   private var awaitsMajority = false
+  /// The error for which the runner is about to fail over. Until then it sends no new calls, and collects the answers
+  /// to the writes in flight, whose outcome would otherwise be unknown.
+  private var failoverReason: RPCError?
+  /// Until when ``awaitsRestart()`` holds.
+  private var restartDeadline: UInt64?
 
   init(_ settings: CallSettings) throws {
     self.settings = settings
@@ -112,6 +116,7 @@ final class CallRunner {
 
   func closeLink() {
     link.close()
+    failoverReason = nil
     stored.connectionEnded()
   }
 
@@ -132,26 +137,35 @@ final class CallRunner {
     }
   }
 
-  // MARK: What is to be done
+  // MARK: Sending
 
   private func advance() throws(ToolError) {
     let now = monotonicMilliseconds()
     admit(now)
+    if restartDeadline != nil, !stored.needsStatus { restartDeadline = nil }
     if let endTime, now >= endTime { throw timeOut() }
     if case .connecting(let until) = link.state, now >= until {
       try linkFailed("no connection within \(settings.attemptMilliseconds) ms", .timeout)
+    }
+    if let error = failoverReason, isIdempotent || window.inDoubt.isEmpty, resendsStored || !stored.needsStatus {
+      try linkFailed(error.cause?.message ?? error.message, .timeout)
     }
     switch link.state {
     case .none where window.hasUnanswered: connect(now)
     case .waiting(let until) where window.hasUnanswered && now >= until: connect(now)
     case .open(let client):
       terms.sending()
-      let batch = window.unsent
+      let batch = sendable
       window.sent(batch)
       sender.send(batch, on: client, link.number)
       for question in stored.takeQuestions() { sender.ask(question, on: client, link.number) }
     default: break
     }
+  }
+
+  /// The calls to send now. Writes wait until those that another server has stored are signed, or they could overtake them.
+  private var sendable: CallWindow.Batch {
+    failoverReason != nil || stored.hasWrites(atOtherThan: link.server) ? CallWindow.Batch(end: 0) : window.unsent
   }
 
   private var sender: CallSender {
@@ -176,7 +190,7 @@ final class CallRunner {
   private func connect(_ now: UInt64) {
     let deadline = window.deadline ?? .max
     let limit = min(settings.attemptMilliseconds, deadline > now ? deadline - now : 1)
-    let (sender, unsent) = (sender, window.unsent)
+    let (sender, unsent) = (sender, sendable)
     link.dial(on: loop, within: limit, mailbox) { connection, client in
       // After the limit, the runner may already have sent the calls elsewhere. What must never go twice it sends itself.
       let batch = unsent.isRepeatable && monotonicMilliseconds() <= now + limit ? unsent : CallWindow.Batch(end: 0)
@@ -185,7 +199,7 @@ final class CallRunner {
     }
   }
 
-  // MARK: What happens
+  // MARK: Events
 
   private func handle(_ event: CallEvent, _ onReply: (Result<[UInt8], RPCError>) throws -> Void) throws {
     switch event {
@@ -203,9 +217,7 @@ final class CallRunner {
       replied(number, result)
     case .told(let question, let connection, let answer):
       guard connection == link.number else { return }
-      if case .failure(let error) = answer, error.code == .timeoutExceeded {
-        return try linkFailed("not signed within \(settings.attemptMilliseconds) ms", .timeout)
-      }
+      if case .failure(let error) = answer, try retries(question, after: error) { return }
       for (number, result, isDecided) in stored.told(question, answer, by: link.server) {
         if isDecided { window[number].ticket = nil }
         _ = window.answer(number, result)
@@ -215,7 +227,7 @@ final class CallRunner {
       // The signal is about to end the process.
       while Signals.termination != nil { pause() }
       let (text, cause) = link.ended(reason)
-      try linkFailed(text, cause)
+      try linkFailed(text, cause == .hangUp && failoverReason != nil ? .timeout : cause)
     }
   }
 
@@ -231,28 +243,15 @@ final class CallRunner {
       if terms.isOutdated(error, on: connection) { return false }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
-        if !window.isRepeatable(number) { throw timeOut() }
+        if !isRepeatedIfUnanswered(number) { throw timeOut() }
         try linkFailed("no answer within \(settings.attemptMilliseconds) ms", .timeout)
         return false
       }
-      if FailureCode(error.cause?.code) == .noMajority, try connection != link.number || triesAgain(number, error) {
-        return false
-      }
+      if window.isOpen(number), retries(number, after: error, on: connection) { return false }
     }
     // A late reply: the call has its answer, or is on its way again.
     if terms.asksForSignatures, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
-  }
-
-  /// Leaves a server that reaches no majority, and so has done nothing for this call.
-  private func triesAgain(_ number: Int, _ error: RPCError) throws(ToolError) -> Bool {
-    let hasTime = monotonicMilliseconds() + Self.majorityMilliseconds < window.deadline ?? 0
-    guard kind.effect == .reads || terms.countsOnce || window.inDoubt == [number],
-      link.hasAlternative || awaitsMajority && hasTime
-    else { return false }
-    window.rewind()
-    try linkFailed(error.cause?.message ?? error.message, .timeout)
-    return true
   }
 
   private func replied(_ number: Int, _ result: Result<[UInt8], RPCError>) {
@@ -267,6 +266,7 @@ final class CallRunner {
       return _ = window.answer(number, .failure(error))
     case .success(let bytes): reply = bytes
     }
+    window.accepted(number)
     if terms.countsOnce, let decision = Decision(reply) {
       window[number].isReplayed = decision.isReplay
       return _ = window.answer(number, .success(Decision(reply: decision.reply).bytes))
@@ -285,12 +285,61 @@ final class CallRunner {
 
   // MARK: Failures
 
+  private var isIdempotent: Bool { kind.effect == .reads || terms.countsOnce }
+
+  private func repeatability(_ number: Int) -> Repeatability {
+    // `wait-signed` is about the called node's own writes, so another node cannot overrule its NOT_SIGNED.
+    isIdempotent && kind.method != RegistryMethod.waitSigned
+      ? .always : window.isRepeatable(number) ? .ifUnanswered : .never
+  }
+
+  private func isRepeatedIfUnanswered(_ number: Int) -> Bool {
+    RetryPolicy.action(after: .noAnswer, repeatability(number), millisecondsLeft: .max) != .done
+  }
+
+  /// Schedules the retry of a call that a server has answered with an error. Returns false if the error is final.
+  private func retries(_ number: Int, after error: RPCError, on connection: Int) -> Bool {
+    // A call from an earlier connection is already being retried.
+    let (isCurrent, now) = (connection == link.number, monotonicMilliseconds())
+    let action = RetryPolicy.action(
+      after: .init(error), repeatability(number), millisecondsLeft: max(now, window.deadline ?? 0) - now,
+      hasUntriedServer: link.hasAlternative || !isCurrent, waits: awaitsMajority)
+    guard action != .done, settings.retryCount > 0 else { return false }
+    if isCurrent {
+      window.scheduleRetry(number, after: error)
+      failoverReason = error
+    }
+    return true
+  }
+
+  /// Schedules the retry of a question about stored writes, whose deadline ends the retries. Returns false if the
+  /// error is final.
+  private func retries(_ question: StoredWrites.Question, after error: RPCError) throws(ToolError) -> Bool {
+    switch RetryPolicy.action(
+      after: .init(error), .always, millisecondsLeft: .max,
+      hasUntriedServer: link.hasAlternative && question != .status, waits: true)
+    {
+    case .done: return false
+    case .retry: stored.askAgain(question)
+    case .nextServer where error.code == .timeoutExceeded:
+      try linkFailed("not signed within \(settings.attemptMilliseconds) ms", .timeout)
+    // The end of the connection is a separate event.
+    case .nextServer: if !error.isLostConnection { failoverReason = error }
+    }
+    return true
+  }
+
   private func linkFailed(_ reason: String, _ cause: ServerLink.Cause) throws(ToolError) {
     closeLink()
+    if !isIdempotent { window.cancelRetries(onlyOvertaken: true) }
     // A server may close an idle connection.
     guard window.hasUnanswered else { return window.rewind() }
     let server = link.server
-    if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) { throw giveUp(.closed, text) }
+    if cause != .integrity, awaitsRestart() {
+      link.redial()
+    } else if let text = link.failed(reason, cause, hasCallsInDoubt: !window.inDoubt.isEmpty) {
+      throw giveUp(.closed, text)
+    }
     if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
     if resendsStored { for write in stored.take(where: { _ in true }) { window.reopen(write.number) } }
     // Without a status, only their own server knows where they are in its log.
@@ -306,10 +355,19 @@ final class CallRunner {
     window.rewind(marksRepeats: mayUndo)
   }
 
+  /// Whether to wait for the lost server, for the time of one attempt. It has stored writes without telling their
+  /// position in its log, so no other node can confirm them.
+  private func awaitsRestart() -> Bool {
+    guard stored.needsStatus, !resendsStored, settings.servers.count > 1, settings.retryCount > 0 else { return false }
+    let deadline = restartDeadline ?? monotonicMilliseconds() + settings.attemptMilliseconds
+    restartDeadline = deadline
+    return monotonicMilliseconds() < deadline
+  }
+
   /// Ends the calls in doubt that must not be made twice, and returns their number.
   @discardableResult
   private func leaveUnknown() -> Int {
-    window.inDoubt.count { !window.isRepeatable($0) && window.answer($0, .failure(PendingWrite.unknownFate)) }
+    window.inDoubt.count { !isRepeatedIfUnanswered($0) && window.answer($0, .failure(PendingWrite.unknownFate)) }
   }
 
   /// Gives up the wait for stored writes.
@@ -334,6 +392,7 @@ final class CallRunner {
 
   private func giveUp(_ error: RPCError, _ text: String, when: String = "before the connection ended") -> ToolError {
     let waitsForSignatures = window.waitsForSignatures
+    window.cancelRetries()
     let unsigned = leaveUnsigned(when)
     let unknownCount = leaveUnknown()
     let doubtCount = window.abandon(error) + unknownCount

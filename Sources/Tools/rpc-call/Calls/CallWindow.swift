@@ -7,6 +7,8 @@ struct CallWindow {
     case open
     /// Among the ``StoredWrites``.
     case stored
+    /// The server has answered with an error after which the call is sent again on the next connection.
+    case awaitingRetry(RPCError)
     case answered(Result<[UInt8], RPCError>)
   }
 
@@ -27,6 +29,8 @@ struct CallWindow {
   private var nextToSend = 0
   /// The number after the last call that was ever sent.
   private var sentEnd = 0
+  /// The number after the last call that a server has accepted.
+  private var acceptedEnd = 0
   private(set) var unansweredCount = 0
   /// Total size of the requests and replies in the window, in bytes.
   private(set) var byteCount = 0
@@ -89,13 +93,32 @@ struct CallWindow {
   var inDoubt: [Int] { (first..<nextToSend).filter { slots[$0 - first].isOpen } }
 
   /// Whether the oldest call without an answer only waits for signatures.
-  var waitsForSignatures: Bool { slots.first { $0.result == nil }?.isOpen == false }
+  var waitsForSignatures: Bool {
+    if case .stored? = slots.first(where: { $0.result == nil })?.state { true } else { false }
+  }
+
+  mutating func accepted(_ number: Int) { acceptedEnd = max(acceptedEnd, number + 1) }
+
+  /// Keeps a failed call for the next ``rewind(marksRepeats:)``. It is no longer in doubt.
+  mutating func scheduleRetry(_ number: Int, after error: RPCError) {
+    slots[number - first].state = .awaitingRetry(error)
+  }
+
+  /// Fails the calls that wait for a retry, each with its server's error.
+  ///
+  /// - Parameter onlyOvertaken: only calls whose retry would break the order, since a later one has been accepted.
+  mutating func cancelRetries(onlyOvertaken: Bool = false) {
+    for (number, slot) in zip(first..., slots) where !onlyOvertaken || number < acceptedEnd {
+      if case .awaitingRetry(let error) = slot.state { _ = answer(number, .failure(error)) }
+    }
+  }
 
   /// After a connection has ended, all unanswered calls must be sent again.
   ///
   /// - Parameter marksRepeats: whether it matters that those in doubt may be carried out twice.
   mutating func rewind(marksRepeats: Bool = false) {
     if marksRepeats { for number in inDoubt { self[number].isRepeated = true } }
+    for index in slots.indices { if case .awaitingRetry = slots[index].state { slots[index].state = .open } }
     nextToSend = first
   }
 

@@ -19,7 +19,7 @@ struct ServerLink {
 
   /// Why an attempt has failed.
   enum Cause {
-    /// The server said nothing in time. It may only stand still.
+    /// The server said nothing in time, or sent the caller elsewhere. This uses up time, and none of `--retries`.
     case timeout
     case integrity
     /// The server has proved its key, and then ended the connection.
@@ -117,6 +117,9 @@ struct ServerLink {
     if delay > 0 { state = .waiting(until: monotonicMilliseconds() + delay) }
     return nil
   }
+
+  /// Schedules another dial of the same server, without counting a failure.
+  mutating func redial() { state = .waiting(until: monotonicMilliseconds() + 100) }
 
   /// Whether another server has not failed since the last answer.
   var hasAlternative: Bool { settings.retryCount > 0 && rotation.failureCount + 1 < settings.servers.count }

@@ -54,7 +54,14 @@ struct StoredWrites {
 
   mutating func connectionEnded() { asked = [] }
 
-  /// Takes an answer of the server.
+  mutating func askAgain(_ question: Question) { asked.remove(question) }
+
+  /// Whether some write has neither a ticket nor a status yet, so that only its own server can confirm it.
+  var needsStatus: Bool { all.contains { $0.question == .status } }
+
+  func hasWrites(atOtherThan server: ServerArgument) -> Bool { all.contains { $0.server.key != server.key } }
+
+  /// Takes a final answer of the server.
   ///
   /// - Returns: the calls that end with it, and their results.
   mutating func told(
@@ -75,9 +82,6 @@ struct StoredWrites {
       let reply = Decision(bytes)?.bytes
       return take { $0.question == question }.map { ($0.number, .success(reply ?? $0.reply), true) }
     case .failure(let error):
-      let code = error.cause?.code ?? ""
-      // The question is asked again, after the end of a connection at the next server.
-      if error.isLostConnection || FailureCode(code) == .notSigned { return [] }
       let writes = take { $0.question == question }
       if case .outcome = question, CallFailure(error).status == .refused {
         return writes.map { ($0.number, .failure(error), true) }

@@ -92,7 +92,8 @@ final class CommandPool: CommandHandler {
     }
     // After the child is reaped, its process id may belong to another process, so remove it from the set before.
     defer { state.withLock { _ = $0.running.remove(process) } }
-    if isStopped { throw .stopping }
+    // The command has started, so the answer must not be STOPPING: callers would repeat the call elsewhere.
+    if isStopped { throw .ended }
     return try CommandExchange.run(&child, call, until: start + call.timeout) { [self] in
       state.withLock { _ = $0.running.remove(process) }
     }

@@ -4,6 +4,7 @@ import Corestore
 import Hypercore
 import JSON
 import Registry
+import RegistryClient
 import RegistryNode
 
 /// One run of `hc-drive publish` on the machine of a node: it carries out the steps of a ``Publication``, and tells the
@@ -146,7 +147,9 @@ final class PublisherRun {
 
   /// Throws unless the call is to be repeated.
   private func waits(after failure: RegistryFailure) throws -> Bool {
-    guard [.notYet, .notSigned, .catchingUp].contains(FailureCode(failure.code)) else { throw failure }
+    let action = RetryPolicy.action(
+      after: .answer(FailureCode(failure.code)), .always, millisecondsLeft: .max, waits: true)
+    guard action == .retry else { throw failure }
     return false
   }
 

@@ -1,10 +1,11 @@
 import CompactEncoding
 import Registry
+import RegistryClient
 import RegistryNode
 import TestSupport
 
 /// A program that writes one name again and again, and waits for the signatures. When a node does not answer
-/// in time, it gives the call up and repeats it at another one.
+/// in time, it gives the call up and asks `RetryPolicy` whether to repeat it at another one.
 final class Caller {
   /// One call at one node. The description of its entry is its number.
   private final class Attempt: @unchecked Sendable {
@@ -72,7 +73,10 @@ final class Caller {
       guard !attempt.isGivenUp, attempt.state != .signed else { return }
       world.note("the caller gives up \(name) \(number)")
       attempt.isGivenUp = true
-      send(isDeletion)
+      let failure: RetryPolicy.Failure = isAnswered ? .answer(.notSigned) : .noAnswer
+      let action = RetryPolicy.action(
+        after: failure, Repeatability(call.method, call.value), millisecondsLeft: .max, hasUntriedServer: true)
+      if action == .done { next() } else { send(isDeletion) }
     }
     world.scheduler.after(Self.patience.store) { if !isAnswered { giveUp() } }
     world.scheduler.after(Self.patience.sign, giveUp)

@@ -1,0 +1,55 @@
+package import ProtomuxRPC
+package import RegistryCalls
+
+/// Decides what every client does after a failed attempt (docs/consistency.md, "Retries"). The clients add only their
+/// own limit on the number of attempts, and the pauses between them.
+package enum RetryPolicy {
+  package enum Failure: Sendable, Equatable {
+    /// No connection was made, so the request was not sent.
+    case unreachable
+    /// The request was sent, and then timed out or lost its connection. It may have been applied.
+    case noAnswer
+    /// The server answered with an error. The code is nil if this release does not know it.
+    case answer(FailureCode?)
+
+    package init(_ error: RPCError) {
+      let isUnanswered = [.timeoutExceeded, .channelClosed, .channelDestroyed].contains(error.code)
+      self = isUnanswered ? .noAnswer : .answer(FailureCode(error.cause?.code))
+    }
+
+    package var mayHaveBeenApplied: Bool { self == .noAnswer || self == .answer(.notSigned) }
+  }
+
+  package enum Action: Sendable {
+    /// Report the failure to the caller.
+    case done
+    /// Send the request again. The same server may succeed later.
+    case retry
+    /// Fail over. The next server after the last one is the first, which may have restarted by then.
+    case nextServer
+  }
+
+  /// A little more than a node takes to answer `NO_MAJORITY`. With less time left, a retry would replace that reason
+  /// by a timeout.
+  private static let quorumMilliseconds: UInt64 = 5_500
+
+  /// - Parameters:
+  ///   - hasUntriedServer: whether some server has not failed this request yet.
+  ///   - waits: whether the caller wants to wait for a cluster that is behind or lacks a majority.
+  package static func action(
+    after failure: Failure, _ request: Repeatability, millisecondsLeft: UInt64, hasUntriedServer: Bool = false,
+    waits: Bool = false
+  ) -> Action {
+    guard millisecondsLeft > 0 else { return .done }
+    let later: Action = waits ? .retry : .done
+    return switch failure {
+    case .unreachable, .answer(.stopping): .nextServer
+    case .noAnswer: request == .never ? .done : .nextServer
+    case .answer(.notSigned) where request != .always: .done
+    case .answer(.notSigned), .answer(.catchingUp): hasUntriedServer ? .nextServer : later
+    case .answer(.noMajority): hasUntriedServer ? .nextServer : millisecondsLeft > quorumMilliseconds ? later : .done
+    case .answer(.notYet): later
+    case .answer: .done
+    }
+  }
+}
