@@ -176,6 +176,7 @@ let package = Package(
       ]),
     library("Service/Database/Database", ["Hypercore", "Hyperbee", "HyperDB", "Autobase", "Definitions"]),
     library("Service/Database/QueryIndex", ["Corestore", "Database", systemPackage]),
+    library("Service/Database/QueryExecutor", ["QueryIndex"]),
     .target(
       name: "RegistryCalls", dependencies: ["Definitions"], path: "Sources/Service/Client/RegistryCalls",
       resources: [.embedInCode("../../../../examples/registry-schema.json")], swiftSettings: settings),
@@ -187,17 +188,18 @@ let package = Package(
       ]),
     library("Service/Node/NodeCore", ["Corestore", "Hyperdrive", "Protomux", "Replication", "Registry"]),
     library("Service/Node/ModelReplicas", ["NodeCore"]),
-    library("Service/Node/RegistryNode", ["ModelReplicas", "QueryIndex"]),
+    library("Service/Node/RegistryNode", ["ModelReplicas", "QueryExecutor"]),
     library(
       "Service/Node/NodeServer",
       ["Pipelines", "ProtomuxRPC", "Transport", "RegistryClient", "RegistryNode", logging, systemPackage]),
+    library("Service/Node/NodeAdmin", ["RegistryClient", "RegistryNode"]),
     library("Service/Node/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
     library("Service/Web/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
     library("Service/Web/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
     library("Service/Web/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
     library("Service/Web/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
     library("Service/Client/TypedRecords", ["RegistryClient"]),
-    library("Service/Node/DatabaseNode", ["NodeServer", "TypedRecords"]),
+    library("Service/Node/DatabaseNode", ["NodeAdmin", "NodeServer", "TypedRecords"]),
     library("Service/Web/HubProtocol", ["CLZ4", "Definitions", "Hyperdrive"]),
     library(
       "Service/Client/RegistryClient", ["ByteCoding", "HypercoreCrypto", "ProtomuxRPC", "Transport", "RegistryCalls"]),
@@ -265,7 +267,7 @@ let package = Package(
         "ByteCoding", "JSON", "CompactEncoding", "CSodium", "CSQLite", "HypercoreCrypto", "Hypercore", "Corestore",
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
-        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeServer", "Tables",
+        "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
       ]),
     tool(
       "ab-linearize",
@@ -404,7 +406,7 @@ let package = Package(
       "Service/RegistryNode",
       [
         "TestDisk", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
-        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP",
+        "Replication", "Registry", "RegistryToolKit", "JSON", "HTTP", "RegistryHTTP", "NodeAdmin",
       ]),
     tests("Service/DatabaseNode"),
     tests("Service/VerifiedReader", ["DatabaseNode", "Models"]),
@@ -448,6 +450,7 @@ let package = Package(
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Hyperdrive", "JSON",
+        "RegistryClient",
       ], path: "Tests/Simulation/SimulationKit", swiftSettings: settings),
     .executableTarget(
       name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulation/simulate", swiftSettings: settings),

@@ -73,6 +73,14 @@ def call(node, method, request, key=None, form=None):
                 *["--idempotency-key", key] * bool(key), method, form or json.dumps(request), text=json.dumps(request))
 
 
+def admin(node, *words, text=""):
+    answer = tool("registry-admin", *words, "--store", node, text=text)
+    if "may be stale" in answer.text:
+        return Answer(3, answer.text)
+    patiently(lambda: web(node, "POST", "/calls/wait-signed"))
+    return answer
+
+
 def patiently(ask):
     """No answer is not a wrong one, and a slow machine may need longer than a node waits for a majority."""
     for _ in range(20):
@@ -182,7 +190,27 @@ def member_cases():
             before, newer, lambda name, node, key, method=method: call(node, method, request(name), key), holds)
         cases[f"POST /calls/{method}"] = Case(before, newer, lambda name, node, key, method=method: web(
             node, "POST", f"/calls/{method}?wait=signed", request(name), key), holds)
+        words = method.replace("plain-writer", "writer --no-vote").split()
+        cases[" ".join(["registry-admin", *words])] = Case(
+            before, newer, lambda name, node, key, words=words: admin(node, *words, request(name)["key"]), holds)
+    cases["registry-admin rotate"] = Case(
+        nothing, lambda name: change("add-plain-writer")(name + "-old"),
+        lambda name, node, key: admin(node, "rotate", request(name + "-old")["key"], request(name)["key"]), leaves(True))
     return cases
+
+
+def schema_cases():
+    def add(name, node="a"):
+        return admin(node, "schema", "add", "--name", name, "--key", "id", "-", text='{"id":1}')
+
+    def set_newest(name, node, key):
+        return admin(node, "schema", "set", "--json", "-", text=admin("a", "schema", "show").text)
+
+    return {
+        "registry-admin schema add": Case(nothing, add, lambda name, node, key: add(name + "b", node),
+                                          lambda name, answer: answer.status == 0),
+        "registry-admin schema set": Case(nothing, add, set_newest, lambda name, answer: '"appended":false' in answer.text),
+    }
 
 
 def model_cases():
@@ -320,15 +348,16 @@ def try_repeat(title, case, name):
 
 
 def main(collection):
-    records, members = record_cases(collection), member_cases()
+    records, members = record_cases(collection), {**schema_cases(), **member_cases()}
     models = model_cases() if collection == "entry" else {}
     cases = {**records, **members, **models}
-    for title in sorted(known_writes(collection == "entry") ^ {title.split(" --")[0] for title in cases}):
+    for title in sorted(known_writes(collection == "entry") ^ {title.split(" --")[0] for title in cases if "admin" not in title}):
         print(f"{'no such write' if title in cases else 'no case'}: {title}")
     try_behind(records)
     if models:
         try_behind(models)
-    each(named({title: case for title, case in cases.items() if not title.startswith("hc-drive")}), try_repeat)
+    keyless = ("hc-drive", "registry-admin")
+    each(named({title: case for title, case in cases.items() if not title.startswith(keyless)}), try_repeat)
     for title, case in members.items():
         try_behind({title: case})
     print(len(cases), "writes")

@@ -4,6 +4,7 @@ import Corestore
 import Glibc
 import Hypercore
 import JSON
+import NodeAdmin
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -135,7 +136,7 @@ struct CompactCommand: AuditedCommand {
       var size = 0
       let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.keyByteCount }
       rest = rest.dropFirst(part.count)
-      try node.append([gate.admit(operation(Array(part)))])
+      try WriteBatch.commit([operation(Array(part))], at: node, gate: gate)
     } while !rest.isEmpty
     var patience = WaitDeadline(
       directory: directory, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))

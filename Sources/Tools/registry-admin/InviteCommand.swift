@@ -62,6 +62,7 @@ struct InviteCommand: AuditedCommand {
     guard live.canBeReached else {
       throw ToolError(.refused, "the node has no address at which a new one could reach it", hints: hints)
     }
+    try location.catchUp(live)
     let (invitation, item) = try store.write {
       let node = try RegistryNode.forTool(store)
       guard try node.isWriter() else { throw Recovery.unwritable(node) }

@@ -3,6 +3,7 @@ import CompactEncoding
 import Corestore
 import Hypercore
 import JSON
+import NodeAdmin
 import Registry
 import RegistryNode
 import Testing

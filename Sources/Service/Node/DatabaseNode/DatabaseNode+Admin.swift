@@ -2,6 +2,7 @@ import Autobase
 import Corestore
 import HypercoreCrypto
 import JSON
+import NodeAdmin
 import NodeServer
 import ProtomuxRPC
 import Registry
@@ -9,7 +10,7 @@ import RegistryClient
 import RegistryNode
 import Synchronization
 
-/// What `registry-admin` does at a store, and no caller from outside may do.
+/// Invitations and schema changes, which only the process of the node may make.
 extension DatabaseNode {
   /// A token with which one new node joins: its ``Configuration/join``, or `registry-admin run --join`.
   ///
@@ -20,7 +21,8 @@ extension DatabaseNode {
     else { throw RPCError(.refused("An invitation cannot last for \(lifetime)", .badRequest)) }
     let token = Shared("")
     try await change("invite") { [host] batch in
-      // As any write, it waits for other processes.
+      try batch.refreshMembers()
+      // Flushing suspends the call while another process writes to the store.
       try batch.flush()
       guard try host.node.isWriter() else { throw RegistryFailure(AutobaseError.notWritable) }
       guard let live = try host.status().live, live.canBeReached else {
@@ -35,8 +37,9 @@ extension DatabaseNode {
 
   /// Gives the database what a description adds to it. It does nothing if the description is an earlier one, or of another database.
   func migrate(to description: Description, _ setup: NodeSetup) async throws {
+    var hasRefreshed = false
     while true {
-      let present = try await look { try $0.records.definition() }
+      let present = try await read { try $0.records.definition() }
       guard !present.isRegistry, let founding = setup.founding,
         [.same, .otherSchema].contains(present.fit(of: description, founding: founding))
       else { return }
@@ -45,45 +48,50 @@ extension DatabaseNode {
         throw StartError(description: "the schema cannot be changed like that: \(error)")
       }
       if let operation = change.operation {
-        try await awaitPrograms(of: change.definition)
+        // Schemas only grow, so a start that has nothing to add needs no fresh read.
+        guard exchange(&hasRefreshed, with: true) else {
+          // Without a majority, the wait for the signature reports the failure.
+          let method = CallOptions(.fresh).method(NodeMethod.status.rawValue)
+          _ = try? await answer(RegistryService.Call(right: .admin, method: method, value: []))
+          continue
+        }
+        try await requirePrograms(of: change)
         change.ticket = try Ticket(await append(operation))
       }
-      if try await finish(change) { return }
+      switch try await change.finish(on: MigrationHost(node: self), timeout: Self.patience) {
+      case .done: return
+      case .lost: continue
+      case .unsigned(let text): throw await timeout(text)
+      }
     }
   }
 
-  /// The other members may be starting with the new handlers at this moment, too.
-  private func awaitPrograms(of definition: Definition) async throws {
-    let deadline = ContinuousClock.now + .milliseconds(2 * ProgramShortage.lagMilliseconds)
-    while true {
-      let text = try await look { node in
-        try ProgramShortage(definition, at: node).text { key in
-          (try? node.card(of: key))?.name.description ?? KeyIdentifier.encode(key)
-        }
+  private func requirePrograms(of change: SchemaChange) async throws {
+    // The other members may be starting with the new handlers at this moment, too.
+    try await change.awaitPrograms(
+      on: MigrationHost(node: self), timeout: .milliseconds(2 * ProgramShortage.lagMilliseconds))
+    let text = try await read { node in
+      try ProgramShortage(change.definition, at: node).text { key in
+        (try? node.card(of: key))?.name.description ?? KeyIdentifier.encode(key)
       }
-      if text.isEmpty { return }
-      guard .now < deadline else {
-        throw StartError(description: "the schema names operations that not every member has yet: \(text)")
-      }
-      try await Task.sleep(for: .milliseconds(100))
+    }
+    guard text.isEmpty else {
+      throw StartError(description: "the schema names operations that not every member has yet: \(text)")
     }
   }
 
-  /// - Returns: false if another change came first.
-  private func finish(_ change: SchemaChange) async throws -> Bool {
-    let change = Shared(change)
-    var deadline = ContinuousClock.now + Self.patience
-    while true {
-      switch try await look({ node in try change.value.withLock { try $0.step(at: node) } }) {
-      case .done: return true
-      case .lost: return false
-      case .reindex:
-        try await append(.reindex)
-        deadline = .now + Self.patience
-      case .wait(let subject):
-        guard .now < deadline else { throw await timeout("\(subject), but not signed yet") }
-        try await Task.sleep(for: .milliseconds(10))
-      }
+  private struct MigrationHost: SchemaHost {
+    let node: DatabaseNode
+
+    func read<R: Sendable>(_ body: @escaping @Sendable (RegistryNode) throws -> R) async throws -> R {
+      try await node.read(body)
+    }
+
+    func reindex() async throws { try await node.append(.reindex) }
+
+    func pause() async throws -> Bool {
+      try await Task.sleep(for: .milliseconds(10))
+      return true
     }
   }
 
@@ -102,7 +110,7 @@ extension DatabaseNode {
   }
 
   /// Runs `body` on the node's thread, and again when blocks have arrived that it lacked.
-  private func look<R: Sendable>(_ body: @escaping @Sendable (RegistryNode) throws -> R) async throws -> R {
+  private func read<R: Sendable>(_ body: @escaping @Sendable (RegistryNode) throws -> R) async throws -> R {
     let found = Shared<R?>(nil)
     _ = try await answer(
       RegistryService.Call(named: "look") { service in

@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
+import NodeAdmin
 import Registry
 import RegistryNode
 import ToolKit

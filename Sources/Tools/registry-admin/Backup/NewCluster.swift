@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import Corestore
 import HypercoreArchive
+import NodeAdmin
 import Registry
 import RegistryNode
 import RegistryToolKit

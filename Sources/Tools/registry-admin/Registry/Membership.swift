@@ -28,25 +28,24 @@ struct Membership {
     let member: Member?
     /// Whether it was added as an indexer, and has no log entry yet.
     let isPending: Bool
-    /// What to append; empty when the writer is as it should be.
-    let operations: [FeatureGate.Admitted]
+    /// False if the writer already has the requested role.
+    let isNeeded: Bool
   }
 
   func perform() throws {
     let store = try location.openNode(isReadOnly: isDryRun)
     let directory = try location.resolve().path
     var live = LiveStatus.ask(directory: directory).status
+    try location.catchUp(live, isForced: isForced)
     if try dependsOnPresence(live) { live = LiveStatus.listen(directory: directory) }
-    guard !isDryRun else { return try report(store.read { try decide(RegistryNode(store), live) }, nil) }
+    guard !isDryRun else { return try report(store.read { try submit(RegistryNode(store), live) }, nil) }
     // One transaction from the checks to the commit, so that no other process changes the members in between.
     let (node, plan) = try store.write {
       let node = try RegistryNode.forTool(store)
-      let plan = try decide(node, live)
-      try node.append(plan.operations)
-      return (node, plan)
+      return (node, try submit(node, live))
     }
     let verdict: Verdict? =
-      try plan.operations.isEmpty ? nil : .await(node, length: node.base.local?.length ?? 0, directory: directory)
+      try plan.isNeeded ? .await(node, length: node.base.local?.length ?? 0, directory: directory) : nil
     try report(plan, verdict)
     // An only indexer makes the change final at once, and has told nobody.
     if change != .remove, verdict?.isFinal == true, !options.json, !startsNode,
@@ -62,28 +61,28 @@ struct Membership {
       return change == .remove
     }
     let store = try location.openNode(isReadOnly: true)
-    let plan = try store.read { try decide(RegistryNode(store), live) }
-    return plan.member != nil && !plan.operations.isEmpty
+    let plan = try store.read { try submit(RegistryNode(store), live) }
+    return plan.member != nil && plan.isNeeded
   }
 
-  private func decide(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
+  /// Checks the change, and appends it unless the store is read-only.
+  private func submit(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
     guard try node.isWriter() else { throw Recovery.unwritable(node) }
     let nodes = try KnownNodes(node, live)
     let key = try nodes.find(writer, options) { ((try? node.presentMember($0)) != nil) == (change == .remove) }
     var check = nodes.check(at: node)
     check.isForced = isForced
     let gate = node.gate(directory: try location.resolve().path)
+    let (member, isPending) = (try node.presentMember(key), node.base.info.pendingIndexers.contains(key))
     do {
-      return Plan(
-        key: key, nodes: nodes, member: try node.presentMember(key),
-        isPending: node.base.info.pendingIndexers.contains(key),
-        operations: try check.operations(change, key).map(gate.admit))
+      let isNeeded = try WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
+      return Plan(key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded)
     } catch let refusal as MemberRefusal {
       throw nodes.error(refusal, options)
     }
   }
 
-  // MARK: Telling
+  // MARK: Output
 
   /// - Parameter verdict: nil when nothing was appended.
   private func report(_ plan: Plan, _ verdict: Verdict?) throws {
@@ -96,7 +95,7 @@ struct Membership {
         "operation": .string(change.rawValue), "appended": .bool(verdict != nil),
         "final": verdict.map { .bool($0.isFinal) } ?? .null, "dryRun": .bool(isDryRun),
       ])
-    } else if plan.operations.isEmpty {
+    } else if !plan.isNeeded {
       try output.line("\(key) is already a writer\(change == .addPlain ? " without a vote" : "")")
     } else if let verdict {
       try output.line(verdict.isFinal ? words.done : "The \(words.noun) of \(key) is recorded, but not in effect yet:")

@@ -9,7 +9,7 @@ import StoreToolKit
 import ToolKit
 
 /// Lets a registry continue that has lost too many indexers for good: the remaining indexers replace the lost ones
-/// without their votes.
+/// without their votes. It makes no fresh read, which would need the lost majority.
 extension RecoverQuorumCommand {
   struct Plan {
     var evidence: Evidence
@@ -38,7 +38,8 @@ extension RecoverQuorumCommand {
       if let replacement = plan.replacement, isCarriedOut(plan) {
         // Only a member that has written can become an indexer, and a plain writer need never have.
         if node.base.local?.length == 0 { try node.base.appendAck() }
-        try node.append(plan.operations)
+        try WriteBatch.commit(
+          plan.operations.map(\.operation), at: node, gate: FeatureGate(node, except: Set(plan.lost)))
         // The operation had no effect. The error undoes it with the transaction, so that no other node ever sees it.
         guard node.base.replacementStart?.key != replacement.system.key else { throw Self.unready }
       }

@@ -29,25 +29,22 @@ extension RotateCommand {
     var isFinal = false
     var stages: [Quorum] = []
     var refusal: ToolError?
-    /// What to append; empty if nothing.
-    var operations: [FeatureGate.Admitted] = []
   }
 
   func perform() throws {
     let store = try location.openNode(isReadOnly: isDryRun)
     let directory = try location.resolve().path
     let live = LiveStatus.listen(directory: directory)
+    try location.catchUp(live, isForced: isForced)
     let plan: Plan
     var verdict: Verdict?
     if isDryRun {
-      plan = try store.read { try decide(RegistryNode(store), live) }
+      plan = try store.read { try submit(RegistryNode(store), live) }
     } else {
       let node: RegistryNode
       (node, plan) = try store.write {
         let node = try RegistryNode.forTool(store)
-        let plan = try decide(node, live)
-        try node.append(plan.operations)
-        return (node, plan)
+        return (node, try submit(node, live))
       }
       if !plan.isDone, plan.refusal == nil || isForced {
         verdict = try .await(
@@ -58,9 +55,8 @@ extension RotateCommand {
     if let refusal = plan.refusal, !isForced { throw refusal }
   }
 
-  // MARK: Deciding
-
-  private func decide(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
+  /// Checks the replacement, and appends it unless it is refused or the store is read-only.
+  private func submit(_ node: RegistryNode, _ live: LiveStatus?) throws -> Plan {
     let members = try node.members()
     let status = try node.base.status()
     let indexers = node.base.info.indexers.map(\.key)
@@ -127,8 +123,8 @@ extension RotateCommand {
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
     let gate = node.gate(except: plan.evidence.isUp(lost) ? nil : lost, directory: try location.resolve().path)
-    let addition = try gate.admit(plan.isPlain ? .addPlainWriter(new.bytes) : .addWriter(new.bytes))
-    plan.operations = [try gate.admit(.removeWriter(lost.bytes)), addition]
+    let addition: DatabaseOperation = plan.isPlain ? .addPlainWriter(new.bytes) : .addWriter(new.bytes)
+    try WriteBatch.commit([.removeWriter(lost.bytes), addition], at: node, gate: gate)
     return plan
   }
 }

@@ -2,10 +2,10 @@ import ArgumentParser
 import Autobase
 import ByteCoding
 import Corestore
-import Glibc
 import Hypercore
 import HypercoreCrypto
 import JSON
+import NodeAdmin
 import Registry
 import RegistryNode
 import StoreToolKit
@@ -66,6 +66,7 @@ struct SchemaJob {
 
   private func change(_ describe: @escaping (Definition) throws -> Description) throws {
     let store = try command.location.openNode(isReadOnly: command.isDryRun)
+    try command.location.catchUp(LiveStatus.ask(directory: directory).status)
     func begin() throws -> (RegistryNode, Plan) {
       let node = try RegistryNode.existing(in: store)
       return (node, try start(describe(node.newestDefinition()), node))
@@ -73,9 +74,10 @@ struct SchemaJob {
     // One transaction from the checks to the commit, so that no other process changes the schema in between.
     var (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
     // The node may not have heard yet of a file that was copied a moment ago.
-    let deadline = ContinuousClock.now + .milliseconds(ProgramShortage.lagMilliseconds)
-    while isHeldUp(plan), .now < deadline, NodeLock.holder(directory: directory) != nil {
-      usleep(250_000)
+    if isHeldUp(plan) {
+      try StoreSchemaHost(node, directory: directory).run { [change = plan.change] in
+        try await change.awaitPrograms(on: $0, timeout: .milliseconds(ProgramShortage.lagMilliseconds))
+      }
       (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
     }
     try plan.shortage.map { try tell($0, KnownNodes(node, nil)) }
@@ -111,11 +113,13 @@ struct SchemaJob {
     }
     if let operation = plan.change.operation {
       guard try node.isWriter() else { throw Recovery.unwritable(node) }
-      let admitted = try FeatureGate(node).admit(operation)
+      // A member that is too old matters more than a missing program.
+      _ = try FeatureGate(node).admit(operation)
       plan.additions = Addition.all(in: plan.definition, after: present)
       plan.shortage = try ProgramShortage(plan.definition, at: node)
       if !command.isDryRun, !isHeldUp(plan) {
-        plan.change.ticket = try node.localKey.map { Ticket(writer: $0, length: try node.append([admitted])) }
+        try WriteBatch.commit([operation], at: node)
+        plan.change.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length) }
       }
     }
     plan.incomplete = try node.records.incompleteCollections().map(\.name)
@@ -142,38 +146,22 @@ struct SchemaJob {
 
   /// - Returns: the number of `reindex` operations that it appended.
   private func finish(_ change: SchemaChange, _ node: RegistryNode) throws -> Int {
-    var progress = Progress("filling indexes, step", always: command.showsProgress)
-    var patience = WaitDeadline(directory: directory, milliseconds: milliseconds)
-    var (change, steps) = (change, 0)
-    while true {
-      let step = try node.store.read {
-        try node.base.refresh()
-        return try change.step(at: node)
-      }
-      switch step {
-      case .done: return steps
-      case .lost:
-        throw ToolError(
-          .refused, "another change of the schema came first, so this one has no effect",
-          hint: "`registry-admin schema show` prints the present description: add your changes to it, and set it again")
-      case .reindex:
-        guard node.base.isWritable else { throw Recovery.unwritable(node) }
-        try node.append([FeatureGate(node).admit(.reindex)])
-        steps += 1
-        progress.advance()
-        patience = WaitDeadline(directory: directory, milliseconds: milliseconds)
-      case .wait(let subject):
-        let isRunning = NodeLock.holder(directory: directory) != nil
-        if isRunning, patience.wait() { continue }
-        throw ToolError(
-          .temporary, "\(subject), but not signed yet",
-          hints: [
-            isRunning
-              ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
-              : "no node runs on this store, so the others do not hear of it: start it",
-            "then run this command again: it tells whether the change holds, and fills new indexes",
-          ])
-      }
+    let host = StoreSchemaHost(node, directory: directory, showsProgress: command.showsProgress)
+    switch try host.run({ [milliseconds] in try await change.finish(on: $0, timeout: .milliseconds(milliseconds)) }) {
+    case .done: return host.reindexCount
+    case .lost:
+      throw ToolError(
+        .refused, "another change of the schema came first, so this one has no effect",
+        hint: "`registry-admin schema show` prints the present description: add your changes to it, and set it again")
+    case .unsigned(let text):
+      throw ToolError(
+        .temporary, text,
+        hints: [
+          NodeLock.holder(directory: directory) != nil
+            ? try KnownNodes(node, nil).beside("it waits for \(node.base.status().wait)")
+            : "no node runs on this store, so the others do not hear of it: start it",
+          "then run this command again: it tells whether the change holds, and fills new indexes",
+        ])
     }
   }
 

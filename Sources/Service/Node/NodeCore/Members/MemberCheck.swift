@@ -124,6 +124,9 @@ extension RegistryNode {
     try members().first { $0.key == key && !$0.member.isRemoved }?.member
   }
 
+  /// Whether nothing can be signed without this node, so that its state is never stale.
+  package var isOnlyIndexer: Bool { base.activeIndexers == [localKey] && !base.isRecovering }
+
   package func isWriter() throws -> Bool { try presentMember(localKey) != nil }
 
   /// Whether a key belongs to a writer that has no vote, and does not get one with its first log entry.

@@ -54,6 +54,7 @@ struct ConsistencyGuard {
   ) throws -> Result<Void, RegistryFailure>? {
     batch.turn = WriteBatch.Turn(
       grant, notes: service.notesNames ? call.progress : nil, keeper: terms == CallOptions() ? nil : self)
+    batch.turn.state = call.progress
     batch.turn.prefersRecords = call.prefersRecords
     do {
       if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
@@ -105,6 +106,7 @@ struct ConsistencyGuard {
     if terms.consistency == .settled, try !(call.progress ?? CallState()).isSigned(by: service.node) {
       throw Wait.signature(isStored: true)
     }
+    if call.method == NodeMethod.nodeStatus.rawValue { call.progress?.isAboutMembers = true }
     try requireFresh()
   }
 

@@ -12,11 +12,14 @@ import Registry
 /// It refuses operations that would not hold here, so that the caller learns of it and the log stays free of them, and
 /// operations that would crash the programs of other members. A call that is refused adds nothing.
 package struct WriteBatch {
-  /// What belongs to the call that has its turn.
+  /// The context of the call that is being added.
   struct Turn {
     let grant: Grant
+    /// Collects names for the audit log; nil if the node keeps none.
     let notes: CallState?
-    /// Nil for a call without terms.
+    /// The state that outlasts a wait; nil for a call that cannot be suspended.
+    var state: CallState?
+    /// Enforces the call's options; nil if it has none.
     let keeper: ConsistencyGuard?
     /// Set by a write that another order of the log entries can still refuse.
     var ticket: Ticket?
@@ -24,7 +27,7 @@ package struct WriteBatch {
     var hasAdded = false
     /// Whether the call has added one that does not hold here, since its repeat at another node might.
     var isLeftToOrder = false
-    /// Of a new write that counts once.
+    /// The id of a new idempotent write.
     var id: WriteID?
     var request: WriteRequest?
     var (isRepeat, wasMissing) = (false, false)
@@ -47,13 +50,13 @@ package struct WriteBatch {
   let gate: FeatureGate
   /// The ids that come from keys, of the writes that may be waiting.
   var keyed: Set<WriteID> = []
-  private let service: RegistryService
+  let service: RegistryService
   /// The operations that are not in the log yet.
-  private var waiting: [FeatureGate.Admitted] = []
-  /// The same as callers have asked for them, until the records that they change are in `targets`.
+  private(set) var waiting: [FeatureGate.Admitted] = []
+  /// The waiting operations whose records are not in `targets` yet.
   private var unread: [DatabaseOperation] = []
   private var targets: Set<[UInt8]> = []
-  private lazy var isShortOfRoom = node.store.tendReserve()
+  private lazy var isShortOfRoom = !node.store.isReadOnly && node.store.tendReserve()
   /// The size of the last operation, if further writes of its series may join it.
   private var joinedSize: Int?
   /// Another state than the node's, in which the batch only finds out what calls would do.
@@ -62,19 +65,19 @@ package struct WriteBatch {
   private static let maximumJoinedSize = 256 << 10
 
   var records: DatabaseView { trial ?? node.records }
-  private var node: RegistryNode { service.node }
+  var node: RegistryNode { service.node }
   private var notes: CallState? { turn.notes }
   package var stamp: Stamp { Stamp(at: node.store.context.clock()) }
   var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
-  init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil) {
+  init(_ service: RegistryService, isReadingOnly: Bool, trying trial: DatabaseView? = nil, gate: FeatureGate? = nil) {
     (self.service, self.trial) = (service, trial)
     self.isReadingOnly = isReadingOnly
-    gate = FeatureGate(service.node, card: service.card)
-    (gate.isOpen, gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt)
+    self.gate = gate ?? FeatureGate(service.node, card: service.card)
+    if gate == nil { (self.gate.isOpen, self.gate.judge) = (service.membersInDoubt == nil, service.membersInDoubt) }
   }
 
-  /// Comes before an effect that depends on what the node has seen. It lets a caller that waits for signatures wait for the rest.
+  /// Suspends the call for a fresh read if its caller waits for signatures. Call it before an effect that depends on the state.
   func requireFresh() throws { try turn.keeper?.requireFresh() }
 
   /// Whether the node's state has nothing that is not signed.
@@ -149,7 +152,7 @@ package struct WriteBatch {
     do { try body(&self) } catch is WriteRefusal where countsOnce { turn.isLeftToOrder = true }
   }
 
-  /// Every write names here what it changes.
+  /// Checks that the caller may write a name, and records the name for the audit log.
   func claim(_ name: JSON) throws(RegistryFailure) {
     if name != .null { notes?.names.append(name) }
     if let text = turn.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
@@ -316,49 +319,6 @@ package struct WriteBatch {
 
   /// Whether writes with conditions can be decided in the common order.
   package mutating func allKnowConditions() throws -> Bool { try gate.doubt(about: .write([])) == nil }
-
-  // MARK: Members
-
-  /// Notes the writer that comes with an invitation among the ``PendingJoins``. A member stays what it is: the bearer has not proved that it has that log.
-  mutating func useInvitation(_ request: [UInt8]) throws {
-    guard !isReadingOnly else { throw Wait.otherWriter }
-    guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
-    notes?.names = [.string(KeyIdentifier.encode(key))]
-    var invitations = try Invitations(of: node)
-    guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {
-      return
-    }
-    guard node.base.isWritable else { throw RegistryFailure.refused("Not writable", .notWritable) }
-    if try node.base.member(key)?.isRemoved != false {
-      try PendingJoins(node).expect(key, isPlain: item.isPlain, card: service.card)
-    }
-    try invitations.save()
-  }
-
-  mutating func change(_ change: MemberCheck.Change, _ request: MemberRequest) throws {
-    guard let key = request.writer.key else {
-      throw RegistryFailure.refused("The writer's key has \(request.writer.bytes.count) bytes, not 32", .badKey)
-    }
-    notes?.names = [.string(KeyIdentifier.encode(key))]
-    turn.keeper?.call.progress?.isAboutMembers = true
-    try requireFresh()
-    // The check must see the changes of earlier calls.
-    try flush()
-    var check = MemberCheck(node) { [service] in
-      LiveStatus.Node(key: $0, card: try service.card?($0) ?? service.node.card(of: $0))
-    }
-    (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
-    let operations: [DatabaseOperation]
-    do { operations = try check.operations(change, key) } catch
-      where error is RegistryNodeError || error is LogError
-    {
-      // Other writes do not need the list of members, so they go on while it has not arrived.
-      throw RegistryFailure(error)
-    }
-    guard node.base.isWritable else { throw AutobaseError.notWritable }
-    gate.forget()
-    try add(operations)
-  }
 }
 
 extension DatabaseOperation {

@@ -6,8 +6,9 @@ import Hyperbee
 package import Hypercore
 import IndexEncoder
 import Registry
+package import RegistryNode
 
-/// Gives up the history that a node's store has before a signed state (docs/adr/0045). It can be interrupted, and made again.
+/// Deletes the history that a node's store has before a signed state (docs/adr/0045). It can be interrupted, and run again.
 ///
 /// An old block may hold a value that was overwritten, and a tree node that is still in use. Such a block can go only after the
 /// operation `rewrite` has given that node another one.
@@ -25,7 +26,7 @@ package struct Compaction {
     mutating func add(_ index: UInt64) { if index >> 6 < words.count { words[Int(index >> 6)] |= 1 << (index & 63) } }
   }
 
-  /// The view's.
+  /// Where the view's history will begin.
   package private(set) var cut: Cut
   /// A key of each tree node of the kept state that lies in a block with an overwritten value.
   package private(set) var staleKeys: [[UInt8]] = []
@@ -48,7 +49,7 @@ package struct Compaction {
   private var marks: Marks
   private var staleBlocks: Set<UInt64> = []
 
-  /// Nil when the node has no more history than that.
+  /// Plans a compaction. Returns nil if the node has no history before its last `changeCount` changes.
   ///
   /// - Throws: `LogError` when a block is missing that must stay.
   package init?(_ node: RegistryNode, keeping changeCount: UInt64) throws {
@@ -102,7 +103,7 @@ package struct Compaction {
     return (all, live)
   }
 
-  /// Looks at what is signed by now. Keeps the states only from there on, if that needs fewer blocks with overwritten values,
+  /// Updates the plan to the newest signed state. Keeps the states only from there on, if that needs fewer blocks with overwritten values,
   /// and finds the ``staleKeys`` of the others.
   package mutating func review() throws {
     guard node.base.systemKey == system.key else { throw Overtaken() }
@@ -164,7 +165,7 @@ package struct Compaction {
     }
   }
 
-  /// Notes the cuts, so that the node fetches no earlier block any more.
+  /// Stores the cuts, so that the node fetches no earlier block any more.
   package func announce() throws {
     try node.store.write {
       try node.base.refresh()

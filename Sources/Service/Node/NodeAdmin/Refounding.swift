@@ -5,8 +5,9 @@ package import Corestore
 import HyperDB
 import Hypercore
 package import Registry
+package import RegistryNode
 
-/// Makes a node that decides alone of a store whose cluster is lost altogether.
+/// Turns a restored store into a cluster of one node, after all other nodes are lost.
 package enum Refounding {
   /// Whether the node can take over its registry, and so keep the key.
   package static func keepsKey(_ node: RegistryNode) throws -> Bool {

@@ -2,26 +2,31 @@ import Autobase
 package import Definitions
 import Hypercore
 import Registry
+import RegistryNode
 
 /// Changes the schema of a database: `set-schema` or `extend`, its signature, and then the steps that fill new indexes and empty
-/// dropped ones. Its owner appends and waits.
+/// dropped ones.
 ///
 /// The view tells what remains to do, so any writer can go on after an interruption.
 package struct SchemaChange: Sendable {
-  package enum Step: Sendable {
-    /// Ask again later. The text says what is not signed yet.
-    case wait(String)
-    /// Append `reindex`.
-    case reindex
-    /// Another definition has become the one of this version.
-    case lost
+  package enum Outcome: Sendable {
     case done
+    /// A concurrent change has taken this version number.
+    case lost
+    /// The wait for a signature has ended in vain. The text tells the user for which one.
+    case unsigned(String)
+  }
+
+  private enum Step {
+    /// The text says what is not signed yet.
+    case wait(String)
+    case reindex, lost, done
   }
 
   package let definition: Definition
-  /// What to append first; nil if the database has the definition already.
+  /// The operation that the caller appends first; nil if the database has the definition already.
   package let operation: DatabaseOperation?
-  /// Of that operation.
+  /// The ticket of ``operation``, once it is appended.
   package var ticket: Ticket?
   private var isSigned = false
   /// The length of the view after the last step.
@@ -40,10 +45,41 @@ package struct SchemaChange: Sendable {
     (definition, operation) = (next, make(present.asParent, next.text))
   }
 
-  package mutating func step(at node: RegistryNode) throws -> Step {
+  /// Waits until no member lacks a program of the new schema, or the time is over. Members report new programs with a delay.
+  package func awaitPrograms(on host: some SchemaHost, timeout: Duration) async throws {
+    let deadline = ContinuousClock.now + timeout
+    while try await host.read({ try !ProgramShortage(definition, at: $0).lacking.isEmpty }) {
+      guard .now < deadline, try await host.pause() else { return }
+    }
+  }
+
+  /// Waits until the appended change is signed, and then fills its indexes.
+  ///
+  /// - Parameter timeout: the limit for each signature.
+  package func finish(on host: some SchemaHost, timeout: Duration) async throws -> Outcome {
+    var (change, deadline) = (self, ContinuousClock.now + timeout)
+    while true {
+      let step: Step
+      (step, change) = try await host.read { [change] node in
+        var next = change
+        return (try next.step(at: node), next)
+      }
+      switch step {
+      case .done: return .done
+      case .lost: return .lost
+      case .reindex:
+        try await host.reindex()
+        deadline = .now + timeout
+      case .wait(let subject):
+        guard .now < deadline, try await host.pause() else { return .unsigned("\(subject), but not signed yet") }
+      }
+    }
+  }
+
+  private mutating func step(at node: RegistryNode) throws -> Step {
     let view = try node.base.view(RegistryView.name)
     if !isSigned {
-      // It may have lost together with the definition before it.
+      // The change may have lost together with the definition before it.
       let isRefused = try ticket.map { try node.records.at(view.signedLength)?.refusal(of: $0) != nil }
       guard try isRefused == true || node.definition().version >= definition.version else {
         return .wait("version \(definition.version) of the schema is recorded")
