@@ -2,6 +2,7 @@
 
 queries.py table SEED          prints a table as CSV
 queries.py ask SEED COUNT URL  asks the node that has loaded it as the collection `t`
+queries.py entries SEED COUNT URL  compares the doors to the entries of a registry with `list-entry`
 """
 import csv
 import json
@@ -44,11 +45,15 @@ def tool(*words):
     return [json.loads(line) for line in result.stdout.splitlines()]
 
 
-def pages(url, parameters):
+def fetch(url, body=None):
+    request = urllib.request.Request(url, body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+        return json.load(response)
+
+
+def pages(url, parameters, path="t"):
     while True:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                f"{url}t?{urllib.parse.urlencode(parameters, quote_via=urllib.parse.quote)}") as response:
-            page = json.load(response)
+        page = fetch(f"{url}{path}?{urllib.parse.urlencode(parameters, quote_via=urllib.parse.quote)}")
         yield page
         if "next" not in page:
             return
@@ -85,7 +90,35 @@ def ask(seed, count, url):
     print(f"{count} agree, by {len(plans)} kinds of plans")
 
 
+def entries(seed, count, url):
+    random = Random(seed)
+    calls = [lambda request: tool("rpc-call", "list-entries", json.dumps(request))[0],
+             lambda request: fetch(url + "calls/list-entries", request)]
+    for _ in range(count):
+        where = random.choice(["type>audio", "type=text", "name<model-0040", "owner!=ann", "description=none"])
+        owner, search = random.choice(["", "bob"]), random.choice(["", "", "model-001"])
+        sort, reverse = random.choice([None, "type", "owner", "description"]), random.random() < 0.5
+        options = ["--where", f"owner={owner} and " * bool(owner) + where, "--search", search, "--json"]
+        options += ["--sort", sort] * bool(sort) + ["--reverse"] * reverse
+        wanted, (plan,) = tool("rpc-call", "list-entry", *options), tool("rpc-call", "list-entry", "--explain", *options)
+        assert tool("rpc-call", "list-entries", *options) == wanted, options
+        assert [entry["name"] for entry in tool("hdb-view", "find", *options)] == [entry["name"] for entry in wanted], options
+        shared = {"owner": owner, "search": search, "limit": 17}
+        request = {**shared, "where": where, "sort": sort, "reverse": reverse}
+        for call in calls:
+            found = [call(request)]
+            while "next" in found[-1]:
+                found.append(call({**request, "after": found[-1]["next"]}))
+            assert [entry for page in found for entry in page["entries"]] == wanted, request
+            assert (call({"count": request}), call({"explain": request})) == ({"count": len(wanted)}, plan), request
+        parameters = {**shared, "only.where": where, "by.field": sort or "", "reverse": int(reverse)}
+        assert [entry for page in pages(url, parameters, "entries") for entry in page["entries"]] == wanted, parameters
+        for kind, answer in ("only.count", {"count": len(wanted)}), ("only.plan", plan):
+            assert list(pages(url, {**parameters, kind: 1}, "entries")) == [answer], (kind, parameters)
+    print(count, "agree")
+
+
 if sys.argv[1] == "table":
     csv.writer(sys.stdout).writerows([COLUMNS] + rows(int(sys.argv[2])))
 else:
-    ask(int(sys.argv[2]), int(sys.argv[3]), sys.argv[4])
+    {"ask": ask, "entries": entries}[sys.argv[1]](int(sys.argv[2]), int(sys.argv[3]), sys.argv[4])

@@ -57,6 +57,8 @@ import Transport
     #expect(try await models.update(["name": name]) { $0.type = "onnx" }.type == "onnx")
     try await models.once("a").put(model, wait: .signed)
     #expect(try await models.list().reduce(into: []) { $0.append($1.type) } == ["onnx"])
+    #expect(try await database.call("list-entries", json: ["search": "small"])["entries"]?.array?.count == 1)
+    #expect(try await database.call("fresh/list-entries", json: ["count": ["type": "gguf"]]) == ["count": 0])
     #expect(try await database.call("status", json: [:])["writable"] == true)
     #expect(await failure { _ = try await models.get(["nam": name]) }?.description.contains("no field nam") == true)
     try await models.delete(["name": name], wait: .signed)

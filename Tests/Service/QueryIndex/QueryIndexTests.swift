@@ -166,7 +166,7 @@ private final class World {
       scan.partChunkCount = 1
       while reply == nil {
         var work = 1
-        reply = try scan.reply(work: &work)
+        reply = try scan.advance(work: &work)?.bytes()
       }
       let json = try JSON(parsing: reply ?? [])
       if onlyCounts { return #expect(json["count"]?.integer == Int64(wanted.count), "\(request)") }
@@ -200,16 +200,16 @@ private final class World {
     #expect(world.indexer.index.length + 5 > world.ends[0] && world.indexer.index.runs.count < 8)
   }
 
-  @Test func aCountBySketchesSeesLaterChanges() throws {
+  @Test func aCountByAbbreviatedKeysSeesLaterChanges() throws {
     let world = try World(seed: 1)
     let (collection, database) = (world.definition.collections[1], try world.view.database())
-    func change(_ numbers: some Sequence<Int>, readerPool: Int?) throws {
+    func change(_ numbers: some Sequence<Int>, shelf: Int?) throws {
       for number in numbers {
         let record = try collection.record([
-          "name": .string("n\(1_000 + number)"), "shelf": .integer(Int64(readerPool ?? 0)), "code": 0,
+          "name": .string("n\(1_000 + number)"), "shelf": .integer(Int64(shelf ?? 0)), "code": 0,
           "notes": [.string(String(repeating: "-", count: 1_000))],
         ])
-        try readerPool == nil
+        try shelf == nil
           ? database.delete(collection.fullName, record) : database.insert(collection.fullName, record)
       }
       try database.flush()
@@ -221,17 +221,17 @@ private final class World {
       let plan = try Query(["where": "shelf>0"], of: collection).plans[0]
       var (scan, work) = (IndexScan(plan, in: world.indexer.index, of: world.definition, onlyCounts: true), Int.max)
       scan.partChunkCount = 2
-      return try scan.reply(work: &work).flatMap { try JSON(parsing: $0)["count"] }
+      return try scan.advance(work: &work).flatMap { try JSON(parsing: $0.bytes())["count"] }
     }
     (world.indexer.minimumBlockCount, world.indexer.maximumBatchByteCount) = (1, .max)
-    try change(0..<200, readerPool: 1)
+    try change(0..<200, shelf: 1)
     #expect(try count() == 200)
-    try change([50, 120], readerPool: nil)
-    try change([90], readerPool: 0)
+    try change([50, 120], shelf: nil)
+    try change([90], shelf: 0)
     #expect(try count() == 197 && world.indexer.index.runs.count > 1)
   }
 
-  @Test func aSketchNeverContradictsItsRecord() throws {
+  @Test func anAbbreviatedKeyNeverContradictsItsRecord() throws {
     let texts: [JSON] = ["", "a", "a\u{0}", "abcdefg", "abcdefg\u{0}", "abcdefgh", "abcdefgi", "b", "é"]
     let values: KeyValuePairs<String, [JSON]> = [
       "string?": texts, "string": texts, "float64?": [-1e300, -1.5, -0.0, 0, 1e-300, 2, 1e300], "int": [-3, 0, 7],

@@ -45,14 +45,6 @@ package struct SortedScan: ListScan {
   }
 }
 
-extension QueryPlan {
-  /// - Parameter onlyCounts: whether to answer with the number of records.
-  package func scan(onlyCounts: Bool, maximumCheckCount: Int = RecordScan.maximumCheckCount) -> any ListScan {
-    if onlyCounts { return RecordCount(range, countsKeys: isExact) }
-    return sortsInMemory ? SortedScan(self) : RecordScan(range, maximumCheckCount: maximumCheckCount)
-  }
-}
-
 extension RecordRange {
   package func records(in database: HyperDB) throws -> RecordIterator {
     try database.find(name, bounds, reverse: reverse)

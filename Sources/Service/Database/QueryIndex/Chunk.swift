@@ -16,7 +16,7 @@ struct Row {
   var byteCount: Int { key.count + value.count + json.count + text.count + abbreviations.count }
 }
 
-/// Below, at or above 0, in the order of the bee.
+/// Compares two keys in the order of the bee, with the result of `memcmp`.
 @inline(__always)
 func compare(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
   a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
@@ -29,10 +29,11 @@ func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
   return order == 0 ? a.count - b.count : Int(order)
 }
 
-/// Rows in the order of their keys, as they are read at once.
+/// Consecutive rows of a run: the unit that is read from the disk.
 ///
-/// First come five numbers of 32 bits for each row: where its key, value and JSON end, where its text ends, and its size.
-/// Then the keys, values and JSON; then as many sketches for each row; and last all texts. So a query can read either of these alone.
+/// A chunk starts with five 32-bit numbers for each row: the ends of its key, value, JSON and text, and its size. The
+/// keys, values and JSON follow, then the abbreviated keys, and last the texts. A filter or a search reads only its own
+/// section.
 struct Chunk {
   private static let numberCount = 5
 
@@ -65,7 +66,7 @@ struct Chunk {
     abbreviationStart = textStart - abbreviations.count
   }
 
-  /// Nil unless all parts lie within the bytes: anybody may have written to the file since it was checked.
+  /// Fails if an offset is out of bounds: the file may have changed since it was verified.
   init?(_ bytes: [UInt8], count: Int, abbreviationCount: Int, textCount: Int) {
     (self.bytes, self.count, textStart) = (bytes, count, bytes.count - textCount)
     abbreviationStart = textStart - abbreviationCount
@@ -80,7 +81,7 @@ struct Chunk {
     guard dataStart + data == abbreviationStart, text == textCount else { return nil }
   }
 
-  /// 0 before the first row.
+  /// One of the five numbers of a row; 0 for the row before the first.
   @inline(__always)
   private func number(_ row: Int, _ column: Int) -> Int {
     guard row >= 0 else { return 0 }
@@ -119,7 +120,7 @@ struct Chunk {
 }
 
 extension Range<Int> {
-  /// The first one for which a condition holds that holds for all later ones, too.
+  /// Binary search for the first element that satisfies a predicate, which all later elements must satisfy, too.
   func firstPlace(where holds: (Int) -> Bool) -> Int {
     var (low, high) = (lowerBound, upperBound)
     while low < high {

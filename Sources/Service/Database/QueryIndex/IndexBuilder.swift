@@ -17,7 +17,7 @@ package final class IndexBuilder {
     package var description: String { "the disk has no room to spare" }
   }
 
-  /// Fewer blocks are left to the ``IndexTip``.
+  /// A new run needs this many blocks. The ``IndexTip`` covers fewer.
   package var minimumBlockCount: UInt64 = 512
   package var maximumBatchByteCount = 16 << 20
 
@@ -25,15 +25,10 @@ package final class IndexBuilder {
   private let folder: String
   private var cut: Cut?
 
-  /// Takes the runs that follow each other from the first block on.
+  /// Loads the intact runs in the folder, and deletes the others.
   package init(folder: String) {
     self.folder = folder
-    let found = names.compactMap { try? Run(path: "\(folder)/\($0)") }.filter { !$0.origin.blocks.isEmpty }
-    while let next = found.filter({ $0.origin.blocks.lowerBound == index.length }).max(by: {
-      $0.origin.blocks.count < $1.origin.blocks.count
-    }) {
-      index.runs.insert(next, at: 0)
-    }
+    index = QueryIndex(folder: folder, verifiesAll: true)
     sweep()
   }
 
@@ -45,12 +40,8 @@ package final class IndexBuilder {
     _ log: any ReadableLog, to length: UInt64, _ definition: Definition, cut: Cut = .none,
     treeHash: (UInt64) throws -> Fixed32
   ) throws -> Bool {
-    let isValid = try index.runs.allSatisfy { run in
-      let origin = run.origin
-      return try !run.isDamaged && origin.definition == definition.hash && origin.blocks.upperBound <= length
-        && treeHash(origin.blocks.upperBound) == origin.treeHash
-    }
-    // Older runs have values that the operator has given up.
+    let isValid = try index.matches(definition, upTo: length, treeHash)
+    // Runs from before a compaction still contain the values that it has erased.
     let isCutSince = exchange(&self.cut, with: cut) ?? cut != cut || cut.lacks(stateAt: index.length)
     if !isValid || isCutSince && !index.runs.isEmpty {
       index = QueryIndex()
@@ -70,7 +61,7 @@ package final class IndexBuilder {
     return true
   }
 
-  /// The blocks before a cut are gone, so their run is made from the tree.
+  /// Builds the first run of a compacted view from its tree, since the early blocks are gone.
   private func firstRun(of state: Hyperbee, _ definition: Definition, _ treeHash: Fixed32) throws -> Run {
     var entries = try state.range(KeyRange(lt: [DatabaseView.notePrefix]))
     let origin = Run.Origin(definition: definition.hash, blocks: 1..<state.version, treeHash: treeHash)
@@ -80,7 +71,7 @@ package final class IndexBuilder {
   }
 
   private func merge() throws {
-    // All that would be merged one after the other, at once.
+    // Merges in one pass all runs that would otherwise be merged pair by pair.
     var (count, size) = (1, index.runs[0].byteCount)
     while count < index.runs.count, 3 * size >= index.runs[count].byteCount {
       (count, size) = (count + 1, size + index.runs[count].byteCount)
@@ -113,22 +104,8 @@ package final class IndexBuilder {
 
   private static func name(_ blocks: Range<UInt64>) -> String { "\(blocks.lowerBound)-\(blocks.upperBound)" }
 
-  private var names: [String] {
-    guard let directory = opendir(folder) else { return [] }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      names.append(
-        withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) })
-    }
-    return names.filter { name in
-      let parts = name.split(separator: "-")
-      return parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
-    }
-  }
-
   private func sweep() {
     let used = index.runs.map { Self.name($0.origin.blocks) }
-    for name in names where !used.contains(name) { unlink("\(folder)/\(name)") }
+    for name in QueryIndex.fileNames(in: folder) where !used.contains(name) { unlink("\(folder)/\(name)") }
   }
 }

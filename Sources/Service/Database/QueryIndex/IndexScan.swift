@@ -4,38 +4,40 @@ import HyperDB
 import IndexEncoder
 import JSON
 
-/// Answers a call of `list-C` from the index, in parts between which the node answers its other callers.
+/// Answers a query from the index in slices of work, between which a node serves other callers.
 package struct IndexScan: Sendable {
-  /// Of each run, in one part of the keys.
+  /// The key range is split into parts with at most this many chunks of each run. A slice ends only between parts.
   package var partChunkCount = 64
+  /// A page ends once this many records had to be decoded.
+  package var maximumCheckCount = RecordCount.maximumCheckCount
 
   private let index: QueryIndex
   private let plan: QueryPlan
   private let definition: Definition
   private let onlyCounts: Bool
-  /// The ranges of keys that are left; nil before the first one.
+  /// The parts that remain to be read; nil before the first slice.
   private var parts: ArraySlice<KeyRange>?
   private var sorted: SortedScan?
   private var page = QueryIndex.Page()
   private var (size, decodedCount) = (0, 0)
 
-  /// Whether the index is better at a plan than the bee. That counts keys without reading them, and yields between the records
-  /// that an index of its own leads to.
+  /// Whether this scan should run a plan in place of the bee. The bee is better at unfiltered ranges of primary keys,
+  /// and at long scans of a secondary index, which this scan cannot slice.
   package static func suits(_ plan: QueryPlan, onlyCounts: Bool) -> Bool {
     let readsOnlyItsPage = plan.isExact && !plan.sortsInMemory
     return plan.range.index == nil ? !readsOnlyItsPage : readsOnlyItsPage && !onlyCounts
   }
 
-  /// - Parameter definition: that of the index.
+  /// - Parameter definition: the schema by which the rows of the index were made.
   package init(_ plan: QueryPlan, in index: QueryIndex, of definition: Definition, onlyCounts: Bool) {
     (self.index, self.plan, self.definition, self.onlyCounts) = (index, plan, definition, onlyCounts)
     sorted = plan.sortsInMemory ? SortedScan(plan) : nil
   }
 
-  /// - Parameter work: how much this part may do, in the unit of ``RecordScan``.
-  /// - Returns: nil when the work is used up before.
+  /// - Parameter work: the budget of this slice, in the unit of ``RecordScan``.
+  /// - Returns: nil when the budget ends before the page does.
   /// - Throws: when a file is damaged. The bee still has the answer.
-  package mutating func reply(work: inout Int) throws -> [UInt8]? {
+  package mutating func advance(work: inout Int) throws -> QueryPage? {
     guard work > 0 else { return nil }
     let (query, range) = (plan.query, plan.range)
     guard range.index == nil else {
@@ -61,10 +63,11 @@ package struct IndexScan: Sendable {
       work -= rowCount / 16
     }
     guard parts?.isEmpty == true else { return nil }
-    return try sorted?.page().utf8() ?? reply(after: .none)
+    return try (sorted?.page()).map { QueryPage($0) } ?? reply(after: .none)
   }
 
-  /// Counts by sketches alone. Nil unless the part is whole chunks of one run, in which no other has a key.
+  /// Counts the matches in a part by abbreviated keys alone. Nil unless the part consists of whole chunks of one run,
+  /// and no other run has a key in it.
   private func count(_ part: KeyRange, by prefilter: RowPrefilter) throws -> Int? {
     guard let lower = part.gte, let upper = part.lt, part.gt == nil else { return nil }
     var count: Int?
@@ -97,18 +100,19 @@ package struct IndexScan: Sendable {
         return false
       }
       decodedCount += 1
-      if !isWanted { return decodedCount >= RecordCount.maximumCheckCount }
+      if !isWanted { return decodedCount >= maximumCheckCount }
     }
     page.count += 1
-    guard !onlyCounts else { return decodedCount >= RecordCount.maximumCheckCount }
+    guard !onlyCounts else { return decodedCount >= maximumCheckCount }
     if page.count > 1 { page.records.append(UInt8(ascii: ",")) }
     page.records += row.json
     size += row.size
     return page.count == plan.range.limit || size >= RecordScan.maximumPageSize
   }
 
-  private func reply(after last: Value?) throws -> [UInt8] {
-    try page.reply(onlyCounts: onlyCounts, next: last.map { try plan.range.position(of: $0) })
+  private mutating func reply(after last: Value?) throws -> QueryPage {
+    page.last = last
+    return try page.reply(in: plan.range, onlyCounts: onlyCounts)
   }
 
   private func split(_ whole: KeyRange) -> ArraySlice<KeyRange> {

@@ -2,10 +2,10 @@ package import ByteCoding
 package import Database
 import Hyperbee
 
-/// Completes an index by the blocks that are not in its files yet, so that a caller reads its own write. Use it where the view
-/// is used.
+/// Extends an index in memory by the blocks that its files lack, so that a caller reads its own write. It reads the
+/// view, so it belongs to the view's thread.
 package struct IndexTip {
-  /// With more, the bee answers: reading them would hold up the node.
+  /// If the files are further behind, the bee answers: reading that many blocks would block the node.
   package var maximumBlockCount: UInt64 = 4_096
   private static let maximumByteCount = 8 << 20
 

@@ -2,15 +2,15 @@ package import CompactEncoding
 package import Database
 import HyperDB
 import IndexEncoder
-package import JSON
 
 /// # QueryIndex
 ///
 /// Answers lists and searches of any database without its bee, and from any thread (docs/adr/0038).
 ///
-/// It has the keys of the bee in sorted files, the ``Run``s, and beside each record its JSON, the text that is searched, and a ``AbbreviatedKey`` of each field. An
-/// ``IndexBuilder`` makes the runs from the signed part of the view, which is never reordered. An ``IndexTip`` adds a run in memory
-/// for the blocks after these. A value of this type is one state of the view.
+/// The index stores the keys of the bee in sorted files, the ``Run``s. Beside each record it keeps its JSON, its
+/// searchable text, and an ``AbbreviatedKey`` of each field. An ``IndexBuilder`` makes the runs from the signed part of
+/// the view, which is never reordered. An ``IndexTip`` adds a run in memory for later blocks. A value of this type is
+/// one state of the view.
 package struct QueryIndex: Sendable {
   package struct Page {
     /// The JSON of the records, with commas between them; empty when they are only counted.
@@ -19,35 +19,41 @@ package struct QueryIndex: Sendable {
     /// The record after which the list goes on; nil at its end.
     package var last: Value?
 
-    /// As `list-C` replies.
-    package func reply(onlyCounts: Bool = false, member: String = "records", next: JSON?) -> [UInt8] {
-      var body: [UInt8] = []
-      body.reserveCapacity(records.count + 256)
-      body += (onlyCounts ? "{\"count\":\(count)" : "{\"\(member)\":[").utf8
-      body += records
-      body += ((onlyCounts ? "" : "]") + (next == nil ? "" : ",\"next\":")).utf8
-      next?.write(to: &body)
-      body += "}".utf8
-      return body
+    package func reply(in range: RecordRange, onlyCounts: Bool) throws -> QueryPage {
+      try QueryPage(onlyCounts ? .count(count) : .printed(records), next: last.map { try range.position(of: $0) })
     }
   }
 
-  /// The newest first.
+  /// Iterates over the records in the range of a plan that the prefilter does not rule out. The caller checks the conditions.
+  package struct Candidates {
+    private var rows: RecordRows
+    private let definition: Definition
+
+    package init(for query: Query, in range: RecordRange, of index: QueryIndex, _ definition: Definition) throws {
+      let prefilter = RowPrefilter(query.search, query.conditions, of: definition.collection(range.collection.fullName))
+      (rows, self.definition) = (try RecordRows(index.runs, range, definition, prefilter), definition)
+    }
+
+    /// - Throws: when a file is damaged.
+    package mutating func next() throws -> Value? { try rows.next()?.record(by: definition) }
+  }
+
+  /// The runs, newest first.
   var runs: [Run] = []
 
   package init() {}
 
-  /// The number of blocks that it stands for, the header among them.
+  /// The length of the view that the runs cover, including its header block.
   package var length: UInt64 { runs.first?.origin.blocks.upperBound ?? 1 }
 
-  /// Whether a reader has found one of its files changed.
+  /// Whether a read has found a file damaged.
   package var isDamaged: Bool { runs.contains(where: \.isDamaged) }
 
-  /// The records that a ``RecordScan`` would find. Those that a ``RowPrefilter`` passes over do not count as checked, so it needs fewer
-  /// pages for rare ones.
+  /// The page that a ``RecordScan`` would find. Rows that the ``RowPrefilter`` skips do not count as checked, so a
+  /// selective query needs fewer pages.
   ///
   /// - Parameters:
-  ///   - conditions: some that `isWanted` checks.
+  ///   - conditions: for the prefilter. `isWanted` must check them, too.
   ///   - isWanted: nil if the query and the search decide alone. No record is decoded then.
   ///   - onlyCounts: whether to go on beyond the limit of the query.
   /// - Throws: when a file is damaged. The bee still has the answer.
@@ -90,15 +96,17 @@ extension Row {
   }
 }
 
-/// The rows of the records of a query that match a search. Without an index, they also pass the rest of a sieve.
+/// Iterates over the record rows in a range that match the search. In a range of primary keys, the rows also pass the
+/// conditions of the prefilter.
 private struct RecordRows {
-  /// After so many records of an index that do not match, it is faster to search all records first.
-  private static let patience = 128
+  /// After this many misses through a secondary index, it is faster to search all records once and keep the matching
+  /// keys.
+  private static let maximumMissCount = 128
 
   private let runs: [Run]
   private let search: TextSearch?
   private var keys: RowScan
-  /// For a query by an index: the range of the records, the way to them, and once they are known, the keys of those that match.
+  /// The range of all primary keys of the collection; nil unless a secondary index is read.
   private let records: KeyRange?
   private var finder: RowFinder
   private var matches: Set<ArraySlice<UInt8>>?
@@ -120,17 +128,17 @@ private struct RecordRows {
       guard let row = try finder.row(key), !row.isDeleted else { return nil }
       if search?.occurs(in: row.text) != false { return row }
       missCount += 1
-      if missCount == Self.patience { matches = try allMatches(in: records) }
+      if missCount == Self.maximumMissCount { matches = try allMatches(in: records) }
     }
     return nil
   }
 
-  /// Nil when they are so many that the index soon leads to the next.
+  /// The keys of all records that match the search; nil when matches are so common that single lookups are faster.
   private func allMatches(in records: KeyRange) throws(Run.Damage) -> Set<ArraySlice<UInt8>>? {
     var (scan, found) = (try RowScan(runs, records, prefilter: RowPrefilter(search)), Set<ArraySlice<UInt8>>())
     while let row = try scan.next() {
       guard found.count < 20_000 else { return nil }
-      // A slice would keep its chunk.
+      // Copied, since a slice would keep its whole chunk in memory.
       found.insert(Array(row.key)[...])
     }
     return found

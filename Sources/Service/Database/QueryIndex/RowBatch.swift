@@ -6,7 +6,7 @@ import IndexEncoder
 import JSON
 import SystemPackage
 
-/// The rows of some blocks of the view, on their way into a run.
+/// Collects the rows of consecutive blocks of the view, to be sorted into a run.
 struct RowBatch {
   private(set) var blocks: Range<UInt64>
   private(set) var byteCount = 0

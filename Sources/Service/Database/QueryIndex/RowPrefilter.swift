@@ -1,15 +1,15 @@
 import Database
 
-/// What passes over the rows that a query does not want, without decoding them.
+/// Rules out rows by their searchable text and their abbreviated keys, without decoding their records.
 struct RowPrefilter: Sendable {
   let search: TextSearch?
-  /// With the place of each field among the sketches of a row.
+  /// A test for each supported condition, with the byte offset of its field among the abbreviated keys of a row.
   private let tests: [(offset: Int, test: AbbreviatedKey.Test)]
   private let hasAllConditions: Bool
 
   var hasTests: Bool { !tests.isEmpty }
 
-  /// Nil if it would let all rows through.
+  /// Fails if the prefilter could rule out no row.
   ///
   /// - Parameter collection: by which the rows were made.
   init?(_ search: TextSearch?, _ conditions: [Criterion] = [], of collection: RecordCollection? = nil) {
@@ -28,12 +28,12 @@ struct RowPrefilter: Sendable {
   /// Whether the conditions hold for a row; nil when only its record can tell.
   func verdict(_ abbreviations: ArraySlice<UInt8>) -> Bool? { abbreviations.withUnsafeBytes { verdict($0) } }
 
-  /// Whether they may hold for any row of a chunk.
+  /// Whether the conditions may hold for any row of a chunk.
   func passesAny(of abbreviations: ArraySlice<UInt8>, rowCount: Int) -> Bool {
     abbreviations.withUnsafeBytes { all in (0..<rowCount).contains { verdict(all, $0, of: rowCount) != false } }
   }
 
-  /// For how many rows of a chunk they hold; nil when that takes a record or a text.
+  /// The number of matching rows in a chunk; nil when abbreviated keys alone cannot decide each row.
   func count(in abbreviations: ArraySlice<UInt8>, rowCount: Int) -> Int? {
     guard search == nil else { return nil }
     return abbreviations.withUnsafeBytes { all in

@@ -1,7 +1,7 @@
 import Database
 import IndexEncoder
 
-/// The rows of one run in a range; with a sieve, only those that pass it.
+/// Iterates over the rows of one run in a key range, skipping those that the prefilter rules out.
 private struct Cursor {
   private let run: Run
   private let range: KeyRange
@@ -40,7 +40,7 @@ private struct Cursor {
   }
 }
 
-/// Looks keys up in runs. Keys that follow each other mostly lie in the same chunks.
+/// Looks up keys in runs. It caches the last chunk of each run, since consecutive keys are often in the same chunk.
 struct RowFinder {
   private let runs: [Run]
   private var last: [(index: Int, chunk: Chunk)?]
@@ -61,12 +61,12 @@ struct RowFinder {
   }
 }
 
-/// The last change of each key in a range, over several runs.
+/// Merges several runs, and yields the last change of each key in a range.
 struct RowScan {
   private var cursors: [Cursor]
   private var heads: [Row?] = []
   private let reverse: Bool
-  /// With a sieve, a cursor passes over the change that has ended a match.
+  /// Finds newer changes of a key. A prefilter may have skipped the update or deletion that supersedes a matching row.
   private var later: RowFinder?
 
   /// - Parameter runs: the newest first.

@@ -4,10 +4,11 @@ import HypercoreCrypto
 import Synchronization
 import SystemPackage
 
-/// The last change of each key in some blocks of the view, in the order of the keys. It never changes. From any thread.
+/// An immutable sorted run, as in an LSM tree: the last change of each key in a range of the view's blocks. Any thread
+/// may read it.
 ///
-/// Its file has the ``Chunk``s, then its origin and their places, the hash of these, and their size in 8 bytes. Nothing waits for the disk:
-/// the hashes show what a crash has left incomplete.
+/// The file holds the ``Chunk``s, a directory (origin, places, checksums), the hash of the directory, and its size in 8
+/// bytes. Files are never synced: hashes and checksums reveal what a crash has left incomplete.
 final class Run: Sendable {
   struct Damage: Error {}
 
@@ -15,7 +16,7 @@ final class Run: Sendable {
   struct Origin: Equatable {
     let definition: Fixed32
     let blocks: Range<UInt64>
-    /// Of the view up to the end of these blocks.
+    /// The tree hash of the view at the end of these blocks.
     let treeHash: Fixed32
   }
 
@@ -26,9 +27,11 @@ final class Run: Sendable {
     let hash: Fixed32
   }
 
+  /// The checksums of a chunk, and of the two sections that a query can read alone.
+  private typealias Checksums = (whole: ChunkChecksum, abbreviations: ChunkChecksum, text: ChunkChecksum)
+
   private enum Source {
-    /// With the sums of each chunk, and of its sketches and its texts alone.
-    case file(FileDescriptor, [(whole: ChunkChecksum, abbreviations: ChunkChecksum, text: ChunkChecksum)])
+    case file(FileDescriptor, [Checksums])
     case memory([Chunk])
   }
 
@@ -67,11 +70,13 @@ final class Run: Sendable {
         if size >= Self.chunkByteCount { try endChunk() }
       }
       try endChunk()
-      if let file, case let directory = Self.directory(origin, places) {
+      if let file {
+        // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
+        let sums = try Self.check(places, in: file)
+        let directory = Self.directory(origin, places, sums)
         try file.writeAll(
           directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
-        // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
-        source = try Self.check(places, in: file)
+        source = .file(file, sums)
       }
     } catch {
       try? file?.close()
@@ -80,8 +85,10 @@ final class Run: Sendable {
     (self.origin, self.places, self.source) = (origin, places, source ?? .memory(chunks))
   }
 
-  /// Reads and checks all of a file.
-  init(path: String) throws {
+  /// Opens the file of a run.
+  ///
+  /// - Parameter verifiesAll: whether to hash all chunks now. Otherwise damage shows when a chunk is read.
+  init(path: String, verifiesAll: Bool) throws {
     let file = try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
     do {
       let end = Int(try file.seek(offset: 0, from: .end)) - 40
@@ -89,8 +96,9 @@ final class Run: Sendable {
       let size = Int(clamping: tail.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 32, as: UInt64.self) })
       let directory = try Self.read(file, at: end - min(size, end + 1), count: size)
       guard Blake2b.hash(directory).bytes == Array(tail[..<32]) else { throw Damage() }
-      let (origin, places) = try Self.decode(directory)
-      (self.origin, self.places, source) = (origin, places, try Self.check(places, in: file))
+      let (origin, places, stored) = try Self.decode(directory)
+      let sums = try verifiesAll || stored.count != places.count ? Self.check(places, in: file) : stored
+      (self.origin, self.places, source) = (origin, places, .file(file, sums))
     } catch {
       try? file.close()
       throw error
@@ -99,8 +107,8 @@ final class Run: Sendable {
 
   deinit { if case .file(let file, _) = source { try? file.close() } }
 
-  private static func check(_ places: [Place], in file: FileDescriptor) throws -> Source {
-    let sums = try places.map { place in
+  private static func check(_ places: [Place], in file: FileDescriptor) throws -> [Checksums] {
+    try places.map { place in
       let bytes = try read(file, at: place.offset, count: place.byteCount)
       guard Blake2b.hash(bytes) == place.hash else { throw Damage() }
       let abbreviations = bytes.dropLast(place.textCount).suffix(place.abbreviationCount)
@@ -109,10 +117,9 @@ final class Run: Sendable {
         text: ChunkChecksum(bytes.suffix(place.textCount))
       )
     }
-    return .file(file, sums)
   }
 
-  private static func directory(_ origin: Origin, _ places: [Place]) -> [UInt8] {
+  private static func directory(_ origin: Origin, _ places: [Place], _ sums: [Checksums]) -> [UInt8] {
     Writer.bytes { writer in
       writer.string(format)
       for hash in [origin.definition, origin.treeHash] { writer.fixed32(hash) }
@@ -127,10 +134,11 @@ final class Run: Sendable {
         writer.buffer(place.trigrams.bits)
         writer.fixed32(place.hash)
       }
+      for sum in sums.flatMap({ [$0.whole, $0.abbreviations, $0.text] }) { sum.encode(into: &writer) }
     }
   }
 
-  private static func decode(_ directory: [UInt8]) throws -> (Origin, [Place]) {
+  private static func decode(_ directory: [UInt8]) throws -> (Origin, [Place], [Checksums]) {
     var reader = Reader(directory.span.bytes)
     guard try reader.string() == format else { throw Damage() }
     let (definition, treeHash, start) = (try reader.fixed32(), try reader.fixed32(), try reader.uint())
@@ -143,7 +151,12 @@ final class Run: Sendable {
           abbreviationCount: Int(try reader.uint()), textCount: Int(try reader.uint()), count: Int(try reader.uint()),
           trigrams: Trigrams(bits: try reader.buffer()), hash: try reader.fixed32()))
     }
-    return (origin, places)
+    // Earlier releases write no checksums, and ignore them.
+    var sums: [Checksums] = []
+    while let whole = try? ChunkChecksum(from: &reader) {
+      sums.append((whole, try ChunkChecksum(from: &reader), try ChunkChecksum(from: &reader)))
+    }
+    return (origin, places, sums)
   }
 
   private static func read(_ file: FileDescriptor, at offset: Int, count: Int) throws -> [UInt8] {
@@ -168,7 +181,7 @@ final class Run: Sendable {
     }
   }
 
-  /// The sketches of all rows of a chunk.
+  /// The abbreviated keys of all rows of a chunk.
   func abbreviations(_ index: Int) throws(Damage) -> ArraySlice<UInt8> {
     let place = places[index]
     switch source {

@@ -1,7 +1,7 @@
 import Database
 
-/// The groups of three bytes in a text, as bits in which they may collide. Most chunks lack one of those of a rare word, and
-/// then need not be read.
+/// A Bloom filter of the three-byte sequences in the texts of a chunk. A search skips each chunk that lacks a trigram
+/// of its words.
 struct Trigrams {
   private static let bitCount = 12
 

@@ -67,7 +67,16 @@ enum MethodCall {
     case .command(let name): return .run(method: name, value: request.body)
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
       throw Refusal.badRequest("a call takes no If-Match or If-None-Match; PUT and DELETE of a record do")
-    case .typed(let method): call = .init(right: right, method: method.name, value: try Self.value(method, request))
+    case .typed(let method):
+      if method.name == EntryQuery.method, let json = try? JSONBody.parse(request, isFlat: false),
+        EntryQuery.isNeeded(method.name, json), try definition().isRegistry
+      {
+        call = .init(right: right, method: EntryQuery.sentMethod, value: try EntryQuery.request(json).utf8())
+        return Step.ask(call) { result in
+          .answering { .json(EntryQuery.reply(try JSON(parsingExactly: result.refusing()))) }
+        }.reading(terms.consistency)
+      }
+      call = .init(right: right, method: method.name, value: try Self.value(method, request))
     case .ofDefinition(.patch(let collection)) where JSONBody.isMergePatch(request):
       let patch = collection.patch(merging: try JSONBody.parse(request, isFlat: false))
       call = .init(right: right, method: DatabaseMethod.patch(collection).name, value: patch.utf8())

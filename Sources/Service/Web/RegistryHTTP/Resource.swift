@@ -49,7 +49,7 @@ enum Resource {
 
   /// Finds a resource that follows from a definition.
   init?(_ path: Path, in definition: Definition) throws(RequestTarget.Failure) {
-    if definition.isRegistry, let found = try EntryPaths.resource(path) {
+    if definition.isRegistry, let found = try EntryPaths.resource(path, in: definition) {
       self = found
       return
     }
@@ -98,7 +98,8 @@ enum Resource {
   func parameters(_ given: [(name: String, value: String)], method: String) throws(Refusal) -> Parameters {
     switch self {
     case .list where method == "POST": try Parameters(given, known: ["wait", Self.consistency])
-    case .list(let form) where form.isEntries: try Parameters(given, known: EntryPaths.parameters + [Self.consistency])
+    case .list(let form) where form.isEntries:
+      try Parameters(given, known: EntryPaths.parameters, fields: form.collection.fields.map(\.path))
     case .list(let form):
       // A field of that name stays a filter.
       try Parameters(

@@ -27,6 +27,8 @@ final class OpenView {
   private let given: Specification?
   /// Finds the successor of a stored view that has ended; nil when that does not matter.
   private var present: PresentViews?
+  /// Where the store's node keeps its query index.
+  private var indexFolder: String?
 
   private enum Source {
     case registry(RegistryNode)
@@ -74,6 +76,7 @@ final class OpenView {
         throw ToolError(.negative, "the store holds another registry than that of --base")
       }
       source = .registry(node)
+      indexFolder = try location.resolve().path + "/index"
     } else if try store.has(name: RegistryView.name), let reference = LogReference(argument: RegistryView.name) {
       source = .log(reference, name: RegistryView.name, store)
     } else {
@@ -250,7 +253,7 @@ final class OpenView {
         let view = try node.base.view(RegistryView.name)
         let core = try node.store.get(key: view.key, isReadOnly: true)
         var state = try ViewState(name: RegistryView.name, core, log: view.snapshot())
-        state.writers = try writers(of: node)
+        (state.writers, state.indexFolder) = (try writers(of: node), indexFolder)
         return state
       case .log(let reference, let name, let store):
         let named = try reference.find(in: store)

@@ -1,4 +1,6 @@
 import HyperDB
+import QueryExecutor
+import QueryIndex
 import Registry
 import ToolKit
 
@@ -14,9 +16,17 @@ struct Reading {
     database = state.database(specification, at: length)
   }
 
-  /// Whether an index has all records yet.
-  func isComplete(_ range: RecordRange) throws -> Bool {
-    try specification.definition.map { try !DatabaseView(database, $0).isIncomplete(for: range) } ?? true
+  /// The records with their schema; nil for a database of another program.
+  var view: DatabaseView? {
+    specification.isOfNode ? DatabaseView(database, specification.definition ?? .registry) : nil
+  }
+
+  /// The node's query index, if its files match this state.
+  func queryIndex() -> QueryExecutor.Index? {
+    guard let folder = state.indexFolder, let view else { return nil }
+    return try? QueryIndex.load(from: folder, for: view, cut: state.cut, treeHash: state.treeHash).map {
+      ($0, try view.definition())
+    }
   }
 
   func incomplete(_ entry: SpecificationEntry) -> ToolError {

@@ -4,6 +4,7 @@ import Definitions
 import HyperDB
 import IndexEncoder
 import JSON
+import QueryExecutor
 import SchemaJSON
 import Tables
 import ToolKit
@@ -13,7 +14,7 @@ struct Selection {
   let entry: SpecificationEntry
   private let reading: Reading
   private let opened: OpenView
-  private var plan: QueryPlan
+  private let executor: QueryExecutor
   /// The bounds in an index with a function, of which plans know nothing.
   private var mapped: Bounds<Value>?
   /// A term that was taken for a value of the key, and looks like a condition.
@@ -89,18 +90,18 @@ struct Selection {
     // The indexes of another program may lack records.
     let keepsToEntry = followsKey || isMapped || !reading.specification.isOfNode
     let plans = query.plans.filter { !keepsToEntry || $0.range.index?.fullName == query.index?.fullName }
-    plan = try opened.read {
-      guard let plan = try plans.first(where: { try reading.isComplete($0.range) }) else {
+    guard !plans.isEmpty else { throw reading.incomplete(entry) }
+    executor = try opened.read {
+      do { return try QueryExecutor(plans, in: reading.view) } catch is QueryExecutor.IncompleteIndex {
         throw reading.incomplete(entry)
       }
-      return plan
     }
   }
 
-  private var name: String { mapped == .none ? plan.range.name : entry.name }
-  private var bounds: Bounds<Value> { mapped ?? plan.range.bounds }
-  private var isExact: Bool {
-    mapped == .none ? plan.isExact : plan.query.conditions.isEmpty && plan.query.search == nil
+  private var plan: QueryPlan { executor.plan }
+
+  private var cursor: QueryExecutor.Cursor {
+    .init(executor, in: reading.database, mapped: mapped.map { (entry.name, $0) }, index: reading.queryIndex)
   }
 
   func explain() throws {
@@ -112,37 +113,9 @@ struct Selection {
   }
 
   func count() throws -> Int {
-    let count = try opened.read {
-      guard !isExact else {
-        return try bounds == Bounds()
-          ? reading.state.count(name, of: reading.database) : reading.database.count(name, bounds)
-      }
-      var (records, count) = (try reading.database.find(name, bounds), 0)
-      while let record = try records.next() { if plan.query.wants(record) { count += 1 } }
-      return count
-    }
+    let count = try opened.read { try cursor.count { try reading.state.count($0, of: reading.database) } }
     if count == 0 { explainEmptiness() }
     return count
-  }
-
-  func forEach(_ body: (Value) throws -> Void) throws {
-    let (query, sorts) = (plan.query, plan.sortsInMemory || mapped != .none && !plan.query.sort.isEmpty)
-    var records = try opened.read {
-      try reading.database.find(name, bounds, reverse: query.reverse, limit: isExact && !sorts ? query.limit : nil)
-    }
-    var (top, foundCount) = (TopRecords(query), 0)
-    // Counted while reading, so that a peer is asked for no more than is needed.
-    func next() throws -> Value? {
-      while sorts || foundCount < query.limit, let record = try records.next() {
-        guard query.wants(record) else { continue }
-        foundCount += 1
-        return record
-      }
-      return .none
-    }
-    try opened.forEach(next) { if sorts { top.add($0) } else { try body($0) } }
-    try top.finish().records.forEach(body)
-    if foundCount == 0 { explainEmptiness() }
   }
 
   private func explainEmptiness() {
@@ -165,11 +138,12 @@ extension Selection {
           ?? specification.types.members(of: entry.structure).map { RequestField(name: $0) },
         of: plan.query.collection, isExact: list.isExact) : nil
     let writer = RecordWriter(entry, specification, options)
-    var count: UInt64 = 0
-    try forEach { record in
+    var (cursor, count) = (cursor, UInt64(0))
+    try opened.forEach({ try cursor.next() }) { record in
       count += 1
       try table?.write(specification.types.json(record, entry.structure, options)) ?? writer.write(record)
     }
+    if count == 0 { explainEmptiness() }
     try writer.end()
     return count
   }

@@ -15,6 +15,8 @@ struct ViewState {
   let signedLength: UInt64
   /// Nil where nothing tells who has made the changes.
   var writers: (any ChangeWriters)?
+  /// The folder of the query index; nil unless this is the view of a node in its own store.
+  var indexFolder: String?
   /// Nil for a view that is not in the store.
   private(set) var past: HistoryIterator.Past?
   private let hash: (UInt64) throws -> Fixed32

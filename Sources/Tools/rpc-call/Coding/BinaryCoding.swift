@@ -3,6 +3,7 @@ import Hyperschema
 import JSON
 import RegistryCalls
 import SchemaJSON
+import Synchronization
 import Tables
 import ToolKit
 
@@ -18,6 +19,11 @@ struct BinaryCoding: MethodCoding {
     case type(String, Encoding)
   }
 
+  /// Shared between the copies of a coding, which may be on the thread that reads the input.
+  final class Flag: Sendable { let isSet = Atomic(false) }
+
+  /// Set when a request of `list-entries` had query options, which only an ``EntryQueryCoding`` can send.
+  let sawQuery = Flag()
   let kind: CallKind
   let hasNamedTypes: Bool
   private let known: RegistryMethod?
@@ -47,6 +53,7 @@ struct BinaryCoding: MethodCoding {
   }
 
   var isOfRegistry: Bool { known != nil }
+  var furtherMembers: [String] { known?.name == EntryQuery.method ? EntryQuery.options : [] }
 
   private static func form(
     _ content: RegistryMethod.Content?, named name: String?, _ types: SchemaTypes
@@ -101,6 +108,10 @@ struct BinaryCoding: MethodCoding {
   }
 
   private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {
+    if isOfRegistry, EntryQuery.isNeeded(kind.method, json) {
+      sawQuery.isSet.store(true, ordering: .relaxed)
+      throw FormError("query options need a node that has list-entry; in a batch, the first request must have one, too")
+    }
     var form = requestForm
     if let known, known.request != known.widestRequest {
       form = (try? Self.form(known.content(of: json), named: nil, types)) ?? form

@@ -1,5 +1,6 @@
 import ProtomuxRPC
 import RegistryCalls
+import Synchronization
 import ToolKit
 
 /// Finds the coding of a method, and asks a server to `describe` its database only when it must.
@@ -45,6 +46,7 @@ final class MethodLookup {
   /// - Parameter fitsNothing: whether no valid request has come before or after it.
   /// - Returns: whether the coding has changed.
   func reconsider(fitsNothing: Bool) throws -> Bool {
+    if (coding as? BinaryCoding)?.sawQuery.isSet.load(ordering: .relaxed) == true, try adoptEntryQuery() { return true }
     if isPresumed {
       // A mistake in a call of the registry is named even when no server runs.
       try describe(isQuiet: isOfRegistry || !fitsNothing)
@@ -72,6 +74,21 @@ final class MethodLookup {
     if try adopt() { return true }
     if isOther, isMissing { throw missing(.integrity) }
     return false
+  }
+
+  /// Switches `list-entries` to a coding that takes query options. Another database may have a collection `entries` of its own.
+  ///
+  /// - Returns: whether the coding has changed.
+  func adoptEntryQuery() throws -> Bool {
+    guard settings.method == EntryQuery.method, (coding as? BinaryCoding)?.isOfRegistry == true else { return false }
+    if isPresumed { try describe(isQuiet: false) }
+    _ = try refresh()
+    guard let definition, definition.isRegistry, let method = definition.method(EntryQuery.sentMethod) else {
+      return try adopt()
+    }
+    coding = EntryQueryCoding(
+      sent: try DatabaseCoding(method, of: definition, form: form, rewritesKeys: rewritesKeys, countsOnce: false))
+    return true
   }
 
   private func describe(isQuiet: Bool) throws {

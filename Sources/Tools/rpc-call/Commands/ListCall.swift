@@ -39,13 +39,15 @@ struct ListCall {
   let asked: ListCallOptions
   let options: OutputOptions
 
+  private var coding: any MethodCoding { (lookup.coding as? EntryQueryCoding)?.sent ?? lookup.coding }
+
   /// - Parameter argument: a request, to which the options add.
   func run(_ argument: String?) throws -> ExitStatus {
-    guard let collection = (lookup.coding as? DatabaseCoding)?.listed else {
-      if try lookup.reconsider(fitsNothing: true) { return try run(argument) }
+    guard let collection = (coding as? DatabaseCoding)?.listed else {
+      if try lookup.adoptEntryQuery() || lookup.reconsider(fitsNothing: true) { return try run(argument) }
       throw ToolError(
         .usage, "--where and the other options of a query are for list-COLLECTION",
-        hint: "in a registry, that is list-entry")
+        hint: "in a registry, that is list-entries, at a node of 0.3.0 or later")
     }
     var (request, query): (JSONObject, Query)
     do {
@@ -93,7 +95,8 @@ struct ListCall {
   }
 
   private func request(_ argument: String?, _ collection: RecordCollection) throws -> JSONObject {
-    var request = try JSON(parsingExactly: Array((argument ?? "{}").utf8)).members(Query.members)
+    let given = try JSON(parsingExactly: Array((argument ?? "{}").utf8))
+    var request = try (lookup.coding is EntryQueryCoding ? EntryQuery.request(given) : given).members(Query.members)
     let conditions = (request["where"].map { $0.array ?? [$0] } ?? []) + asked.query.conditions.map { .string($0) }
     if !conditions.isEmpty { request["where"] = .array(conditions) }
     if !asked.list.sort.isEmpty {
@@ -129,7 +132,7 @@ struct ListCall {
 
   private func ask(_ request: JSON, _ runner: CallRunner) throws -> JSON {
     let call = try runner.call(lookup.coding.kind, CallRequest(body: request.utf8()))
-    do { return try lookup.coding.outcome(of: call, keyText: options.text).get() ?? .null } catch {
+    do { return try coding.outcome(of: call, keyText: options.text).get() ?? .null } catch {
       throw error.toolError(lookup.settings)
     }
   }

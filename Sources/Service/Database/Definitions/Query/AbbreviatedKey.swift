@@ -2,20 +2,21 @@ package import CompactEncoding
 
 /// Eight bytes that sort as the value of a field does, so that most records can be judged without being decoded.
 ///
-/// Numbers, dates and texts of up to seven bytes fit whole. Longer texts that begin alike have the same sketch.
+/// Numbers, dates and texts of up to seven bytes fit whole. Longer texts with the same first seven bytes share an
+/// abbreviated key.
 package enum AbbreviatedKey {
-  /// Of a value that fits into none.
+  /// The key of a value that cannot be abbreviated. Its record must be decoded.
   package static let unknown = UInt64.max
   private static let none: UInt64 = 0
   private static let longestText = 7
 
-  /// A ``Criterion`` for sketches.
+  /// A ``Criterion`` that is evaluated on abbreviated keys.
   package struct Test: Sendable {
     private let abbreviation: UInt64
-    /// What it says of no value, and of one that is lower, the same, or higher.
+    /// The results for a missing value, and for a key below, equal to and above that of the criterion.
     private let (ofNone, ofLower, ofSame, ofHigher): (Bool, Bool, Bool?, Bool)
 
-    /// Nil for one that no sketch can decide.
+    /// Fails if the value of the criterion cannot be abbreviated.
     package init?(_ criterion: Criterion) {
       let (abbreviation, isWhole) = AbbreviatedKey.of(criterion.value, in: criterion.field)
       guard abbreviation != unknown else { return nil }
@@ -28,7 +29,7 @@ package enum AbbreviatedKey {
       ofSame = isWhole ? holds(0) : nil
     }
 
-    /// Nil when only the record can tell.
+    /// Whether the criterion holds; nil when the record must be decoded to tell.
     @inline(__always)
     package func holds(for found: UInt64) -> Bool? {
       if found == unknown { return nil }
@@ -37,7 +38,7 @@ package enum AbbreviatedKey {
     }
   }
 
-  /// The sketches of all fields of a record, in the byte order of this machine.
+  /// The abbreviated keys of all fields of a record, in the byte order of this machine.
   package static func all(of record: Value, in collection: RecordCollection) -> [UInt8] {
     collection.fields.map { of($0.normal($0.value(in: record)), in: $0).abbreviation }.withUnsafeBytes { Array($0) }
   }
@@ -48,7 +49,7 @@ package enum AbbreviatedKey {
       return (start | UInt64(min(bytes.count, longestText + 1) + 1), bytes.count <= longestText)
     }
     if value.isAbsent { return (none, true) }
-    // Such a field has numbers beside texts.
+    // A JSON field mixes numbers and texts, whose abbreviated keys have no common order.
     if field.takesAnyJSON { return (unknown, false) }
     switch value {
     case .string(let string): return text(string.utf8)

@@ -12,7 +12,8 @@ package struct Criterion: Sendable {
     var isLower: Bool { self == .gt || self == .gte }
     var isRange: Bool { self != .eq && self != .ne }
 
-    /// - Parameter order: below, at or above 0, as the field's value is beside the other one.
+    /// - Parameter order: negative, zero or positive if the field's value is less than, equal to or greater than the
+    /// other.
     func holds(_ order: Int) -> Bool {
       switch self {
       case .eq: order == 0
@@ -29,9 +30,10 @@ package struct Criterion: Sendable {
 
   package let field: RecordCollection.Field
   package let comparison: Comparison
-  /// Null for none.
+  /// The value to compare with; null stands for a missing value.
   package let value: Value
-  /// Whether a key can have the value. A whole number is also compared with 2.5.
+  /// Whether the value can be encoded as a bound of a key. 2.5 cannot for an integer field, yet can be compared with
+  /// it.
   var fitsKey = true
   /// Whether it was given as a bound of a key, whose order the caller then expects.
   package var isBound = false
@@ -88,7 +90,7 @@ extension RecordCollection {
         return isWhole ? self.beginning(of: rest[place...].dropFirst(5)).map { (value: value, next: $0) } : nil
       }.first
       let value = more?.value ?? rest.trimmed
-      // It would be compared as a whole, and silently find other records.
+      // A mistyped second condition would become part of the value, and silently select other records.
       let isOneText = isQuoted(value) && value.count { $0 == value.first } == 2
       guard isOneText || !value.contains(where: "<>=".contains) else {
         throw FormError(
@@ -107,7 +109,7 @@ extension RecordCollection {
 
   private typealias Beginning = (Field, Criterion.Comparison, Substring)
 
-  /// Names can have spaces and signs in them, so the longest one counts.
+  /// Splits off a leading field and comparison sign. Names can contain spaces and signs, so the longest match wins.
   private func beginning(of text: Substring) -> Beginning? {
     let text = text.drop { $0 == " " }
     for field in fields.filter({ text.utf8.starts(with: $0.path.utf8) }).sorted(by: { $0.path.count > $1.path.count }) {

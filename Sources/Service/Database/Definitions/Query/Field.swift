@@ -11,13 +11,13 @@ extension RecordCollection {
     package let type: String
     /// The type behind any aliases; nil for one of the schema.
     let primitive: Primitive?
-    /// What no value counts as: 0, false or empty, unless the field keeps none apart.
+    /// The default of a missing value: 0, false or empty; null for a nullable field.
     private let blank: Value
     let mayBeNone: Bool
     private let first: String
     private let below: [String]
 
-    /// A type can contain itself.
+    /// Limits the nesting of fields, since a type can contain itself.
     private static let maximumDepth = 3
 
     init(_ path: String, _ field: FieldDefinition, _ types: TypeTable) {
@@ -56,7 +56,7 @@ extension RecordCollection {
 
     package func value(in record: Value) -> Value { below.reduce(record[first]) { $0[$1] } }
 
-    /// The value as queries see it: null only for none.
+    /// The value as queries compare it: a missing one becomes the default of the field.
     func normal(_ value: Value) -> Value { value.isAbsent ? blank : value }
   }
 
@@ -92,7 +92,8 @@ extension Value {
       })
   }
 
-  /// Below, at or above 0, in the order of keys: none first, numbers and dates by size, texts by their bytes.
+  /// Compares like `memcmp`, in the order of keys: missing values first, numbers and dates by size, texts by their
+  /// bytes.
   func order(_ other: Value) -> Int {
     func sign(_ a: some Sequence<UInt8>, _ b: some Sequence<UInt8>) -> Int {
       a.lexicographicallyPrecedes(b) ? -1 : b.lexicographicallyPrecedes(a) ? 1 : 0

@@ -3,32 +3,32 @@ package import IndexEncoder
 package import JSON
 package import SchemaJSON
 
-/// A question about the records of one collection. Calls, HTTP, `hdb-view` and Swift programs all ask with this, and
-/// ``plans`` finds the ways to answer it (docs/queries.md).
+/// A query on one collection, shared by calls, HTTP, `hdb-view` and Swift programs. ``plans`` finds the ways to run it
+/// (docs/queries.md).
 package struct Query: Sendable {
   package let collection: RecordCollection
   package var conditions: [Criterion] = []
   package var search: TextSearch?
-  /// Without these, records come in the order of the key or the index that is read.
+  /// The fields to sort by. Without any, records come in the order of the key or index that is read.
   package var sort: [RecordCollection.Field] = []
   package var reverse = false
   package var limit = defaultLimit
-  /// The last record of the page before, as far as its place needs it.
+  /// The cursor: the ordering fields of the last record of the previous page.
   package var after: FieldValues?
   /// The only index to read.
   package var index: RecordCollection.Index?
-  /// Bounds of several fields, which compare them together, in the order of a key.
+  /// Bounds that compare several fields as a tuple, in the order of a key.
   package var bounds = Bounds<FieldValues>()
 
   package static let defaultLimit = 100
-  /// Of one page. Higher limits are reduced to it.
+  /// The most records in one page. Higher limits are reduced to it.
   package static let maximumLimit = 1_000
-  /// Each is checked for each record.
+  /// Limits the cost of a query, since each condition is checked for each record.
   private static let maximumConditionCount = 100
   package static let members = [
     "index", "eq", "gt", "gte", "lt", "lte", "limit", "reverse", "after", "where", "search", "sort", "at",
   ]
-  /// Those of a request for changes.
+  /// The fields of a `list-C` request that asks for changes.
   package static let feedMembers = ["since", "prefix"]
 
   package init(_ collection: RecordCollection) { self.collection = collection }
@@ -77,7 +77,7 @@ package struct Query: Sendable {
     return (kind, kind.flatMap { request[$0] } ?? request)
   }
 
-  /// Adds what `eq`, `gt` and their like say.
+  /// Adds the conditions or the tuple bound of a request's `eq`, `gt`, `gte`, `lt` or `lte`.
   package mutating func bound(_ comparison: Criterion.Comparison, _ values: FieldValues) {
     guard comparison.isRange, values.count != 1 else {
       for (field, value) in values {
@@ -89,7 +89,7 @@ package struct Query: Sendable {
     bounds[comparison] = values
   }
 
-  /// Refuses bounds and places that fit no key.
+  /// Refuses a tuple bound or a cursor that fits neither the key nor an index.
   package func requirePlan() throws(FormError) {
     guard plans.isEmpty else { return }
     var first = self

@@ -10,14 +10,14 @@ package struct QueryPlan: Sendable {
   package private(set) var sortsInMemory = false
   /// The positions of the conditions that all records of the range fulfil.
   private var decided: Set<Int> = []
-  /// Lower is better.
+  /// The cost of the plan, compared lexicographically. Lower is better.
   fileprivate var rank: [Int] = []
 
   /// Whether all records of the range are wanted.
   package var isExact: Bool { query.search == nil && !checksFields }
   package var checksFields: Bool { decided.count < query.conditions.count }
 
-  /// Nil when the query has bounds or a place that this key cannot follow.
+  /// Fails if a tuple bound or the cursor of the query does not fit the key of this index.
   fileprivate init?(_ asked: Query, by index: RecordCollection.Index?) {
     query = asked
     range = RecordRange(asked.collection, index: index, limit: asked.limit, reverse: asked.reverse)
@@ -25,7 +25,7 @@ package struct QueryPlan: Sendable {
     let places = key.map(asked.equality).prefix { $0 != nil }.compactMap(\.self)
     let fixed: FieldValues = places.map { (conditions[$0].field, conditions[$0].value) }
     decided = Set(places)
-    /// The values with the fixed ones, if these are the first fields of the key.
+    /// A bound from these values and the equality conditions; nil unless their fields are a prefix of the key.
     func bound(_ values: FieldValues) -> Value? {
       let all = values + fixed.filter { one in !values.contains { $0.field == one.field } }
       return all.count <= key.count && all.allSatisfy { key.prefix(all.count).contains($0.field) } ? Value(all) : .none
@@ -37,7 +37,7 @@ package struct QueryPlan: Sendable {
       guard let values = asked.bounds[comparison] else { continue }
       guard let value = bound(values) else { return nil }
       range.bounds[comparison] = .some(value)
-      // It may give a fixed field another value.
+      // A tuple bound may contradict an equality condition, which must then be checked for each record.
       if values.contains(where: { one in fixed.contains { $0.field == one.field } }) { decided = [] }
     }
     let next = key.dropFirst(fixed.count).first
@@ -57,7 +57,7 @@ package struct QueryPlan: Sendable {
 
     sortsInMemory = !asked.sort.isEmpty && !asked.order.starts(with: key.filter { asked.equality($0) == nil })
     if var after = asked.after, !sortsInMemory {
-      // The page before may have been sorted in another way.
+      // The cursor may come from another plan, with other fields.
       if !asked.sort.isEmpty {
         after = key.compactMap { field in
           after.first { $0.field == field } ?? asked.equality(field).map { (field, conditions[$0].value) }
@@ -78,7 +78,7 @@ package struct QueryPlan: Sendable {
     ]
   }
 
-  /// For people: what is read, and what is done then.
+  /// The output of `explain`: the range that is read, and the checks that remain.
   package var json: JSON {
     func texts(_ isDecided: Bool) -> JSON {
       .array(
@@ -96,7 +96,7 @@ package struct QueryPlan: Sendable {
 }
 
 extension Query {
-  /// The ways to answer it, the best first. Later ones are for a state in which an index is not complete.
+  /// The possible plans, the best first. Later ones are fallbacks for a state in which an index is incomplete.
   package var plans: [QueryPlan] {
     let indexes: [RecordCollection.Index?] = index == nil ? [nil] + collection.indexes.map(Optional.some) : [index]
     return indexes.compactMap { QueryPlan(self, by: $0) }.sorted { $0.rank.lexicographicallyPrecedes($1.rank) }

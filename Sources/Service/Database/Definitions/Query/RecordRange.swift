@@ -18,7 +18,7 @@ package struct RecordRange: Sendable {
     (self.collection, self.index, self.limit, self.reverse) = (collection, index, limit, reverse)
   }
 
-  /// The collection or the index.
+  /// The full name of the collection or index that is read.
   package var name: String { index?.fullName ?? collection.fullName }
 
   /// The fields by which the records are sorted.
@@ -30,13 +30,13 @@ package struct RecordRange: Sendable {
   /// Leaves out a record and all before it.
   package mutating func continueAfter(_ record: Value) { if reverse { bounds.lt = record } else { bounds.gt = record } }
 
-  /// Leaves out all records that begin their ``key`` like this one, and all before them.
+  /// Skips past all records that share the first field of their ``key`` with this one.
   package mutating func continueAfterAll(like record: Value) {
     // A bound ends before its first missing field.
     continueAfter(Value([(key[0], key[0].normal(key[0].value(in: record)))]))
   }
 
-  /// The place of a record, for `after`.
+  /// The cursor of a record, for `after`.
   package func position(of record: Value) throws(DecodingError) -> JSON { try collection.position(of: record, by: key) }
 }
 

@@ -3,12 +3,12 @@ package import CompactEncoding
 
 /// Finds records in whose texts and whole numbers every word of a text occurs, whatever its case.
 package struct TextSearch: Sendable {
-  /// Why a text is no search.
+  /// The search text is too long, or has too many words.
   package struct Excess: Error, CustomStringConvertible { package let description: String }
 
   package let words: [[UInt8]]
 
-  /// Each word is looked for in each record.
+  /// Limits the cost of a search, since each word is looked for in each record.
   private static let maximumWordCount = 32
 
   /// Nil for a text without words, which all records match.

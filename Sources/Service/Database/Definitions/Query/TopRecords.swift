@@ -6,7 +6,7 @@ package struct TopRecords: Sendable {
   private let query: Query
   private let order: [RecordCollection.Field]
   private var items: [(place: [Value], record: Value)] = []
-  /// Only records between these two can be among the first.
+  /// Exclusive bounds of the page: the cursor, and the first record that is known to be beyond the limit.
   private let start: [Value]?
   private var end: [Value]?
 
@@ -46,7 +46,7 @@ package struct TopRecords: Sendable {
     return (items.map(\.record), end != nil)
   }
 
-  /// The place of a record, for `after`.
+  /// The cursor of a record, for `after`.
   package func position(of record: Value) throws(DecodingError) -> JSON {
     try query.collection.position(of: record, by: order)
   }

@@ -99,7 +99,7 @@ public final class RegistryView {
 
   /// One page of the entries that pass all filters of a request and another one; see ``list(_:)``.
   public func list(_ request: ListRequest, where isWanted: (Entry) -> Bool) throws -> ListResponse {
-    var (scan, work) = (RecordScan(request.range), Int.max)
+    var (scan, work) = (RecordScan(request.plan.range), Int.max)
     let page = try scan.advance(in: database, work: &work) {
       Entry($0).map { request.wants($0) && isWanted($0) } == true
     }
@@ -114,8 +114,8 @@ public final class RegistryView {
 }
 
 extension ListRequest {
-  /// The records among which the entries are.
-  package var range: RecordRange {
+  /// The plan whose range contains the requested entries, in the order of their names.
+  package var plan: QueryPlan {
     // The filter that is likely to leave the fewest comes first.
     let filters: [(String, Value?)] = [
       ("driveKey", driveKey.map { .fixed32($0) }), ("owner", owner.map { .string($0) }),
@@ -127,7 +127,7 @@ extension ListRequest {
       if let field = try? query.collection.field(path) { query.bound(.eq, [(field, value)]) }
     }
     query.after = after.map { [(query.collection.key[0], .string($0))] }
-    return query.plans[0].range
+    return query.plans[0]
   }
 }
 

@@ -1,17 +1,14 @@
 import Autobase
 import CompactEncoding
-import HyperDB
 package import JSON
-import QueryIndex
+import QueryExecutor
 import Registry
 
 /// The state of a call across its suspensions. Its handler runs again from the start at each wake-up, so scan positions and
 /// signing goals are kept here. Only handlers change it, which ``RequestScheduler`` runs on the event loop.
 package final class CallState: @unchecked Sendable {
-  private var scan: RecordScan?
-  private var list: (any ListScan)?
-  /// Answers in place of ``list``, until it meets a damaged file.
-  private var indexScan: IndexScan?
+  /// The query of a list call, with the position that its scan has reached.
+  var executor: QueryExecutor?
   /// The signed length at which the call has found no changes.
   var knownLength: UInt64?
   private var goal: SigningGoal?
@@ -39,34 +36,6 @@ package final class CallState: @unchecked Sendable {
   package internal(set) var isTrial = false
 
   package init() {}
-
-  /// - Throws: ``Wait/yield`` when the work is used up before the page is complete.
-  func page(
-    _ query: RecordRange, in database: HyperDB, work: inout Int, where isWanted: (Value) -> Bool
-  ) throws
-    -> RecordScan.Page
-  {
-    if scan == nil { scan = RecordScan(query) }
-    guard let page = try scan?.advance(in: database, work: &work, where: isWanted) else {
-      throw Wait.yield
-    }
-    return page
-  }
-
-  /// The same for the answer to a query.
-  ///
-  /// - Parameter indexed: is asked at the first part.
-  func answer(
-    _ plan: QueryPlan, onlyCounts: Bool, in database: HyperDB, or indexed: () throws -> IndexScan? = { nil },
-    work: inout Int
-  ) throws -> [UInt8] {
-    if list == nil { (list, indexScan) = (plan.scan(onlyCounts: onlyCounts), try indexed()) }
-    var reply: [UInt8]?
-    do { reply = try indexScan?.reply(work: &work) } catch { indexScan = nil }
-    if indexScan == nil { reply = try list?.answer(in: database, work: &work, where: plan.query.wants)?.utf8() }
-    guard let reply else { throw Wait.yield }
-    return reply
-  }
 
   /// Makes ``isSigned(by:)`` wait for one write.
   ///

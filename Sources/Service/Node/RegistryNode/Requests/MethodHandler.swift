@@ -60,10 +60,7 @@ enum MethodHandler: Sendable {
       EntryResult(try service.entries(call.terms.consistency).get(driveKey: (decode(call.value) as DriveKey).key))
         .encoded()
     },
-    "list-entries": .read { service, call in
-      let request: ListRequest = try decode(call.value)
-      return ListResponse(try service.page(request.range, for: call) { Entry($0).map(request.wants) == true }).encoded()
-    },
+    "list-entries": .read { service, call in try service.listEntries(decode(call.value), for: call).encoded() },
   ]
 
   /// The method of the registry that takes an operation about versions.

@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import Hyperbee
 import JSON
+import QueryExecutor
 import QueryIndex
 package import Registry
 
@@ -18,23 +19,16 @@ extension RegistryService {
     consistency == .local ? node.view : RegistryView(try records(consistency))
   }
 
-  /// A page of records. A call that can be made again gets it in parts.
-  func page(
-    _ query: RecordRange, for call: Call, where isWanted: (Value) -> Bool = { _ in true }
-  ) throws
-    -> RecordScan.Page
-  {
+  /// Answers the binary method `list-entries`.
+  func listEntries(_ request: ListRequest, for call: Call) throws -> ListResponse {
     let records = try records(call.terms.consistency)
-    try requireComplete(query, in: records)
-    let database = try records.database()
-    var all = Int.max
-    guard let progress = call.progress else {
-      return try CallState().page(query, in: database, work: &all, where: isWanted)
-    }
-    return try share(of: call.caller) { try progress.page(query, in: database, work: &$0, where: isWanted) }
+    let executor = try QueryExecutor([request.plan], in: records)
+    let page = try advance(executor, in: records, for: call) { Entry($0).map(request.wants) == true }
+    guard case .records(let found, _) = page.content else { preconditionFailure("an unsorted scan returns records") }
+    return ListResponse(entries: found.compactMap { Entry($0) }, next: page.next?["name"]?.string)
   }
 
-  /// The same for a request of `list-C`: a query, or one in `count` or `explain`.
+  /// Answers a request of `list-C`: a query, or one inside `count` or `explain`.
   func answer(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> [UInt8] {
     let (kind, json) = Query.unwrapping(request)
     let (records, collection) =
@@ -44,30 +38,40 @@ extension RegistryService {
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let plans = query.plans
-    guard let plan = try plans.first(where: { try !records.isIncomplete(for: $0.range) }) else {
-      try plans.first.map { try requireComplete($0.range, in: records) }
-      throw FormError("after: it takes next of the last count")
+    guard !plans.isEmpty else { throw FormError("after: it takes next of the last count") }
+    do {
+      let executor = try QueryExecutor(plans, in: records, onlyCounts: kind == "count")
+      return try kind == "explain" ? executor.plan.json.utf8() : advance(executor, in: records, for: call).bytes()
+    } catch let error as QueryExecutor.IncompleteIndex {
+      throw RegistryFailure.incompleteIndex(of: error.range)
     }
-    guard kind != "explain" else { return plan.json.utf8() }
-    let database = try records.database()
-    let onlyCounts = kind == "count"
-    func indexed() throws -> IndexScan? {
-      guard IndexScan.suits(plan, onlyCounts: onlyCounts), let index = index(records.bee.version) else { return nil }
-      return IndexScan(plan, in: index, of: try node.records.definition(), onlyCounts: onlyCounts)
-    }
-    func answer(_ progress: CallState, _ work: inout Int) throws -> [UInt8] {
-      try progress.answer(plan, onlyCounts: onlyCounts, in: database, or: indexed, work: &work)
-    }
-    var all = Int.max
-    guard let progress = call.progress else { return try answer(CallState(), &all) }
-    return try share(of: call.caller) { try answer(progress, &$0) }
   }
 
+  /// Runs a query within the caller's share of this batch, and suspends the call if the page is not finished. A resumed call
+  /// continues with its earlier executor. A call without a ``CallState`` cannot be suspended, so it runs to the end.
+  private func advance(
+    _ new: QueryExecutor, in records: DatabaseView, for call: Call, where isWanted: ((Value) -> Bool)? = nil
+  ) throws -> QueryPage {
+    var (executor, unlimited) = (call.progress?.executor ?? new, Int.max)
+    func slice(_ work: inout Int) throws -> QueryPage? {
+      try executor.advance(
+        in: records, work: &work, index: { try index(records.bee.version).map { ($0, try node.records.definition()) } },
+        where: isWanted)
+    }
+    guard let page = try call.progress == nil ? slice(&unlimited) : share(of: call.caller, slice) else {
+      // Only whole slices are kept. One that a missing block has interrupted would add some records to a sort twice.
+      call.progress?.executor = executor
+      throw Wait.yield
+    }
+    return page
+  }
+}
+
+extension RegistryFailure {
   /// Refuses a query whose answer would lack records.
-  package func requireComplete(_ query: RecordRange, in records: DatabaseView? = nil) throws {
-    guard try (records ?? node.records).isIncomplete(for: query) else { return }
-    throw RegistryFailure.refused(
-      "The index \(query.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
+  package static func incompleteIndex(of range: RecordRange) -> RegistryFailure {
+    .refused(
+      "The index \(range.index?.name ?? "") does not have all records yet; if no `registry-admin schema set` is "
         + "running, run it again", .indexIncomplete)
   }
 }

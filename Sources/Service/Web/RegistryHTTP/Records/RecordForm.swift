@@ -13,6 +13,8 @@ struct RecordForm: Sendable {
   let path: String
   /// Whether it has the released form of `/entries`; see ``EntryPaths``.
   var isEntries = false
+  /// For a list of `/entries`: the collection with the indexes that the operator has added.
+  var extendedCollection: RecordCollection?
 
   /// - Parameter segments: one text for each field of the key.
   func key(_ segments: [String]) throws(FormError) -> Value {

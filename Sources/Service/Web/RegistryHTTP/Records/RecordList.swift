@@ -3,6 +3,7 @@ import CompactEncoding
 import HTTP
 import HyperDB
 import JSON
+import QueryExecutor
 import QueryIndex
 import Registry
 import RegistryNode
@@ -24,7 +25,7 @@ struct RecordList: Sendable {
   private let form: RecordForm
   private let selection: RecordSelection
   /// Nil before the first look, which finds out what indexes are complete.
-  private var scan: (any ListScan)?
+  private var executor: QueryExecutor?
   private var source = Source.first(nil)
   private let fields: HTTPFields
   private let consistency: Consistency
@@ -50,7 +51,13 @@ struct RecordList: Sendable {
     if let text = query["at"] { source = .named(try ViewState(text)) }
   }
 
-  var step: Step { .look("http-list", look) }
+  var step: Step {
+    .look("http-list") { service in
+      do { return try look(service) } catch let error as QueryExecutor.IncompleteIndex {
+        throw RegistryFailure.incompleteIndex(of: error.range)
+      }
+    }
+  }
 
   private func look(_ service: RegistryService) throws -> Look {
     var list = self
@@ -63,30 +70,28 @@ struct RecordList: Sendable {
       if consistency != .local { throw Refusal(.notFound, "NO_SUCH_STATE", "the state \(state) is not signed") }
     }
     let (view, state) = try list.open(service.node)
-    let plan = try scan == nil ? plan(in: view, state, service) : selection.plans[0]
+    var executor = try executor ?? start(in: view, state, at: service.node)
     // A page from two states has no tag.
     let tag: HTTPFields = if case .newest = list.source { [:] } else { ["ETag": state.tag] }
     if tag["ETag"] != nil, EntityTag.isKnown(state.tag, to: fields) { return .done(HTTPResponse(.notModified, tag)) }
-    if case .plan = selection.kind { return .done(.json(plan.json, .ok, tag)) }
-    if let source = list.index.take(), usesIndex(for: plan), let index = source(state.length) {
-      let definition = try view.definition()
-      return .more(.work({ try? answer(plan, from: index, definition, state, tag) }, otherwise: list.step))
+    if case .plan = selection.kind { return .done(.json(executor.plan.json, .ok, tag)) }
+    if let source = list.index.take(), executor.suitsQueryThread, let rows = source(state.length) {
+      let index = (rows, try view.definition())
+      return .more(.work({ [executor] in try? response(executor.page(from: index), state, tag) }, otherwise: list.step))
     }
-    var scan = try scan ?? start(plan, state, at: service.node)
-    let database = try view.database()
-    let page = try service.share { try scan.answer(in: database, work: &$0, where: selection.query.wants) }
-    list.scan = scan
-    guard let page else { return .more(list.step) }
-    let json = form.isEntries ? EntryPaths.page(page) : page
-    return .done(response(json.utf8(), next: json["next"], state, tag))
+    let page = try service.share { try executor.advance(in: view, work: &$0) }
+    list.executor = executor
+    return try page.map { .done(try response($0, state, tag)) } ?? .more(list.step)
   }
 
-  private func response(_ body: [UInt8], next: JSON?, _ state: ViewState, _ tag: HTTPFields) -> HTTPResponse {
-    var response = HTTPResponse.json(body, .ok, tag)
+  private func response(_ page: QueryPage, _ state: ViewState, _ tag: HTTPFields) throws -> HTTPResponse {
+    var page = page
+    if selection.pagesByName { page.next = page.next?["name"] }
+    var response = HTTPResponse.json(try page.bytes(naming: form.isEntries ? "entries" : "records"), .ok, tag)
     if let path = selection.query.textsComparedWithNumbers.first {
       response.fields["Warning"] = "299 - \"\(Query.warning(ofText: RequestTarget.encode(path)))\""
     }
-    if let next {
+    if let next = page.next {
       let all = parameters + [(name: "after", value: next.string ?? next.text()), (name: "at", value: "\(state)")]
       let query = all.map { "\(RequestTarget.encode($0.name))=\(RequestTarget.encode($0.value))" }
       response.fields["Link"] = "<\(form.path)?\(query.joined(separator: "&"))>; rel=\"next\""
@@ -94,65 +99,26 @@ struct RecordList: Sendable {
     return response
   }
 
-  /// The bee counts keys without reading them.
-  private func usesIndex(for plan: QueryPlan) -> Bool {
-    switch selection.kind {
-    case .records: true
-    case .count: !plan.isExact
-    case .values, .newest, .plan: false
-    }
-  }
-
-  private func answer(
-    _ plan: QueryPlan, from index: QueryIndex, _ definition: Definition, _ state: ViewState, _ tag: HTTPFields
-  ) throws -> HTTPResponse {
+  private func start(in view: DatabaseView, _ state: ViewState, at node: RegistryNode) throws -> QueryExecutor {
+    let collection = try node.records.definition(at: state.length).collection(form.collection.fullName)
     let onlyCounts = if case .count = selection.kind { true } else { false }
-    var filter: ((Value) -> Bool)?
-    let (query, range) = (plan.query, plan.range)
-    if plan.sortsInMemory {
-      var scan = SortedScan(plan)
-      _ = try index.page(
-        range, of: definition, search: query.search, conditions: query.conditions, onlyCounts: true,
-        maximumCheckCount: .max
-      ) {
-        if query.passesConditions($0) { scan.top.add($0) }
-        return false
-      }
-      let page = try scan.page()
-      return response(page.utf8(), next: page["next"], state, tag)
+    var executor: QueryExecutor
+    do {
+      executor = try QueryExecutor(
+        selection.plans, in: view, asOf: collection, onlyCounts: onlyCounts, maximumCheckCount: Self.maximumCheckCount)
+    } catch let error as QueryExecutor.IncompleteIndex {
+      // A retry can help only while the index is still being filled.
+      if try node.records.isIncomplete(for: error.range) { throw error }
+      throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index did not have all records in the state \(state)")
     }
-    if plan.checksFields { filter = query.passesConditions }
-    let page = try index.page(
-      range, of: definition, search: query.search, conditions: plan.checksFields ? query.conditions : [],
-      onlyCounts: onlyCounts,
-      maximumCheckCount: Self.maximumCheckCount,
-      where: filter)
-    var next = try page.last.map { try range.position(of: $0) }
-    if form.isEntries { next = next?["name"] }
-    let body = page.reply(onlyCounts: onlyCounts, member: form.isEntries ? "entries" : "records", next: next)
-    return response(body, next: next, state, tag)
-  }
-
-  private func start(_ plan: QueryPlan, _ state: ViewState, at node: RegistryNode) throws -> any ListScan {
     switch selection.kind {
-    case .records, .plan: plan.scan(onlyCounts: false, maximumCheckCount: Self.maximumCheckCount)
-    case .count: plan.scan(onlyCounts: true)
-    case .values: DistinctValues(plan.range)
+    case .records, .count, .plan: break
+    case .values: executor.use(DistinctValues(executor.plan.range))
     case .newest:
-      NewestRecords(
-        plan.range, before: min(selection.lastBlock ?? .max, state.length), try node.base.view(RegistryView.name).past)
+      let past = try node.base.view(RegistryView.name).past
+      executor.use(NewestRecords(executor.plan.range, before: min(selection.lastBlock ?? .max, state.length), past))
     }
-  }
-
-  /// The best plan whose index has all records in a state.
-  private func plan(in view: DatabaseView, _ state: ViewState, _ service: RegistryService) throws -> QueryPlan {
-    let then = try service.node.records.definition(at: state.length).collection(form.collection.fullName)
-    for plan in selection.plans {
-      guard let name = plan.range.index?.fullName, let then else { return plan }
-      if let index = then.index(name), try !view.isIncomplete(for: RecordRange(then, index: index)) { return plan }
-    }
-    try service.requireComplete(selection.plans[0].range)
-    throw Refusal(.conflict, "INDEX_INCOMPLETE", "the index did not have all records in the state \(state)")
+    return executor
   }
 
   private mutating func open(_ node: RegistryNode) throws -> (DatabaseView, ViewState) {

@@ -14,14 +14,19 @@ struct RecordSelection: Sendable {
   /// The best first. There is at least one.
   let plans: [QueryPlan]
   let kind: ListKind
+  /// Whether `after` and `next` are the name of an entry. A name is no cursor in the orders that query options can select.
+  let pagesByName: Bool
   /// For ``ListKind/newest``: the block at which the last page ended.
   private(set) var lastBlock: UInt64?
 
   var query: Query { plans[0].query }
 
   init(_ given: Parameters, _ form: RecordForm) throws {
-    let collection = form.collection
     kind = try ListKind(given)
+    let listsRecords = if case .records = kind { true } else { false }
+    pagesByName =
+      form.isEntries && listsRecords && given.all.allSatisfy { EntryPaths.basicParameters.contains($0.name) }
+    let collection = pagesByName ? form.collection : form.extendedCollection ?? form.collection
     let limit = Int64(min(try given.number("limit") ?? 0, UInt64(Query.maximumLimit)))
     var request = JSONObject([("limit", .integer(limit)), ("reverse", .bool(try given.flag("reverse")))])
     for (member, parameter) in [
@@ -34,7 +39,8 @@ struct RecordSelection: Sendable {
       let members = try Self.members(name, given, collection)
       if !members.isEmpty { request[name] = .object(JSONObject(members)) }
     }
-    request["after"] = try form.isEntries ? given["after"].map(EntryPaths.position) : given.object("after")
+    let isName = pagesByName || form.isEntries && given["after"]?.hasPrefix("{") == false
+    request["after"] = try isName ? given["after"].map(EntryPaths.position) : given.object("after")
     if case .newest = kind, let after = request["after"] {
       guard let block = after["seq"]?.unsigned else { throw FormError("after: expected {\"seq\": …}, found \(after)") }
       lastBlock = block
