@@ -10,77 +10,88 @@ package import NodeCore
 import Registry
 package import Replication
 
-/// Keeps the files of models on a node: it fetches them, tells the other members which versions it has, checks them now
-/// and then, and deletes what the registry no longer needs (docs/adr/0033).
+/// # ModelReplicas
 ///
-/// It goes by the signed view alone, so no other order of log entries can take back what it acts on. A copy that the
-/// view lists is never deleted: the node first says that it gives the copy up, and the common order refuses that if too
-/// few would be left. All work is done in short turns on the thread of the node.
+/// Keeps the files of models on a node: it fetches them, tells the other members which versions it has, scrubs them,
+/// and deletes what the registry no longer needs (docs/adr/0033).
+///
+/// | folder | job |
+/// |---|---|
+/// | `Catalog` | follows the versions and drives in the signed view |
+/// | `Placement` | decides which replicas to keep, counts them, and scrubs them |
+/// | `Transfer` | fetches and verifies files, and decides which logs peers may read |
+/// | `Leases` | stores versions and blocks temporarily, for publishers and readers |
+/// | `Publishing` | turns a drive into a version, and keeps each entry's drive at `main` |
+/// | `Retention` | tracks ages and last uses, and expires trash and abandoned versions |
+///
+/// ``ReplicaManager`` drives the node's work in short ticks on the event loop. It acts on the signed view, which no
+/// reordering of log entries can undo. A replica that the view lists is never deleted: the node first appends an
+/// operation that gives it up, and the apply rule rejects the operation if too few replicas would remain.
 package final class ReplicaManager {
   package struct Settings: Sendable {
-    /// How many bytes of files the node keeps; nil for all.
+    /// The most bytes of files that the node keeps; nil for no limit.
     package var limit: UInt64?
-    /// The time between two turns while there is work, in milliseconds.
+    /// The time between two ticks while there is work, in milliseconds.
     package var paceMilliseconds: UInt64 = 20
-    /// The least time between two rounds of checks, in milliseconds.
+    /// The minimum time between two scrub rounds, in milliseconds. It also paces ``MainDriveSync``.
     package var restMilliseconds: UInt64 = 60_000
 
     package init() {}
   }
 
-  /// Called with a line for the operator, and a word for programs.
+  /// Called with a log message for the operator, and a machine-readable event name.
   package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
-  /// Called when ``nextDeadline`` has come nearer.
+  /// Called when ``nextDeadline`` has moved earlier.
   package var onWake: () -> Void = {}
   /// Called for each block of a copy that has turned out damaged or missing.
   package var onDamage: () -> Void = {}
 
-  /// After any commit, the keeper looks at the view at most this often, unless a caller waits.
+  /// The minimum interval between reads of the view after commits. It is shorter while a long poll waits.
   private static let lookMilliseconds: UInt64 = 20
-  /// About 2 ms; see ``FetchJob/step(_:)``.
-  private static let workPerTurn = 128
+  /// The work budget of a tick, about 2 ms; see ``FetchJob/step(_:)``.
+  private static let workPerTick = 128
 
   package let logs: DriveLogs
   package private(set) var nextDeadline: UInt64?
   private let sharing: SharingPolicy
   private let replicator: StoreReplicator
-  private let cards: HeartbeatService
+  private let heartbeats: HeartbeatService
   private var models: SignedModels
-  /// Nil as long as the node has nothing to do with drives, as most have not.
+  /// Created on first use, since most nodes never deal with drives.
   private var replicas: LocalReplicas?
   private var leases = ReplicaLeases()
-  private var held = LongPolls()
+  private var longPolls = LongPolls()
   private var expiry = Expiry()
   private var ages = RetentionClock()
   private let uses: UseExchange
   private var mainDriveSync: MainDriveSync
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
-  /// What a plan depends on, beside the view.
+  /// The membership at the last tick. Plans depend on it as well as on the view.
   private var membership = (isWritable: false, indexers: [Fixed32]())
   private var suspects: Set<DamagedBlock> = []
-  /// The logs of which a reader has missed blocks.
-  private var doubted: Set<Fixed32> = []
+  /// The logs in which a reader has found blocks missing or damaged.
+  private var logsToRecheck: Set<Fixed32> = []
   private var failure: String?
-  private var (now, lastTurn): (UInt64, UInt64) = (0, 0)
+  private var (now, lastTick): (UInt64, UInt64) = (0, 0)
 
   private var node: RegistryNode { sharing.node }
   private var keepsFiles: Bool { sharing.sharesDrives }
   private var catalog: VersionCatalog { models.catalog }
 
-  package init(_ sharing: SharingPolicy, _ replicator: StoreReplicator, _ cards: HeartbeatService) {
-    (self.sharing, self.replicator, self.cards) = (sharing, replicator, cards)
+  package init(_ sharing: SharingPolicy, _ replicator: StoreReplicator, _ heartbeats: HeartbeatService) {
+    (self.sharing, self.replicator, self.heartbeats) = (sharing, replicator, heartbeats)
     (logs, models) = (DriveLogs(replicator), SignedModels(sharing))
     mainDriveSync = MainDriveSync(restMilliseconds: sharing.settings.restMilliseconds)
-    uses = UseExchange(sharing.node, cards.exchange)
-    cards.exchange.onClock = { [weak self] in self?.membersChanged() }
-    cards.exchange.onOpen = { [weak self] in self?.uses.greet($0) }
-    cards.exchange.onUses = { [weak self] in
+    uses = UseExchange(sharing.node, heartbeats.exchange)
+    heartbeats.exchange.onClock = { [weak self] in self?.membersChanged() }
+    heartbeats.exchange.onOpen = { [weak self] in self?.uses.greet($0) }
+    heartbeats.exchange.onUses = { [weak self] in
       self?.uses.hear($0, from: $1)
       self?.wake(at: self?.uses.nextDeadline)
     }
     logs.onChange = { [weak self] drive in
-      if self?.replicas?.doubtIfLonger(drive) == true { self?.replan() }
+      if self?.replicas?.recheckIfChanged(drive) == true { self?.replan() }
       self?.wake(at: 0)
     }
     // An owner who truncates a drive must not take the blocks of its versions from the nodes.
@@ -90,10 +101,10 @@ package final class ReplicaManager {
     }
   }
 
-  // MARK: What happens
+  // MARK: Events
 
   private func wake(at time: UInt64?) {
-    guard let time = time.map({ max($0, lastTurn + sharing.settings.paceMilliseconds) }),
+    guard let time = time.map({ max($0, lastTick + sharing.settings.paceMilliseconds) }),
       time < nextDeadline ?? .max
     else { return }
     nextDeadline = time
@@ -105,21 +116,21 @@ package final class ReplicaManager {
     wake(at: planning.earliest)
   }
 
-  /// The store or the view may have changed.
+  /// Schedules a tick, because the store or the view may have changed.
   package func look(at now: UInt64) {
     self.now = now
     if keepsFiles { models.plain.noteChange(at: now) }
-    wake(at: max(now, lastTurn + Self.lookMilliseconds / (held.nextDeadline == nil ? 1 : 4)))
+    wake(at: max(now, lastTick + Self.lookMilliseconds / (longPolls.nextDeadline == nil ? 1 : 4)))
   }
 
-  /// A member has come or gone.
+  /// Retries fetches and plans again, because a member has come or gone.
   package func membersChanged() {
     guard let replicas else { return }
     replicas.queue.retrySoon()
     replan()
   }
 
-  /// A peer has opened a log, or tried to.
+  /// Records that a peer has opened a log, or tried to, and so may have its blocks.
   package func heard(of log: Fixed32, on stream: ReplicationStream, isStored: Bool) {
     guard logs.heard(of: log, on: stream), keepsFiles else { return }
     replicas?.queue.retrySoon { discoveryKey(of: $0) == log }
@@ -129,21 +140,21 @@ package final class ReplicaManager {
 
   package func closed(_ stream: ReplicationStream) { if logs.closed(stream) { look(at: now) } }
 
-  /// What is in the trash goes only to the nodes that keep it, too.
+  /// Whether a peer may read a log that a version pins. Logs pinned only by the trash are shared only with nodes.
   package func shares(_ log: Fixed32, on stream: ReplicationStream) -> Bool {
     keepsFiles && catalog.pins(discoveryKey: log)
       && (!catalog.isOnlyInTrash(discoveryKey: log) || logs.hasNode(at: stream))
   }
 
-  /// Looks again at all that the node has of a log's drive.
+  /// Rechecks all replicas that use a log, on the next tick.
   package func damaged(_ log: Fixed32) {
-    // What the reader has found must be counted before it is repaired.
+    // Examine the blocks that readers have reported first, so that damage is counted before it is repaired.
     if let folder = try? node.store.fileFolder() { DamagedBlock.noted(in: folder.store).forEach(suspect) }
-    doubted.insert(log)
+    logsToRecheck.insert(log)
     wake(at: 0)
   }
 
-  /// Checks a block in the next turn, if it belongs to a copy.
+  /// Checks a block on the next tick, if it belongs to a replica.
   package func suspect(_ block: DamagedBlock) {
     guard keepsFiles else { return }
     suspects.insert(block)
@@ -153,37 +164,37 @@ package final class ReplicaManager {
   /// The drives of which the node has a whole version.
   package var drivesOfVersions: Set<Fixed32> { Set(replicas?.keptVersions.map(\.drive) ?? []) }
 
-  /// Stores the times that only the memory has.
+  /// Saves the ages and last-use times that are still only in memory.
   package func stop(at now: UInt64) {
     guard replicas != nil, !node.store.isWrittenByOthers else { return }
-    var work = Self.workPerTurn
+    var work = Self.workPerTick
     ages.saveSoon()
-    if (try? readView(&work)) == true { try? ages.step(models, of: node, cards.clocks(at: now), at: now) }
+    if (try? readView(&work)) == true { try? ages.step(models, of: node, heartbeats.clocks(at: now), at: now) }
     uses.nextDeadline.map(uses.save)
   }
 
-  // MARK: A turn
+  // MARK: Ticks
 
-  /// - Returns: whether the node has appended to its log.
+  /// Runs a tick if one is due. Returns whether the node has appended to its log.
   package func expire(at now: UInt64) -> Bool {
     guard let time = nextDeadline, time <= now else { return false }
-    (self.now, lastTurn, nextDeadline) = (now, now, nil)
+    (self.now, lastTick, nextDeadline) = (now, now, nil)
     defer {
-      held.answer(at: now)
-      wake(at: held.nextDeadline)
+      longPolls.answer(at: now)
+      wake(at: longPolls.nextDeadline)
     }
     guard !node.store.isWrittenByOthers else {
       wake(at: now + Self.lookMilliseconds)
       return false
     }
     do {
-      let hasAppended = try turn()
+      let hasAppended = try tick()
       failure = nil
       return hasAppended
     } catch let error as StoreError where error.category == .temporary {
       wake(at: now)
     } catch {
-      // Blocks of the view come by themselves after a fast-forward.
+      // Transient errors are not reported. For example, missing blocks of the view arrive after a fast-forward.
       if !(error is LogError || error is RegistryNodeError || error is LongWork || error is MembersInDoubt) {
         failure = "\(error)"
       }
@@ -192,8 +203,8 @@ package final class ReplicaManager {
     return false
   }
 
-  private func turn() throws -> Bool {
-    var work = Self.workPerTurn
+  private func tick() throws -> Bool {
+    var work = Self.workPerTick
     let isCurrent = try readView(&work)
     guard let replicas = try openReplicas() else { return false }
     defer { logs.commit() }
@@ -201,7 +212,7 @@ package final class ReplicaManager {
     let ended = leases.expire(at: now) { [catalog] in catalog.isOnlyInTrash(discoveryKey: discoveryKey(of: $0)) }
     replicas.changedDrives.formUnion(ended)
     let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
-    if before != membership { replicas.open.formUnion(catalog.byID.keys) }
+    if before != membership { replicas.pending.formUnion(catalog.byID.keys) }
     if !ended.isEmpty || before != membership { replan() }
     if isCurrent, node.base.isWritable, try replicas.makeRoom(catalog, leases, at: now, holders) { planning.time = now }
     var corrections: [ModelOperation.Copy] = []
@@ -218,7 +229,7 @@ package final class ReplicaManager {
     uses.save(at: now)
     if isCurrent, keepsFiles { operations += try mainDriveSync.step(catalog, at: node, now: now) }
     try leases.step(logs, in: node.store, at: now)
-    if keepsFiles { try replicas.claim(leases.lentDrives, catalog) }
+    if keepsFiles { try replicas.claim(leases.leasedDrives, catalog) }
     replicas.queue.step(at: now, work: &work)
     replicas.collectChanges(at: now)
     if keepsFiles, isCurrent, planning.time == nil, models.plain.isSurveyed {
@@ -231,7 +242,7 @@ package final class ReplicaManager {
       keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline,
     ] { wake(at: time) }
     if replicas.queue.isBusy || !isCurrent { wake(at: now) }
-    // While a member may not know an operation, the next plan tries again.
+    // Hold back operations that some member may not support. The next plan retries them.
     guard !operations.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
       case let known = try operations.filter({ try gate.doubt(about: .model($0)) == nil }), !known.isEmpty
     else { return false }
@@ -247,8 +258,8 @@ package final class ReplicaManager {
       if let drive = try replicas.examine(block, catalog) { repair(drive) }
       suspects.remove(block)
     }
-    for log in exchange(&doubted, with: []) {
-      replicas.doubt(log)
+    for log in exchange(&logsToRecheck, with: []) {
+      replicas.recheck(log)
       replan()
     }
   }
@@ -256,12 +267,12 @@ package final class ReplicaManager {
   private func repair(_ drive: Fixed32) {
     onNotice("My copy of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
     onDamage()
-    replicas?.doubt(drive)
+    replicas?.recheck(drive)
     replan()
   }
 
   private func expired() throws -> [ModelOperation] {
-    let clocks = cards.clocks(at: now)
+    let clocks = heartbeats.clocks(at: now)
     try ages.step(models, of: node, clocks, at: now)
     guard expiry.nextDeadline ?? .max <= now else { return [] }
     return try node.base.reading {
@@ -269,8 +280,9 @@ package final class ReplicaManager {
     }
   }
 
-  /// With the cards that the node has heard, as for calls: it stores none of a member whose log it lacks.
-  private var gate: FeatureGate { FeatureGate(node) { [cards] in cards.exchange.table[$0]?.card } }
+  /// The feature gate. As for calls, it uses the heartbeats in memory, because the node stores none for a member whose
+  /// log it lacks.
+  private var gate: FeatureGate { FeatureGate(node) { [heartbeats] in heartbeats.exchange.table[$0]?.card } }
 
   private func openReplicas() throws -> LocalReplicas? {
     guard replicas == nil, keepsFiles && models.isOpen || !catalog.items.isEmpty || leases.hasReadThroughs else {
@@ -279,22 +291,22 @@ package final class ReplicaManager {
     let replicas = try LocalReplicas(sharing, logs)
     replicas.onChange = { [unowned self] task, state in
       if case .failed(let cause) = state { onNotice("I cannot keep \(task.text): \(cause)", "copy-failed") }
-      mainDriveSync.open.insert(task.drive)
+      mainDriveSync.pending.insert(task.drive)
       replan()
     }
-    replicas.open = Set(catalog.byID.keys)
+    replicas.pending = Set(catalog.byID.keys)
     self.replicas = replicas
     return replicas
   }
 
-  /// - Returns: whether the keeper knows all that is signed.
+  /// - Returns: whether the catalog has caught up with the signed view.
   private func readView(_ work: inout Int) throws -> Bool {
     let before = models.plain.drives
     defer {
       let changed = models.takeChanged()
-      replicas?.open.formUnion(changed.ids)
+      replicas?.pending.formUnion(changed.ids)
       replicas?.changedDrives.formUnion(changed.drives)
-      mainDriveSync.open.formUnion(changed.drives)
+      mainDriveSync.pending.formUnion(changed.drives)
       replicas?.queue.retrySoon(changed.drives.contains)
       if !changed.drives.isEmpty || models.plain.drives != before { replan() }
     }
@@ -315,7 +327,7 @@ package final class ReplicaManager {
   private func holders() throws -> ReplicaHolders {
     try node.base.reading {
       ReplicaHolders(
-        cards.nodes(at: now), members: try node.members().filter { !$0.member.isRemoved }.map(\.key),
+        heartbeats.nodes(at: now), members: try node.members().filter { !$0.member.isRemoved }.map(\.key),
         indexerCount: node.base.info.indexers.count)
     }
   }
@@ -328,13 +340,13 @@ package final class ReplicaManager {
 
   // MARK: Calls
 
-  /// Answers the methods about files and their times (docs/formats/models.md §4).
+  /// Answers the RPC methods for holds, read-through leases, ages and last uses (docs/formats/models.md §4).
   ///
   /// - Parameters:
-  ///   - caller: tells one connection from others. Many readers may have one key.
+  ///   - caller: identifies the connection. A public key would not, since many readers may share one.
   ///   - isOfStore: whether the caller works on the store of this node.
-  ///   - later: gets the answer if the caller lets the node wait for a better one.
-  /// - Returns: nil in that case.
+  ///   - later: receives the answer if the call becomes a long poll.
+  /// - Returns: the answer, or nil if it will go to `later`.
   package func answer(
     _ method: NodeMethod, _ request: [UInt8], from caller: Fixed32, isOfStore: Bool, at now: UInt64,
     later: @escaping (Result<[UInt8], RegistryFailure>) -> Void
@@ -349,7 +361,7 @@ package final class ReplicaManager {
     do throws(DecodingError) {
       if method == .lendBlocks {
         let readThrough = try request.isEmpty ? nil : ReadThroughRequest(from: &reader)
-        held.endReadThrough(of: caller)
+        longPolls.endReadThrough(of: caller)
         wake(at: now)
         question = { [unowned self] in
           let answer = try lend(readThrough, to: caller, isWhole: isOfStore)
@@ -377,12 +389,12 @@ package final class ReplicaManager {
         return (.failure(failure), FailureCode(failure.code) == .notYet)
       }
     }
-    // Callers of earlier releases name no time.
-    let ((answer, isOpen), patience) = (look(), (try? reader.uint()) ?? 0)
+    // Clients of earlier releases send no timeout, and are answered at once.
+    let ((answer, isOpen), timeout) = (look(), (try? reader.uint()) ?? 0)
     guard isOpen,
-      held.add(for: patience, at: now, reader: method == .lendBlocks ? caller : nil, look: look, reply: later)
+      longPolls.add(for: timeout, at: now, reader: method == .lendBlocks ? caller : nil, look: look, reply: later)
     else { return answer }
-    wake(at: held.nextDeadline)
+    wake(at: longPolls.nextDeadline)
     return nil
   }
 
@@ -390,7 +402,7 @@ package final class ReplicaManager {
     guard ages.length >= length else {
       throw RegistryFailure.refused("The node is still reading the latest changes", .notYet)
     }
-    let clocks = cards.clocks(at: now)
+    let clocks = heartbeats.clocks(at: now)
     return Writer.bytes { writer in for key in keys { writer.uint(ages.age(of: key, clocks, at: now)) } }
   }
 
@@ -410,14 +422,14 @@ package final class ReplicaManager {
     let holders = try holders()
     // Anybody may call, and must not be able to fill a small disk with versions that are safe elsewhere.
     if !item.standing.isFinished || holders.isShort(item.standing), leases.hold(id, of: item.version.drive, at: now) {
-      replicas?.open.insert(id)
+      replicas?.pending.insert(id)
       queue.retrySoon { $0 == item.version.drive }
       replan()
     }
     if !holders.isShort(item.standing) { leases.release(id, at: now) }
     let cores = [item.version.drive, item.version.contents.key].compactMap { replicator.core(discoveryKey(of: $0)) }
     var reply = HoldReply(
-      item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.turnCount)
+      item.standing, holders, queue[.version(id)].state, moved: cores.movedByteCount + queue.localStepCount)
     reply.isAlone = !catalog.unfinished.contains { $0.name == item.key.name && $0.id != id }
     return reply
   }

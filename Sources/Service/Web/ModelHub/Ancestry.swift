@@ -2,10 +2,10 @@ import Models
 import Registry
 import RegistryNode
 
-/// Which version comes before which, also where the parent was deleted.
+/// Walks the history of a model's versions, also across deleted parents.
 ///
-/// Nothing tells where a deleted version came from, so the next older one stands in for it. Each step goes back in time, and so
-/// no history has a loop.
+/// The parent of a deleted version is unknown, so the walk continues at the next older version. Each step goes back in
+/// time, so no history has a loop.
 struct Ancestry {
   private let name: String
   private var history: [(id: VersionID, time: UInt64, parent: VersionID?)] = []
@@ -13,7 +13,7 @@ struct Ancestry {
 
   init(of name: String) { self.name = name }
 
-  /// Only a gap makes it read all versions.
+  /// The predecessor of a version. All versions are read only if its parent is deleted, or is not older.
   mutating func version(before newer: Publication.Named, _ registry: SignedRegistry) throws -> Publication.Named? {
     guard let parent = newer.version.parent else { return nil }
     if let version = try registry.notes.version(name, parent), version.time < newer.version.time {
@@ -25,7 +25,7 @@ struct Ancestry {
 
   /// A version and its ancestors.
   ///
-  /// - Parameter isCertain: whether to stop at a gap. What stands in for a deleted version may be of another branch.
+  /// - Parameter isCertain: whether to stop at a deleted parent, since the next older version may be on another branch.
   mutating func all(from id: VersionID, isCertain: Bool = false, _ registry: SignedRegistry) throws -> [VersionID] {
     try read(registry)
     guard !isCertain else {

@@ -3,10 +3,10 @@ import Hypercore
 import Pipelines
 import SystemPackage
 
-/// Reads blocks from a file of the store, and checks them against their hashes, for one turn of a download.
+/// Reads blocks from a file of the store, and verifies their hashes, for one time slice of a download.
 ///
-/// That costs more than sending them. So a second thread does it ahead, and downloads of the same file share the newest
-/// results: whoever is behind has less to do, and catches up.
+/// Verifying costs more than sending. So a second thread reads ahead, and downloads of the same file share the latest
+/// results: a download that is behind has less to do, and catches up.
 final class CheckedBlocks {
   /// Blocks that follow each other in a file. All but the last have the same size.
   struct Run: Equatable {
@@ -16,14 +16,15 @@ final class CheckedBlocks {
 
     var byteCount: Int { nodes.reduce(0) { $0 + Int($1.size) } }
 
-    /// The blocks from the one that has a byte, and how many of its bytes come before that.
+    /// The rest of the run from the block that contains byte `position`, and the offset of that byte in the block.
     func rest(from position: UInt64) -> (run: Run, skipped: Int)? {
       guard position < byteCount, case let index = position / nodes[0].size else { return nil }
       let start = index * nodes[0].size
       return (Run(path: path, offset: offset + start, nodes: Array(nodes[Int(index)...])), Int(position - start))
     }
 
-    /// Small blocks for bytes that were checked, at a position. A slow client then costs no large block for each bit that it takes.
+    /// Rehashes verified bytes at `position` as a run of small blocks, so that a slow client does not cause a large
+    /// block to be verified again for each small read.
     func pieces(_ bytes: ArraySlice<UInt8>, at position: UInt64) -> Run {
       let pieces = stride(from: bytes.startIndex, to: bytes.endIndex, by: pieceByteCount).map {
         bytes[$0...].prefix(pieceByteCount)
@@ -36,12 +37,12 @@ final class CheckedBlocks {
 
   private struct Shared {
     var readerCount = 0
-    /// The oldest comes first. The bytes are nil while a thread reads them.
+    /// The recently verified runs, oldest first. `bytes` is nil while a thread is reading the run.
     var recent: [(run: Run, bytes: ArraySlice<UInt8>?)] = []
   }
 
-  // These keep the blocks in memory within about 100 MiB. The first readers take four at a time, which are hashed faster
-  // together, and those beyond the limit wait for the end of a turn.
+  // These limits keep the blocks in memory within about 100 MiB. Fast readers take four blocks at a time, which hash
+  // faster together. Readers beyond `readerCount` wait until another's time slice ends.
   private static let (fastReaderCount, readerCount, recentCount) = (8, 32, 14)
   private static let pieceByteCount = 16 << 10
   private static let shared = Monitor(Shared())
@@ -64,7 +65,7 @@ final class CheckedBlocks {
     }
   }
 
-  /// Stops before the first block that is not sound.
+  /// Passes the verified bytes of a run to `give`, and stops before the first damaged or unreadable block.
   func read(_ whole: Run, _ give: (ArraySlice<UInt8>) throws -> Void) throws {
     guard let size = whole.nodes.first?.size, size > 0 else { return }
     let count = Int(max(1, (isFast ? 4 << 20 : 1 << 20) / max(size, 256 << 10)))
@@ -74,7 +75,7 @@ final class CheckedBlocks {
     if isFast, runs.count > 2, ahead == nil { ahead = Pipeline(limit: 1) { _ = Self.bytes(of: $0) } }
     for (position, run) in runs.enumerated() {
       let bytes = Self.bytes(of: run)
-      // With more readers, the processors have enough to do.
+      // Read ahead only for one or two readers. More of them keep the processors busy anyway.
       if position + 1 < runs.count, Self.shared.change({ $0.readerCount }) <= 2 {
         try ahead?.submit(runs[position + 1])
       }

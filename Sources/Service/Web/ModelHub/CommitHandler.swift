@@ -20,7 +20,7 @@ struct CommitHandler {
 
   // MARK: Models
 
-  /// The body of a request about a model as a whole, and the name in it.
+  /// Parses a request to create, delete or move a model, and returns its body and the model's name.
   private func model(taking members: Set<String>) throws -> (body: JSON, name: String) {
     let body = try request.json(taking: members.union(["type", "name", "organization"]))
     let id = body["name"]?.string ?? ""
@@ -75,7 +75,7 @@ struct CommitHandler {
       throw HubError.bad("an upload would replace the drive of the entry \(name); \(SignedRegistry.pinning(name))")
     }
     do {
-      // Clients make sure of a model before each upload, also of one whose owner is now taken.
+      // Clients call create before each upload, so an existing model must get 409 even if its name is now reserved.
       if HubName.isValid(name), HubName.owner(of: name) != nil { try readerPool.read(name, "", checkFree) }
       try HubName.check(new: name)
       try request.checkRight(toWrite: name)
@@ -96,7 +96,7 @@ struct CommitHandler {
     }
   }
 
-  // An old name does not lead to the model in these two: a script that clears up would hit what was moved out of its way.
+  // `delete` and `move` do not follow renames: a cleanup script would hit a model that was moved out of its way.
 
   func delete() throws {
     try readerPool.access(for: request.caller).deleteModel(
@@ -127,7 +127,7 @@ struct CommitHandler {
 
   func makeTag(_ name: String, _ revision: String) throws {
     let body = try request.json(taking: ["tag", "message"])
-    // Scripts that give one have always worked.
+    // Warn instead of refusing, since scripts that send a tag message have always worked.
     if body["message"]?.string?.isEmpty == false { request.warn("this server keeps no message with a tag") }
     try makeRef(body["tag"]?.string ?? "", isTag: true, name, revision)
   }
@@ -191,7 +191,7 @@ struct CommitHandler {
 
   // MARK: Commits
 
-  /// The version after which a commit to a branch would come.
+  /// The head of a branch, which becomes the parent of the next commit. Throws if the branch takes no commits.
   static func head(
     of branch: String, _ name: String, _ registry: SignedRegistry, for request: HubRequest
   ) throws -> VersionID {
@@ -242,7 +242,8 @@ struct CommitHandler {
     ])
   }
 
-  /// Deletes the earlier versions of a branch that nothing names, and no other branch has. The newest keeps its id, which deployments may have.
+  /// Deletes the earlier versions of a branch that no ref names and no other branch contains. The head keeps its id,
+  /// which deployments may have pinned.
   func squash(_ name: String, _ branch: String) throws {
     if try request.json(taking: ["message"])["message"]?.string?.hasPrefix("Super-squash branch") == false {
       request.warn("the newest commit stays, with its own message")
@@ -263,7 +264,7 @@ struct CommitHandler {
     request.answer([:])
   }
 
-  /// The files of a version, where their contents are, and the version that has all others.
+  /// The files of a new version, the sources of their contents, and the version that supplies all other contents.
   private typealias Plan = (files: [ModelVersion.File], sources: [Fixed32: DriveUpdate.Source], rest: ModelVersion?)
 
   /// - Parameter plan: gives the files for a parent. It is asked again when another commit has come first.

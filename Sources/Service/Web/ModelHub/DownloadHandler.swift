@@ -9,7 +9,7 @@ import Registry
 import RegistryHTTP
 import Upstream
 
-/// Answers with the bytes of files.
+/// Serves file contents: downloads, presigned links, rendered model cards, and Ollama's manifests and blobs.
 struct DownloadHandler {
   typealias Read = (Range<UInt64>, (ArraySlice<UInt8>) throws -> Void) throws -> Void
 
@@ -42,7 +42,7 @@ struct DownloadHandler {
     case .mirrored(let commit):
       let file = try commit.file(path)
       var (waiting, read) = (Optional(commit), Read?.none)
-      // No bytes are ever read of an empty file, and it is to be kept like the others.
+      // An empty file is never read, so start its fetch here to have it mirrored like the others.
       if file.byteCount == 0, request.head.method == "GET" { _ = try? mirrors.fetches.reader(of: file, in: commit) }
       return Found(
         commit: commit.snapshot.commit, path: path, tag: file.tag, byteCount: file.byteCount,
@@ -68,22 +68,24 @@ struct DownloadHandler {
   func file(_ name: String, _ revision: String, _ path: String, _ resumption: Resumption) throws {
     let found = try mirrors.revision(name, revision, for: request)
     let file = try find(path, in: found)
-    // Not the whole file with 200: wget would skip its beginning, and append the rest.
+    // Refuse with 412. Given the whole file with 200, wget would skip its beginning and append the rest.
     guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {
       throw HubError(
         412,
         "\(path) may have changed at \(revision) since its beginning was fetched; begin again with \(address(of: file, name))"
       )
     }
-    // Clients then get the bytes of this version, and resume them, even if the branch moves meanwhile.
+    // `Location` pins the version, so clients download and resume the same bytes even if the branch moves.
     try send(
       file, request.head.method == "HEAD" && revision != "\(file.commit)" ? ["Location": address(of: file, name)] : [:])
   }
 
-  func link(_ name: String, _ revision: String, _ path: String, _ passes: PresignedURLs) throws {
+  func link(_ name: String, _ revision: String, _ path: String, _ presignedURLs: PresignedURLs) throws {
     let file = try find(path, in: mirrors.revision(name, revision, for: request))
     let route = HubRoute.model(name, .file(revision: "\(file.commit)", path: path))
-    request.answer(["url": .string(address(of: file, name) + passes.query(for: route, hours: 1, of: request.caller))])
+    request.answer([
+      "url": .string(address(of: file, name) + presignedURLs.query(for: route, hours: 1, of: request.caller))
+    ])
   }
 
   func card(_ name: String, _ revision: String) throws {
@@ -92,7 +94,7 @@ struct DownloadHandler {
     ])
   }
 
-  /// The files with their SHA-256, which an upstream does not name for small ones.
+  /// The files with their SHA-256. An upstream gives none for small files, so those that Ollama needs are hashed here.
   private func layers(of revision: Revision) throws -> [ModelVersion.File] {
     try revision.list.files.compactMap { file in
       let isNeeded = GGUFChoice.settingPaths.contains(file.path) || file.path.lowercased().hasSuffix(".gguf")
@@ -102,7 +104,7 @@ struct DownloadHandler {
     }
   }
 
-  /// After the colon, Ollama's users name a file by its quantization, or a branch or tag.
+  /// Serves Ollama's manifest for `name:choice`, where `choice` is a quantization, a branch or a tag.
   func manifest(_ name: String, _ choice: String) throws {
     let isRef = try readerPool.read(name, choice) { try $0.notes.ref(name, choice) != nil }
     let manifest = try GGUFChoice(
@@ -115,7 +117,7 @@ struct DownloadHandler {
 
   func blob(_ name: String, _ digest: String) throws {
     let hash = try Fixed32(sha256: digest.hasPrefix("sha256:") ? String(digest.dropFirst(7)) : nil)
-    // Ollama takes no answer without it.
+    // Ollama rejects a response without a `Location` header.
     let fields: HTTPFields = ["Location": request.address("v2", name, "blobs", digest)]
     guard hash != GGUFChoice.configurationHash else {
       return try send("\(hash)", UInt64(GGUFChoice.configuration.count), fields) { range, send in
@@ -142,7 +144,7 @@ struct DownloadHandler {
     try send(file.tag, file.byteCount, fields, resumes: !file.isDoubted, read: file.read)
   }
 
-  /// - Parameter resumes: false if a client may have a wrong beginning. The whole file makes it begin again.
+  /// - Parameter resumes: false if the client may hold corrupt bytes. It then gets the whole file, and starts over.
   private func send(
     _ tag: String, _ size: UInt64, _ fields: HTTPFields, resumes: Bool = true, read: @escaping Read
   ) throws {
@@ -153,7 +155,7 @@ struct DownloadHandler {
     response.fields["Accept-Ranges"] = "bytes"
     response.fields["Content-Type"] = "application/octet-stream"
     response.fields["Content-Security-Policy"] = "sandbox"
-    // A proxy would write a large file to its own disk first.
+    // Without this header, a proxy would buffer a large file on its own disk first.
     response.fields["X-Accel-Buffering"] = "no"
     var range = 0..<size
     switch ByteRange(takesRange ? head.fields["Range"] : nil, byteCount: size) {
@@ -169,7 +171,7 @@ struct DownloadHandler {
       response.fields["Content-Range"] = "bytes \(part.lowerBound)-\(part.upperBound - 1)/\(size)"
     }
     var begin = Optional { try request.transfer.begin(response, byteCount: range.upperBound - range.lowerBound) }
-    // Until the first bytes are at hand, a failure can still be told in words.
+    // Delay the headers until the first bytes are read, so that a failure can still get an error response.
     if head.method != "HEAD" { try send(range, read) { try begin.take()?() } }
     try begin?()
   }
@@ -189,7 +191,7 @@ struct DownloadHandler {
 }
 
 extension StoreReaderPool {
-  /// Where the versions of a model have some contents.
+  /// Finds a file for each content hash among the finished versions of a model, starting with the version `first`.
   func find(
     _ hashes: Set<Fixed32>, in name: String, _ registry: SignedRegistry, first: VersionID? = nil
   ) throws -> [Fixed32: (ModelVersion.File, Listing)] {

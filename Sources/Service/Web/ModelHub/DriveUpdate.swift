@@ -8,8 +8,8 @@ import Registry
 import RegistryNode
 import SystemPackage
 
-/// Gives the store's drive for a model the files of its next version. Large files are neither read nor copied: an upload
-/// gets a second name in the store's folder, and what the store has for another drive stays where it is.
+/// Writes the files of a model's next version to the store's drive for that model. Large files are neither read nor
+/// copied: an upload is hard-linked into the store's folder, and a file stored for another drive is shared in place.
 final class DriveUpdate {
   enum Source {
     case upload(Uploads.Item)
@@ -36,7 +36,7 @@ final class DriveUpdate {
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
   private var readers: [ModelVersion.Pin: VersionFiles] = [:]
-  /// How many bytes of small files may still wait in memory, and so need no upload.
+  /// How many more bytes of small files may be buffered in memory instead of in ``Uploads``.
   private var room: UInt64 = 32 << 20
 
   private var drive: Drive { published.drive }
@@ -51,7 +51,7 @@ final class DriveUpdate {
   ) throws -> ModelVersion {
     func path(_ file: ModelVersion.File) -> DrivePath { DrivePath(unchecked: Array("/\(file.path)".utf8)) }
     var old = Dictionary(try drive.files().collect().map { ($0.path, $0) }) { first, _ in first }
-    // Peers may have to send some of it, and others should not wait for the store meanwhile.
+    // Gather the contents before locking the store, since some may have to come from peers.
     var fetched: Set<Fixed32> = []
     let changed = try files.filter { try !has($0, old.removeValue(forKey: path($0))) }.map { file in
       let source = (file.kind == .link ? nil : sources[file.hash]) ?? rest.map { Source.version(file, $0) }
@@ -65,8 +65,8 @@ final class DriveUpdate {
     }
     readers = [:]
     defer { uploads.release(fetched) }
-    let turn = try StoreLock(writing: readerPool.settings.directory) {}
-    defer { withExtendedLifetime(turn) {} }
+    let lock = try StoreLock(writing: readerPool.settings.directory) {}
+    defer { withExtendedLifetime(lock) {} }
     let contents = try ContentStore(drive, in: store)
     try drive.batch { batch in
       if drive.log.length == 0, files.isEmpty {
@@ -131,7 +131,7 @@ final class DriveUpdate {
       return try batch.put(path, bytes, isExecutable: isExecutable)
     case .stored(let place, let leaves):
       blob = try store.write {
-        // The node may have deleted it with the other drive.
+        // The node may have deleted the file meanwhile, along with the other drive.
         guard place.condition == .sound else { throw DriveError.contentsChanged }
         return try contents.blob(leaves, in: place, batch)
       }

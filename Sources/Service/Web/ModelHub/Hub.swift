@@ -13,17 +13,17 @@ import RegistryNode
 ///
 /// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
 ///
-/// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by calling the
-/// node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
+/// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by
+/// calling the node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
 package final class Hub: Sendable {
   package struct Settings: Sendable {
     package let directory: String
-    /// The most that unfinished uploads may take.
+    /// The most disk space that unfinished uploads may take.
     package let uploadByteCount: UInt64
     package var upstream: UpstreamSettings?
-    /// Gives the answer for an error of the store or of a node.
+    /// Maps an error of the store or of a node to an HTTP error.
     package var explain: @Sendable (any Error) -> HubError = { HubError(500, "\($0)") }
-    /// Gets what the operator should know, since clients hide most messages.
+    /// Receives warnings for the operator, since clients hide most messages.
     package var warn: @Sendable (String) -> Void = { _ in }
 
     package init(directory: String, uploadByteCount: UInt64) {
@@ -34,13 +34,13 @@ package final class Hub: Sendable {
   private let access: Access
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
-  private let passes: PresignedURLs
+  private let presignedURLs: PresignedURLs
   private let mirrors: Mirrors
   private let summaries: Summaries
   private let resumption: Resumption
 
   package init(_ settings: Settings, access: Access) {
-    (self.access, passes) = (access, PresignedURLs(access))
+    (self.access, presignedURLs) = (access, PresignedURLs(access))
     (readerPool, uploads) = (
       StoreReaderPool(settings), Uploads(store: settings.directory, limit: settings.uploadByteCount)
     )
@@ -51,7 +51,7 @@ package final class Hub: Sendable {
   /// Publishes what was fetched from the upstream. Call it while the node still answers.
   package func finish(within milliseconds: UInt64) { mirrors.finish(within: milliseconds) }
 
-  /// What a request may mean; nil when it is not the hub's.
+  /// The routes that a request may mean; nil if the request is not for the hub.
   private func routes(of head: HTTPRequest) -> (RequestTarget, [HubRoute])? {
     guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
       let segments = try? path.split(separator: UInt8(ascii: "/")).map({ try RequestTarget.decode($0) }),
@@ -62,7 +62,7 @@ package final class Hub: Sendable {
     return (target, routes)
   }
 
-  /// The work for a request; nil when it is not the hub's.
+  /// The handler to run for a request; nil if the request is not for the hub.
   package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
     guard let (target, routes) = routes(of: head) else { return nil }
     return { [self] transfer in
@@ -79,7 +79,7 @@ package final class Hub: Sendable {
         try answer(routes, HubRequest(transfer, target, subjects, base: base, isPrivate: isPrivate))
       } catch {
         let response = response(to: error)
-        // The node notes its own refusals.
+        // The node writes its own refusals to the audit log.
         if routes.contains(where: \.writes), !(error is NodeClient.Refusal) {
           access.auditLine(refusing: head, with: response.status, names: subjects.names)?
             .leave(in: readerPool.settings.directory)
@@ -89,11 +89,11 @@ package final class Hub: Sendable {
     }
   }
 
-  /// Whether a request that has begun would still be admitted, be it the hub's or one that only reads.
+  /// Whether a request in progress is still authorized. A request that is not for the hub is treated as a read.
   package func stillAdmits(_ head: HTTPRequest) -> Bool {
     var need = RegistryRights.Need.read
     if let (target, routes) = routes(of: head) {
-      if routes.contains(where: { passes.admits(target, to: $0, hasBegun: true) }) { return true }
+      if routes.contains(where: { presignedURLs.admits(target, to: $0, hasBegun: true) }) { return true }
       if routes.allSatisfy(\.writes) { need = .write }
     }
     do { _ = try access.caller(of: head, needing: need) } catch { return false }
@@ -102,20 +102,20 @@ package final class Hub: Sendable {
 
   private func answer(_ routes: [HubRoute], _ request: HubRequest) throws {
     var (route, request) = (routes[0], request)
-    // A browser asks whether a page may send its request.
+    // A browser's CORS preflight request.
     if request.head.method == "OPTIONS" {
       guard request.transfer.fields["Access-Control-Allow-Origin"] != nil else {
         throw HubError(403, "pages may only read, and only those that `rpc-serve --http-origin` names")
       }
       return request.transfer.answer(HTTPResponse(.noContent))
     }
-    // The page asks for a token by itself.
+    // A redirect to the web UI needs no token, since the web UI asks for one itself.
     if case .model(let name, let action) = route, routes.allSatisfy(\.isPage) {
       let mayRead = (try? { _ = try access.caller(of: request.head, needing: .read) }()) != nil
       return try answer(
         action, mayRead ? (try? readerPool.model(insteadOf: name, for: request)) ?? name : name, request)
     }
-    if let admitted = routes.first(where: { passes.admits(request.target, to: $0, hasBegun: false) }) {
+    if let admitted = routes.first(where: { presignedURLs.admits(request.target, to: $0, hasBegun: false) }) {
       route = admitted
     } else {
       request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
@@ -140,9 +140,9 @@ package final class Hub: Sendable {
     }
     if route.needsFreshState { try readerPool.catchUp(for: request) }
     let (changes, uploadHandler) = (
-      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, passes)
+      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, presignedURLs)
     )
-    let catalogue = RepoListHandler(request, readerPool, summaries)
+    let listHandler = RepoListHandler(request, readerPool, summaries)
     switch route {
     case .model(let name, let action) where ["GET", "HEAD"].contains(request.head.method) && !route.writes:
       do { try answer(action, name, request) } catch let error as HubError
@@ -152,19 +152,19 @@ package final class Hub: Sendable {
           from: name, to: try readerPool.model(insteadOf: name, for: request), path: access.ownPath(request.target.path)
         )
       }
-    // Clients cannot send a body twice.
+    // Clients cannot send a body twice, so resolve the name here instead of redirecting.
     case .model(let name, let action):
       let found = Result { try readerPool.model(meantBy: name, for: request) }
       if route.writes, action != .duplicate, action != .offerCopies {
         try request.checkRight(toWrite: (try? found.get()) ?? name)
       }
-      // The upstream may have it.
+      // A model that is unknown here may exist at the upstream.
       if case .paths = action { return try answer(action, (try? found.get()) ?? name, request) }
       try answer(action, found.get(), request)
-    case .list(let hasDataSets): try catalogue.list(hasDataSets: hasDataSets)
-    case .summaries: try catalogue.summariesByName()
-    case .tags: try catalogue.tags()
-    case .trash: try catalogue.trash()
+    case .list(let hasDataSets): try listHandler.list(hasDataSets: hasDataSets)
+    case .summaries: try listHandler.summariesByName()
+    case .tags: try listHandler.tags()
+    case .trash: try listHandler.trash()
     case .whoAmI: try request.answerWhoAmI()
     case .checkCard:
       _ = try request.body()
@@ -176,7 +176,7 @@ package final class Hub: Sendable {
     case .xorb(let session, let name): try forXet { try uploadHandler.xorb(name, of: session) }
     case .shard(let session): try forXet { try uploadHandler.shard(of: session) }
     case .unknown:
-      // Xet asks for newer paths first, and goes on over the same connection.
+      // Drain the body: Xet clients probe newer paths first, and then reuse the connection.
       _ = try? request.body()
       throw HubError(
         404, "this server has no \(request.head.method) \(request.target.path); it serves models and data sets")
@@ -185,25 +185,25 @@ package final class Hub: Sendable {
 
   private func answer(_ action: HubRoute.Action, _ name: String, _ request: HubRequest) throws {
     guard !TrashItem.isPlace(name) else { throw HubError.noModel(name) }
-    let (facts, download) = (
+    let (infoHandler, download) = (
       RepoInfoHandler(request, readerPool, mirrors), DownloadHandler(request, readerPool, mirrors)
     )
     let (changes, uploadHandler) = (
-      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, passes)
+      CommitHandler(request, readerPool, uploads), UploadHandler(request, readerPool, uploads, presignedURLs)
     )
     switch action {
     case .information(let revision):
       try RepoListHandler(request, readerPool, summaries).information(
         name, mirrors.revision(name, revision, for: request))
-    case .tree(let revision, let folder): try facts.tree(name, revision, folder)
-    case .paths(let revision): try facts.paths(name, revision)
-    case .refs: try facts.refs(name)
-    case .commits(let revision): try facts.commits(name, revision)
-    case .versions: try facts.versions(name)
-    case .changes(let revision): try facts.changes(name, revision)
+    case .tree(let revision, let folder): try infoHandler.tree(name, revision, folder)
+    case .paths(let revision): try infoHandler.paths(name, revision)
+    case .refs: try infoHandler.refs(name)
+    case .commits(let revision): try infoHandler.commits(name, revision)
+    case .versions: try infoHandler.versions(name)
+    case .changes(let revision): try infoHandler.changes(name, revision)
     case .card(let revision): try download.card(name, revision)
     case .file(let revision, let path): try download.file(name, revision, path, resumption)
-    case .link(let revision, let path): try download.link(name, revision, path, passes)
+    case .link(let revision, let path): try download.link(name, revision, path, presignedURLs)
     case .manifest(let choice): try download.manifest(name, choice)
     case .blob(let digest): try download.blob(name, digest)
     // With any other answer, transformers may post the model's name and a token to a public service.
@@ -237,7 +237,7 @@ package final class Hub: Sendable {
     }
   }
 
-  /// The client of Xet shows no message, and would go on trying for minutes after a status from 500 on.
+  /// Logs the hub errors of `body` and turns them into 400. Xet clients show no message, and retry a 5xx for minutes.
   private func forXet(_ body: () throws -> Void) throws {
     do { try body() } catch let error as HubError {
       let text = error.text + (error.status == 507 ? "; until its commit, an upload by Xet takes twice its size" : "")

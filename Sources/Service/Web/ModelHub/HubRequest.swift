@@ -5,12 +5,12 @@ import RegistryCalls
 import RegistryHTTP
 import RegistryNode
 
-/// A request of a hub's client, and the way to answer it.
+/// A request to the hub, with helpers to parse and answer it.
 struct HubRequest {
   /// The models that the body names, for the audit log.
   final class Subjects { var names: [String] = [] }
 
-  /// The size of all bodies but those of files and commits.
+  /// The size limit for request bodies, except those of files and commits.
   private static let bodyByteCount = 1 << 20
 
   let transfer: HTTPTransfer
@@ -18,9 +18,9 @@ struct HubRequest {
   let subjects: Subjects
   /// The address under which the client knows the server.
   let base: String
-  /// Whether the registry is.
+  /// Whether the registry is private.
   let isPrivate: Bool
-  /// Nil without a token that the server knows.
+  /// The authenticated caller; nil if the request has no valid token.
   var caller: Access.Caller?
 
   init(_ transfer: HTTPTransfer, _ target: RequestTarget, _ subjects: Subjects, base: String, isPrivate: Bool) {
@@ -57,7 +57,7 @@ struct HubRequest {
     return body
   }
 
-  /// - Parameter known: the members that may have a value; nil for all.
+  /// - Parameter known: the JSON fields that may have a value; nil allows any.
   func json(taking known: Set<String>? = nil) throws -> JSON {
     let body = try body()
     let json: JSON
@@ -68,7 +68,7 @@ struct HubRequest {
     guard let object = json.object else { throw HubError.bad("the body is not a JSON object") }
     for (name, value) in object where ![.null, false, ""].contains(value) {
       guard known.contains(name) else { throw HubError.unsupported("the parameter \(name)") }
-      // A value of another kind would count as none.
+      // Check the type, since a value of the wrong type would silently be ignored.
       let (kind, fits) =
         switch name {
         case "private", "emptyBranch", "overwrite": ("true or false", value.bool != nil)
@@ -81,17 +81,17 @@ struct HubRequest {
     return json
   }
 
-  /// Newer clients in Python print it. What comes before the semicolon keeps them from repeating it.
-  func warn(_ text: String) { transfer.fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".plain }
+  /// Sets a warning header, which newer Python clients print. They deduplicate by the text before the semicolon.
+  func warn(_ text: String) { transfer.fields["X-HF-Warning"] = "\(text.prefix(32)); \(text)".headerValue }
 
-  /// The node would refuse it too, but only after the files have travelled.
+  /// Throws 403 if the caller may not write the model. The node checks this too, but only after the upload.
   func checkRight(toWrite name: String) throws {
     try caller?.grant.refusal(toWrite: name).map { throw HubError(403, $0) }
   }
 
-  /// Older clients follow only an address without a host.
+  /// Redirects to the same route for another model name. The URL has no host, or older clients would not follow it.
   ///
-  /// - Parameter path: the server's own for this request.
+  /// - Parameter path: the path of the request, relative to the server's base URL.
   func redirect(from name: String, to newName: String, path: String) {
     var segments = path.split(separator: "/").map(String.init)
     let start = ["api": 2, "v2": 1][segments[0]] ?? (HubName.isDataSet(name) ? 1 : 0)
@@ -103,7 +103,7 @@ struct HubRequest {
     transfer.answer(Router.complete(HTTPResponse(.found, ["Location": address])))
   }
 
-  /// The address of some segments, of which each may have slashes.
+  /// The absolute URL for these path segments, which may contain slashes.
   func address(_ path: String...) -> String {
     base + path.map { "/" + RequestTarget.encode($0, keeping: "/:") }.joined()
   }
@@ -132,7 +132,7 @@ struct HubRequest {
     ])
   }
 
-  /// The owner of a new model whose name has none.
+  /// The default owner for a new model whose name has no `owner/` part.
   var owner: String { ownerOfToken ?? "models" }
   var ownerOfToken: String? { caller?.grant.owner }
 }
@@ -146,21 +146,21 @@ extension Grant {
 }
 
 extension String {
-  /// What a header can hold of it.
-  fileprivate var plain: String {
+  /// The string as a header value: at most 1,000 bytes, with `?` for each one that is not printable ASCII.
+  fileprivate var headerValue: String {
     String(decoding: utf8.prefix(1_000).map { 32..<127 ~= $0 ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
   }
 }
 
 extension HubError {
-  /// - Parameter address: that of the model, which clients need when it exists already.
+  /// - Parameter address: the URL of the model, which clients need when it already exists.
   func response(address: String? = nil) -> HTTPResponse {
     var body = JSONObject([("error", .string(text))])
     (body["code"], body["url"]) = (code.map { .string($0) }, address.map { .string($0) })
     var response = HTTPResponse(
       HTTPStatus(rawValue: status) ?? .serverError, type: "application/json", JSON.object(body).utf8())
-    // The answer to `HEAD` has no body.
-    response.fields["X-Error-Message"] = text.plain
+    // Repeat the error in headers, since a response to `HEAD` has no body.
+    response.fields["X-Error-Message"] = text.headerValue
     response.fields["X-Error-Code"] = code
     response.fields["X-Repo-Commit"] = version?.description
     if status == 503 { response.fields["Retry-After"] = "1" }

@@ -5,7 +5,7 @@ import Registry
 extension SignedRegistry {
   /// The model that a client means by a name: the one that has it, has it in another case, or had it before a move.
   ///
-  /// - Parameter owner: whom an upload by this client puts before a name without one.
+  /// - Parameter owner: the caller's default owner, which is tried for a name without one.
   func model(meantBy name: String, owner: String?, followsMoves: Bool) throws -> String? {
     guard HubName.isValid(name) else { return try has(name) ? name : nil }
     let isDataSet = HubName.isDataSet(name)
@@ -15,7 +15,7 @@ extension SignedRegistry {
         meantBy: HubName.name(of: "\(owner)/\(HubName.id(of: name))", isDataSet: isDataSet), owner: nil,
         followsMoves: followsMoves)
     }
-    // Any reader can make a node fetch a stranger's model of that short name.
+    // Prefer the caller's own model: any reader can make the node mirror a stranger's model of the same short name.
     if owner != nil, HubName.owner(of: name) == nil, try notes.isMirror(notes.name(like: name) ?? name),
       let own = try owned()
     {
@@ -23,7 +23,7 @@ extension SignedRegistry {
     }
     func same(_ found: String) -> String? { HubName.isDataSet(found) == isDataSet ? found : nil }
     if try has(name) { return name }
-    // Another case uses the name again, too: an upload would go there.
+    // A match in another letter case wins over a rename, because an upload would go to that model.
     if let found = try notes.name(like: name).flatMap(same) { return found }
     if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try has(moved) {
       return same(moved)
@@ -40,7 +40,7 @@ extension StoreReaderPool {
     return try HubName.owner(of: name) == nil ? model(insteadOf: name, for: request, followsMoves: followsMoves) : name
   }
 
-  /// Call it once the node has caught up.
+  /// Resolves a name to the model that the caller means, or throws 404. Call it once the node has caught up.
   func model(insteadOf name: String, for request: HubRequest, followsMoves: Bool = true) throws -> String {
     let owner = request.ownerOfToken
     guard let found = try read(name, "", { try $0.model(meantBy: name, owner: owner, followsMoves: followsMoves) })

@@ -7,32 +7,32 @@ import RegistryCalls
 import RegistryHTTP
 import RegistryNode
 
-/// Addresses that give the right to one request, for clients that send no token there. They end with the process, and with
-/// the right of the token that has asked for them.
+/// Signs URLs that authorize one upload or download, for clients that send no token with it. A URL becomes invalid when
+/// the process ends, or when the token that requested it loses its permission.
 struct PresignedURLs {
   private let key = Fixed32.random().bytes
   private let access: Access
 
   init(_ access: Access) { self.access = access }
 
-  /// The query that admits a request for some hours.
+  /// The query string that authorizes `route` for the given hours.
   func query(for route: HubRoute, size: UInt64? = nil, hours: UInt64, of caller: Access.Caller?) -> String {
     let (until, size) = ("\(SystemClock.milliseconds() / 1_000 + hours * 3_600)", size.map { "\($0)" })
-    return "?" + (size.map { "size=\($0)&" } ?? "") + "until=\(until)&pass=\(pass(route, size, until, caller))"
+    return "?" + (size.map { "size=\($0)&" } ?? "") + "until=\(until)&pass=\(signature(route, size, until, caller))"
   }
 
-  /// - Parameter hasBegun: whether the request was admitted before, so that the time no longer counts.
+  /// - Parameter hasBegun: whether the request is already in progress, in which case the expiry time is ignored.
   func admits(_ target: RequestTarget, to route: HubRoute, hasBegun: Bool) -> Bool {
     guard let until = target["until"], hasBegun || UInt64(until) ?? 0 > SystemClock.milliseconds() / 1_000,
       let given = try? Fixed32(sha256: target["pass"])
     else { return false }
     let callers: [Access.Caller?] = access.permits().allBearers.filter { !route.writes || $0.grant.right != .read }
     return (callers + (access.isOpen && !route.writes ? [nil] : [])).contains {
-      constantTimeEqual(given, pass(route, target["size"], until, $0))
+      constantTimeEqual(given, signature(route, target["size"], until, $0))
     }
   }
 
-  private func pass(_ route: HubRoute, _ size: String?, _ until: String, _ caller: Access.Caller?) -> Fixed32 {
+  private func signature(_ route: HubRoute, _ size: String?, _ until: String, _ caller: Access.Caller?) -> Fixed32 {
     let subject: [String] =
       switch route {
       case .largeFile(let hash): [hash]

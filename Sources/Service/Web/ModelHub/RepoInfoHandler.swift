@@ -45,7 +45,7 @@ struct RepoInfoHandler {
     }
   }
 
-  /// A mirror has no history.
+  /// The single commit that is reported for a mirror, which has no history.
   private static func commit(_ snapshot: HubSnapshot) -> JSONObject {
     JSONObject([
       ("id", .string("\(snapshot.commit)")), ("title", .string("Fetched from \(snapshot.source)")), ("message", ""),
@@ -65,7 +65,7 @@ struct RepoInfoHandler {
     var items = try completed(
       found.list.items { paths.contains($0) }, name, found,
       hasCommits: json?["expand"] == true || form?["expand"]?.lowercased() == "true" || request.isSet("expand"))
-    // The Python client copies no file without this, and tries no download by Xet with one of this form.
+    // The Python client copies no file without `xetHash`. A value of this form keeps it from downloading by Xet.
     for index in items.indices {
       items[index]["xetHash"] = items[index]["lfs"]?["oid"]?.string.map { .string("sha256:" + $0) }
     }
@@ -78,7 +78,7 @@ struct RepoInfoHandler {
     var open = Dictionary(items.indices.map { (ExactText(items[$0]["path"]?.string ?? ""), $0) }) { first, _ in first }
     var line = Ancestry(of: name)
     while !open.isEmpty {
-      // A reader for each step, since others wait for one.
+      // Take a reader from the pool for each step, so that a long history does not block other requests.
       let older = try readerPool.read(name, "\(listing.id)") { try line.version(before: newer, $0) }
       let paths =
         older.map { newer.version.changes(since: $0.version.files).map { ExactText($0.path) } } ?? Array(open.keys)
@@ -97,7 +97,7 @@ struct RepoInfoHandler {
 
   func refs(_ name: String) throws {
     var refs: [(name: String, isTag: Bool, id: VersionID)] = []
-    // llama.cpp begins here.
+    // llama.cpp asks for the refs first, so this request must be able to start a mirror.
     let main = Result { try mirrors.revision(name, ModelOperation.main, for: request) }
     if case .mirrored(let commit)? = try? main.get() { refs = [(ModelOperation.main, false, commit.snapshot.commit)] }
     let own =
@@ -147,7 +147,7 @@ struct RepoInfoHandler {
       next: rest)
   }
 
-  /// What the page shows. No other hub has this path.
+  /// Lists the versions of a model for the web UI. No other hub has this route.
   func versions(_ name: String) throws {
     let holders = try readerPool.access(for: request.caller).holders()
     let start = max(request["cursor"].flatMap { Int($0) } ?? 0, 0)

@@ -5,7 +5,7 @@ import Models
 import Registry
 import RegistryNode
 
-/// Answers which models and data sets there are, and what they are.
+/// Lists and describes models and data sets.
 struct RepoListHandler {
   private static let pageSize = 1_000
   /// How many models a request looks at, unless it needs all.
@@ -32,7 +32,7 @@ struct RepoListHandler {
     (members["private"], members["siblings"]) = (
       .bool(request.isPrivate), files?.siblings(withSizes: request.isSet("blobs"))
     )
-    // Clients take the absence of these for a no.
+    // The four fields below may be absent: clients read that as "none" or "no".
     for member in request.all("expand", "expand[]")
     where members[member] == nil && !["pipeline_tag", "library_name", "cardData", "xetEnabled"].contains(member) {
       throw HubError.unsupported("expand=\(member)")
@@ -44,12 +44,12 @@ struct RepoListHandler {
 
   private typealias Item = (name: String, id: VersionID)
 
-  /// A mirror that was only asked for by id has no `main`.
+  /// The version that represents a model in lists: `main`, or a commit of a mirror that was fetched only by id.
   private static func item(_ name: String, _ notes: VersionTable) throws -> Item? {
     try (notes.ref(name, ModelOperation.main)?.id ?? notes.commits(of: name).first?.id).map { (name, $0) }
   }
 
-  /// - Returns: also the last name that was looked at, unless it is the last of all.
+  /// - Returns: the matching items, and the last name scanned as a cursor, which is nil at the end of the list.
   private func items(
     after start: String? = nil, scanning count: Int = .max, taking limit: Int = .max, where isWanted: (String) -> Bool
   ) throws -> (items: [Item], last: String?) {
@@ -65,7 +65,7 @@ struct RepoListHandler {
     }
   }
 
-  /// Leaves out a version that cannot be read.
+  /// The short summaries of the items, without those whose version cannot be read.
   private func summarize(_ items: [Item]) -> [(item: Item, members: JSONObject)] {
     let found = items.map { ($0, try? summaries.short($0.name, $0.id)) }
     if case let count = found.count(where: { $0.1?.isWhole != true }), count > 0 {
@@ -103,7 +103,7 @@ struct RepoListHandler {
     var found = summarize(scan.items).filter {
       wanted.isEmpty || wanted.isSubset(of: Self.tags($0.members))
     }
-    // A time and a name, unlike a position, keep their place when models come and go.
+    // The cursor is a time and a name. Unlike an offset, it stays valid when models are added or deleted.
     func place(_ one: (item: Item, members: JSONObject)) -> String {
       key.map { "\(one.members[$0]?.string ?? "") \(one.item.name)" } ?? one.item.name
     }
@@ -127,7 +127,7 @@ struct RepoListHandler {
     request.answer(.array(page), at: hasDataSets ? "api/datasets" : "api/models", next: next)
   }
 
-  // MARK: For the page
+  // MARK: For the web UI
 
   func summariesByName() throws {
     let names = request.all("name").filter { !TrashItem.isPlace($0) }

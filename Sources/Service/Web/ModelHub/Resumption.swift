@@ -5,20 +5,20 @@ import Models
 import Registry
 import Synchronization
 
-/// Decides whether a client may have the rest of a file without saying whose beginning it has, as with `curl -C` and `wget -c`.
+/// Decides whether a client may resume a download without `If-Range`, as `curl -C` and `wget -c` do.
 ///
-/// Only an id always means the same bytes. To refuse all other names would leave these programs no way to resume, so they are
-/// refused where the name has meant other bytes at this node, or may have done so at any.
+/// Only a version id always names the same bytes, but refusing all branches and tags would keep these programs from
+/// resuming. So a request is refused only if its URL has served other bytes at this node, or may have at any node.
 final class Resumption: Sendable {
   private static let rememberedCount = 100_000
 
   private let readerPool: StoreReaderPool
-  /// For the hash of an address, that of the tag which was sent there; nil for several.
+  /// Maps the hash of each URL to the hash of the `ETag` served for it; nil once it has served several.
   private let sent = Mutex([Int: Int?]())
 
   init(_ readerPool: StoreReaderPool) { self.readerPool = readerPool }
 
-  /// Call it for each request of a file, whose `ETag` is `tag`.
+  /// Whether the request may be served. Call it for every file request, since it also records `tag`, the `ETag`.
   func allows(
     _ head: HTTPRequest, _ name: String, _ typed: String, _ path: String, in revision: Revision, tag: String
   ) throws -> Bool {
@@ -40,11 +40,11 @@ final class Resumption: Sendable {
 extension SignedRegistry {
   fileprivate func mayHaveHadAnother(_ path: String, at typed: String, of name: String, now: Revision) throws -> Bool {
     guard let ref = try notes.ref(name, typed == Self.head ? ModelOperation.main : typed) else { return false }
-    // The name was that of another model, or has lost versions.
+    // If the name once belonged to another model, or has versions in the trash, the file may have differed.
     guard try notes.newName(of: name) == nil, try notes.trash(of: name).isEmpty else { return true }
     guard !ref.isTag else { return false }
     guard case .own(let listing) = now else { return try notes.commits(of: name).contains { $0.commit != now.list.id } }
-    // A branch can have named any version.
+    // The branch may have pointed to any version, including a deleted one.
     let (hash, ids) = (try listing.file(path).hash, Set(try finished(name)))
     return try ids.contains { id in
       let version = try version(name, id)

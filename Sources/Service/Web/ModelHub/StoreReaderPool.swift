@@ -17,25 +17,25 @@ import Upstream
 /// Lets the threads of requests read the store, a few at a time.
 final class StoreReaderPool: @unchecked Sendable {
   private static let readerCount = 4
-  /// Clients ask for each file of a version by itself.
+  /// How many file listings are cached. Clients request each file of a version separately.
   private static let listingCount = 4
   private static let timeoutMilliseconds = TimeScale.scaled(UInt64(60_000))
 
   let settings: Hub.Settings
-  /// A reader is opened when it is first needed.
+  /// The idle readers. A nil slot is opened when it is first needed.
   private let readers = Monitor([StoreMember?](repeating: nil, count: readerCount))
   /// The names, in lower case, of the models that requests are making.
   private let newNames = Monitor(Set<String>())
   private let listings = Mutex([Listing]())
   private let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
-  /// For callers without a token.
-  private let stranger = KeyPair.random()
-  /// The signed length at which waiting for more was in vain.
+  /// The key pair for calls to the node on behalf of clients without a token.
+  private let anonymousKeyPair = KeyPair.random()
+  /// The signed length at which a wait for signatures last failed. Reads at this length do not wait again.
   private let stuckLength = Mutex(UInt64?.none)
 
   init(_ settings: Hub.Settings) { self.settings = settings }
 
-  /// Lets one request at a time make a model of this name, in whatever case.
+  /// Runs `body` under a lock on the name, ignoring case, so that only one request at a time creates that model.
   func reserving(_ name: String, _ body: () throws -> Void) rethrows {
     let name = name.lowercased()
     newNames.change(when: { !$0.contains(name) }) { _ = $0.insert(name) }
@@ -43,7 +43,7 @@ final class StoreReaderPool: @unchecked Sendable {
     try body()
   }
 
-  /// `body` must wait for nothing but the disk.
+  /// Runs `body` with a reader from the pool. There are few readers, so `body` must wait for nothing but the disk.
   func borrow<R>(_ body: (StoreMember) throws -> R) throws -> R {
     var member = readers.change(when: { !$0.isEmpty }) { $0.removeLast() }
     defer { readers.change { $0.append(member) } }
@@ -52,16 +52,18 @@ final class StoreReaderPool: @unchecked Sendable {
     return try body(reader)
   }
 
-  /// Reads the signed view, once that has what the node had of a model when the request came. Clients hide a refusal behind what
-  /// they have cached, so this rather waits for blocks that are on their way.
+  /// Reads the signed view, after waiting for the node's pending changes to a model to be signed. It also waits for
+  /// missing blocks instead of failing, because clients silently fall back to their cache after an error.
   ///
   /// - Parameters:
-  ///   - name: nil for all models.
-  ///   - revision: the one that the client names. Where there is no such model or revision, the node catches up first.
+  ///   - name: the model to read; nil for all models.
+  ///   - revision: the requested revision. If it or the model is not found, the node catches up and `body` runs again.
   func read<R>(_ name: String?, _ revision: String = "", _ body: (SignedRegistry) throws -> R) throws -> R {
-    do { return try readAsItIs(name, revision, body) } catch let error as HubError where error.isAboutAbsentModel {
+    do { return try readWithoutCatchingUp(name, revision, body) } catch let error as HubError
+      where error.isAboutAbsentModel
+    {
       guard try SignedRegistry.catchUp(for: revision, at: client) else { throw error }
-      return try readAsItIs(name, revision, body)
+      return try readWithoutCatchingUp(name, revision, body)
     }
   }
 
@@ -79,7 +81,9 @@ final class StoreReaderPool: @unchecked Sendable {
 
   func client() throws -> NodeClient { try borrow { try clients.way(to: $0)() } }
 
-  private func readAsItIs<R>(_ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R) throws -> R {
+  private func readWithoutCatchingUp<R>(
+    _ name: String?, _ revision: String, _ body: (SignedRegistry) throws -> R
+  ) throws -> R {
     try StoreMember.awaitingBlocks(in: settings.directory, for: TimeScale.scaled(UInt64(5_000))) { _ in
       let result: R? = try borrow { member in
         let registry = try SignedRegistry(member, waitingWith: nil)
@@ -109,12 +113,12 @@ final class StoreReaderPool: @unchecked Sendable {
     return listing
   }
 
-  /// A reader of its own and the way to the node, for a request that changes something.
+  /// A reader outside the pool, and a client of the node with the caller's permissions, for requests that write.
   func access(for caller: PermissionTable.Bearer?) throws -> RegistryAccess {
-    try access(as: caller?.keyPair ?? stranger)
+    try access(as: caller?.keyPair ?? anonymousKeyPair)
   }
 
-  /// The same, with the rights of the node itself.
+  /// A reader outside the pool, and a client of the node with the node's own permissions.
   func ownAccess() throws -> RegistryAccess { try access(as: nil) }
 
   private func access(as keyPair: KeyPair?) throws -> RegistryAccess {
@@ -122,13 +126,14 @@ final class StoreReaderPool: @unchecked Sendable {
     return RegistryAccess(.store(member, client: clients.way(to: member, as: keyPair)))
   }
 
-  /// A node gives one loan to each connection, so each download needs its own.
+  /// A read-through client with a new connection. A node grants one lease per connection, so downloads cannot share
+  /// one.
   func readThroughClient(of drive: Fixed32) -> ReadThroughClient {
     ReadThroughClient(
       drive, nodes: [{ [self] in try borrow { try $0.client(timeoutMilliseconds: Self.timeoutMilliseconds) } }])
   }
 
-  /// The answer for an error of the store or of a node. The operator hears of those that are not the client's doing.
+  /// Maps an error of the store, a node or the upstream to an HTTP error. Internal errors are logged for the operator.
   func problem(_ error: any Error) -> HubError {
     if let failure = error as? UpstreamFailure, let hub = settings.upstream?.hub.address {
       return switch failure {
@@ -153,7 +158,8 @@ extension HubError {
 }
 
 extension SignedRegistry {
-  /// Whether the node has an unsigned change of what a revision names; without one, of any branch or tag of the model.
+  /// Whether the node has an unsigned change to the ref `revision`; if that is empty or `HEAD`, to any ref of the
+  /// model.
   fileprivate func awaitsChange(of name: String, _ revision: String, at member: StoreMember) throws -> Bool {
     func refs(_ notes: VersionTable) throws -> [VersionTable.Ref?] {
       try revision.isEmpty || revision == Self.head ? notes.refs(of: name) : [notes.ref(name, revision)]
@@ -170,7 +176,7 @@ extension SignedRegistry {
     throw HubError.noModel(name)
   }
 
-  /// The version that a branch, a tag or an id names. One that no branch or tag has ever named may not have its copies.
+  /// The version that a branch, a tag or an id names. Unfinished versions are not found, since they may lack replicas.
   func resolve(_ name: String, _ revision: String) throws -> VersionID {
     if let id = try ref(name, revision) { return id }
     try require(name)

@@ -11,7 +11,8 @@ import RegistryNode
 import Synchronization
 import Upstream
 
-/// Says what a model is, from its version and the head of its card. A version never changes, so lists read each card once.
+/// Builds a model's metadata from its version and the front matter of its model card. Versions never change, so
+/// summaries are cached, and lists read each card once.
 final class Summaries: Sendable {
   private struct Key: Hashable {
     let name: String
@@ -19,7 +20,7 @@ final class Summaries: Sendable {
   }
 
   private static let rememberedCount = 50_000
-  /// What lists have. The other members can be long.
+  /// The JSON fields that lists include. The other fields can be long.
   private static let short: Set = [
     "_id", "id", "modelId", "entry", "sha", "author", "lastModified", "createdAt", "gated", "disabled", "tags",
     "downloads", "likes",
@@ -33,19 +34,19 @@ final class Summaries: Sendable {
 
   init(_ readerPool: StoreReaderPool, _ kept: KeptCommits) { (self.readerPool, self.kept) = (readerPool, kept) }
 
-  /// Stands for the key that a model has in the public hub's database.
+  /// A substitute for a model's id in the public hub's database, derived from its name.
   static func number(of name: String) -> JSON { .string(String(Blake2b.hash(Array(name.utf8)).description.prefix(24))) }
 
-  /// A publisher chooses the time, and clients fail on years of five digits.
+  /// Formats a timestamp. It is capped, because publishers choose it and clients fail on five-digit years.
   static func time(_ milliseconds: UInt64) -> JSON { .string(timeText(milliseconds: min(milliseconds, 1 << 47))) }
 
-  /// A time that the upstream has named, or else that of the fetch.
+  /// A timestamp field from the upstream, or the time of the fetch if that field is missing or invalid.
   static func time(_ member: String, of snapshot: HubSnapshot) -> JSON {
     guard let named = snapshot.information[member], isTime(named) else { return time(snapshot.time) }
     return named
   }
 
-  /// A client fails on a whole list if one of its times has another form.
+  /// Whether a value is a valid ISO 8601 time in UTC. One malformed time makes a client reject a whole list.
   private static func isTime(_ json: JSON?) -> Bool {
     guard let text = json?.string, text.hasSuffix("Z"), text.utf8.count == 20 || text.utf8.count == 24 else {
       return false
@@ -70,9 +71,9 @@ final class Summaries: Sendable {
     return try kept.commit(name, of: listing).map { .mirrored($0) } ?? .own(listing)
   }
 
-  /// For lists, which must not wait for peers.
+  /// The short summary of a version. It fetches nothing, since lists must not wait for peers.
   ///
-  /// - Returns: also whether the card could be read.
+  /// - Returns: the JSON fields, and whether the model card could be read.
   func short(_ name: String, _ id: VersionID) throws -> (members: JSONObject, isWhole: Bool) {
     if let members = known.withLock({ $0[Key(name: name, id: id)] }) { return (members, true) }
     let (members, isWhole) = try whole(name, revision(name, id), mayFetch: false)

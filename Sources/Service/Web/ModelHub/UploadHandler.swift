@@ -14,13 +14,13 @@ struct UploadHandler {
   private let request: HubRequest
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
-  private let passes: PresignedURLs
+  private let presignedURLs: PresignedURLs
 
-  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ uploads: Uploads, _ passes: PresignedURLs) {
-    (self.request, self.readerPool, self.uploads, self.passes) = (request, readerPool, uploads, passes)
+  init(_ request: HubRequest, _ readerPool: StoreReaderPool, _ uploads: Uploads, _ presignedURLs: PresignedURLs) {
+    (self.request, self.readerPool, self.uploads, self.presignedURLs) = (request, readerPool, uploads, presignedURLs)
   }
 
-  /// Tells a client which files to send how. It refuses all that it can before any of them travels.
+  /// Tells a client which files to upload, and how. Invalid paths and lack of space are refused before any upload.
   func preupload(_ name: String, _ branch: String) throws {
     let body = try request.json()
     let files = body["files"]?.array ?? []
@@ -42,16 +42,16 @@ struct UploadHandler {
       }
       try Commit.check(path: path)
       if present[path]?.byteCount != size { sizes.append(size) }
-      // The library `datasets` frees each shard before the commit.
+      // Parquet files always use LFS, because the `datasets` library frees each shard before the commit.
       let isLarge = size > (path.hasSuffix(".parquet") ? 0 : Commit.inlineByteCount)
       var answer = JSONObject([
         ("path", .string(path)), ("uploadMode", isLarge ? "lfs" : "regular"), ("shouldIgnore", false),
       ])
-      // Of a small file, the client would compare git's id.
+      // Only large files get an `oid`. For a small file, the client would compare it with a git object id.
       if isLarge { answer["oid"] = present[path].map { .string("\($0.hash)") } }
       return .object(answer)
     }
-    // Clients of Xet show no message of their own requests.
+    // Check for space now, since Xet clients do not show the error messages of upload requests.
     try uploads.requireRoom(for: uploads.missingByteCount(of: sizes, for: name))
     if let file = files.first(where: { $0["size"]?.unsigned ?? 0 > FileSize.hubDownload }) {
       let text =
@@ -62,7 +62,7 @@ struct UploadHandler {
     request.answer(["files": .array(answers)])
   }
 
-  /// The next commit will name contents of this model.
+  /// Records that a coming commit will copy contents from the model `name`, and reports those that it lacks.
   func offerCopies(from name: String) throws {
     let body = try request.json(taking: ["target", "files"])
     _ = try HubName.name(of: "", type: body["target"]?["type"]?.string)
@@ -86,7 +86,7 @@ struct UploadHandler {
       (hash: try Fixed32(sha256: $0["oid"]?.string), size: $0["size"]?.unsigned ?? 0)
     }
     var known: Set<Fixed32> = []
-    // Most contents are new, and a search in all versions would make each checkpoint slower than the last.
+    // Search only recent versions. Most contents are new, and a full search would slow down with every checkpoint.
     try readerPool.read(name) { registry in
       try registry.require(name)
       let branch = body["ref"]?["name"]?.string ?? ModelOperation.main
@@ -101,12 +101,13 @@ struct UploadHandler {
     let answers = objects.map { hash, size -> JSON in
       var answer = JSONObject([("oid", .string("\(hash)")), ("size", .count(size))])
       if uploads[.content(hash)] == nil, !known.contains(hash) {
-        let query = passes.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24, of: request.caller)
+        let query = presignedURLs.query(for: .largeFile(hash: "\(hash)"), size: size, hours: 24, of: request.caller)
         answer["actions"] = ["upload": ["href": .string(request.address("api/lfs", "\(hash)") + query)]]
       }
       return .object(answer)
     }
-    // Rust's client knows only Xet. Those in Python and JavaScript, which names the hash in its own way, do better without.
+    // The Rust client supports only Xet. The Python and JavaScript clients work better with basic LFS; the latter is
+    // recognized by its different spelling of `hash_algo`.
     let isXet =
       body["transfers"]?.array?.contains("xet") == true && body["hash_algo"] == "sha256"
       && request.head.fields["User-Agent"]?.contains("python/") != true
@@ -159,7 +160,7 @@ struct UploadHandler {
     var bytes: [UInt8] = []
     try request.transfer.read { bytes += $0.prefix(Shard.maximumByteCount - bytes.count) }
     let (decoder, files) = (ChunkDecoder(), try Shard(bytes).files)
-    // The client finds out only now that a file has not changed, and then no commit takes it.
+    // Skip files that `main` has already. The client learns only now that they are unchanged, and will not commit them.
     let present = Set(
       uploads.model(of: session).flatMap { try? readerPool.listing($0, ModelOperation.main) }?.files.map(\.hash) ?? [])
     for file in files where file.hash.map({ !present.contains($0) && uploads[.content($0)] == nil }) ?? true {

@@ -17,23 +17,23 @@ import Transport
 final class Uploads: Sendable {
   enum Name: Hashable {
     case content(Fixed32)
-    /// The client of Xet counts on the server to keep all xorbs of a session, which is a part of its address.
+    /// A xorb, Xet's bundle of chunks. Clients rely on the server keeping all xorbs of a session, which the URL names.
     case xorb(session: Fixed32, Fixed32)
   }
 
-  /// The file lasts as long as this object, and counts towards the limit.
+  /// A temporary file, which counts toward the limit and is deleted when this object is released.
   final class File: Sendable {
     let path: String
     let byteCount: UInt64
-    private let room: Uploads
+    private let uploads: Uploads
 
-    fileprivate init(_ byteCount: UInt64, in room: Uploads) {
-      (path, self.byteCount, self.room) = ("\(room.folder)/\(UInt64.random(in: 0...(.max)))", byteCount, room)
+    fileprivate init(_ byteCount: UInt64, in uploads: Uploads) {
+      (path, self.byteCount, self.uploads) = ("\(uploads.folder)/\(UInt64.random(in: 0...(.max)))", byteCount, uploads)
     }
 
     deinit {
       unlink(path)
-      room.usedByteCount.subtract(byteCount, ordering: .relaxed)
+      uploads.usedByteCount.subtract(byteCount, ordering: .relaxed)
     }
 
     func open() throws -> FileDescriptor {
@@ -43,12 +43,12 @@ final class Uploads: Sendable {
 
   struct Item {
     let file: File
-    /// Of a content: its size, and the hashes of its blocks if it gets a file of its own.
+    /// For a content, its size. `leaves` has its block hashes if it is large enough for a file of its own.
     var byteCount: UInt64 = 0
     var leaves: [Leaf] = []
     var chunks: [Xorb.Chunk] = []
     var endTime: UInt64 = 0
-    /// Whether a commit has taken it, or a shard the xorb.
+    /// Whether the item has been consumed: a content by a commit, or a xorb by a shard.
     var isUsed = false
   }
 
@@ -56,19 +56,19 @@ final class Uploads: Sendable {
   private static let lifetime = (
     unused: TimeScale.scaled(UInt64(24 * 3_600_000)), used: TimeScale.scaled(UInt64(600_000))
   )
-  /// What a file counts at least, for the memory and the block of the disk that it takes.
+  /// The minimum size charged for a file, to cover its memory and its disk block.
   private static let leastByteCount: UInt64 = 64 << 10
   private static let itemCount = 100_000
 
   private let store: String
   private let limit: UInt64
   private let items = Mutex([Name: Item]())
-  /// For each token and model, the session that still has all its xorbs. A client that gets it again sends none of them again.
+  /// For each token and model, the Xet session whose xorbs are all still stored. A client that rejoins it skips them.
   private let sessions = Mutex([[String]: Fixed32]())
   /// The models from which clients have said that they will copy contents.
   private let sources = Mutex([Fixed32: String]())
   private let usedByteCount = Atomic(UInt64(0))
-  /// What the disk must still take for files that are arriving.
+  /// The disk space reserved for the remaining bytes of uploads in progress.
   private let promisedByteCount = Mutex(UInt64(0))
 
   private var folder: String { store + "/uploads" }
@@ -81,7 +81,7 @@ final class Uploads: Sendable {
 
   // MARK: Items
 
-  /// An item that is asked for begins to wait again.
+  /// Looks up an item, marks it as unused, and restarts its lifetime.
   subscript(name: Name) -> Item? {
     items.withLock { items in
       items[name]?.endTime = TransportLoop.now + Self.lifetime.unused
@@ -105,7 +105,7 @@ final class Uploads: Sendable {
     }
   }
 
-  /// A commit has taken these contents, so they can go soon.
+  /// Marks contents as consumed by a commit, so that they expire soon.
   func release(_ hashes: Set<Fixed32>) { release(hashes.map { .content($0) }) }
 
   func release(_ names: [Name]) {
@@ -117,7 +117,7 @@ final class Uploads: Sendable {
     }
   }
 
-  /// A later file of the upload may name the same chunks.
+  /// Extends the lifetime of a session's consumed xorbs, since a later file of the upload may use the same chunks.
   private func prolong(_ session: Fixed32, isNeeded: Bool) {
     items.withLock { items in
       for case .xorb(session, let hash) in Array(items.keys) where items[.xorb(session: session, hash)]?.isUsed == true
@@ -140,7 +140,7 @@ final class Uploads: Sendable {
 
   func model(of session: Fixed32) -> String? { sessions.withLock { $0.first { $0.value == session }?.key[1] } }
 
-  /// The next upload gets another session, so that the xorbs of this one can make room for it.
+  /// Ends the Xet sessions of a model, so that their xorbs can be deleted to make room for the next upload.
   func endSessions(of model: String) { sessions.withLock { $0 = $0.filter { $0.key[1] != model } } }
 
   func source(of hash: Fixed32) -> String? { sources.withLock { $0[hash] } }
@@ -152,10 +152,10 @@ final class Uploads: Sendable {
     }
   }
 
-  /// - Returns: whether any are left.
+  /// - Returns: whether any items are left.
   @discardableResult
   private func remove(where isOver: (Item) -> Bool) -> Bool {
-    // Deleting a large file takes a while, and happens when the last reference goes.
+    // Release the items outside the lock: dropping the last reference deletes the file, which can be slow.
     let (gone, isEmpty) = items.withLock { items in
       let gone = items.filter { isOver($0.value) }
       for name in gone.keys { items[name] = nil }
@@ -203,7 +203,7 @@ final class Uploads: Sendable {
     return file
   }
 
-  /// What must still arrive of files of which only the sizes are known. An upload that broke off may have left them here.
+  /// Estimates the bytes still to be uploaded for files of these sizes. An interrupted upload may have left some here.
   func missingByteCount(of sizes: [UInt64], for model: String) -> UInt64 {
     let own = Set(sessions.withLock { $0.filter { $0.key[1] == model }.values })
     var (counts, missing) = (
@@ -239,10 +239,10 @@ final class Uploads: Sendable {
     }
   }
 
-  /// Takes a content, and hashes it on the way.
+  /// Stores a content, hashing it as it arrives, and returns its SHA-256.
   ///
   /// - Parameters:
-  ///   - expected: the SHA-256 that it must have.
+  ///   - expected: the SHA-256 that the content must have.
   ///   - onOpen: gets the file, which others can read while it grows.
   @discardableResult
   func receive(

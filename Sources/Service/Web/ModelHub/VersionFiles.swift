@@ -10,23 +10,23 @@ import Registry
 import RegistryNode
 import Transport
 
-/// Reads the files of a version from the store. Each block has its hash in a tree that the version pins, or it is not given.
-/// The node fetches what the store lacks, or has damaged.
+/// Reads the files of a version from the store. Every block is verified against the Merkle tree that the version pins.
+/// The node is asked to fetch missing or damaged blocks.
 final class VersionFiles {
-  /// What the node fetches at a time.
+  /// How many bytes the node is asked to fetch at a time.
   private static let windowByteCount: UInt64 = 16 << 20
-  private static let patienceMilliseconds: UInt64 = 30_000
+  private static let writeTimeoutMilliseconds: UInt64 = 30_000
 
   private let version: ModelVersion
   private let readerPool: StoreReaderPool
   private let mayFetch: Bool
   private var readThroughClient: ReadThroughClient?
-  /// For the next turn of a download: blocks that begin at a byte of a content, those to prefer first.
+  /// Block runs cached for the next time slice of a download, each with its offset in the content; best first.
   private var known: [(hash: Fixed32, start: UInt64, run: CheckedBlocks.Run)] = []
 
   init(_ version: ModelVersion, _ readerPool: StoreReaderPool, mayFetch: Bool = true) {
     var pins = version
-    // Thousands of downloads may wait.
+    // Drop the file list and the message to save memory, since thousands of downloads may be waiting.
     (pins.files, pins.message) = ([], "")
     (self.version, self.readerPool, self.mayFetch) = (pins, readerPool, mayFetch)
   }
@@ -69,7 +69,7 @@ final class VersionFiles {
         }
       }
       known = Array(known.suffix(rest.lowerBound == start ? 0 : 2))
-      // The store has blocks of other kinds, and finds out why one is not sound.
+      // If the direct read gave nothing, read through the store, which handles other block layouts and detects damage.
       guard rest.lowerBound == start else { continue }
       let bytes = try with(file, needing: window) { found, _, _ in
         var (reader, bytes) = (try found.content?.reader(window.prefix(256 << 10)), [UInt8]())
@@ -106,13 +106,13 @@ final class VersionFiles {
 
   /// Runs `body` with a file of the drive, and again after the node has fetched what it lacked.
   ///
-  /// - Parameter range: the bytes that are worth fetching then.
+  /// - Parameter range: the bytes of the file to fetch if `body` finds blocks missing.
   func with<R>(
     _ file: ModelVersion.File, needing range: Range<UInt64> = 0..<0,
     _ body: (DriveFile, Hypercore, Corestore) throws -> R
   ) throws -> R {
-    // For each lack: until when to wait for blocks that the node has, and may still be writing.
-    var patience: [[Range<UInt64>]: UInt64] = [:]
+    // A deadline for each set of missing blocks. The node may have fetched them, and still be writing them.
+    var deadlines: [[Range<UInt64>]: UInt64] = [:]
     while true {
       var missing: [Range<UInt64>] = []
       let result: R? = try readerPool.borrow { member in
@@ -130,12 +130,13 @@ final class VersionFiles {
         return nil
       }
       if let result { return result }
-      guard mayFetch, TransportLoop.now < patience[missing] ?? .max else {
+      guard mayFetch, TransportLoop.now < deadlines[missing] ?? .max else {
         throw HubError(503, "this node has no sound copy of \(file.path), and none of its peers gives one")
       }
-      // No event tells that the bytes of a part have reached the disk.
-      if patience[missing] != nil { usleep(20_000) }
-      patience[missing] = try fetch(missing) ? patience[missing] ?? TransportLoop.now + Self.patienceMilliseconds : 0
+      // Poll, since no event signals that the bytes of a partial file have reached the disk.
+      if deadlines[missing] != nil { usleep(20_000) }
+      deadlines[missing] =
+        try fetch(missing) ? deadlines[missing] ?? TransportLoop.now + Self.writeTimeoutMilliseconds : 0
     }
   }
 
@@ -171,7 +172,7 @@ final class VersionFiles {
 
   /// Has the node fetch the list of files, and some blocks of the contents.
   ///
-  /// - Returns: whether it has them.
+  /// - Returns: whether the node now has the blocks.
   private func fetch(_ blocks: [Range<UInt64>]) throws -> Bool {
     let damaged: [UInt64] =
       try blocks.isEmpty
@@ -180,14 +181,14 @@ final class VersionFiles {
         let log = try member.node.store.get(key: version.contents.key)
         return try member.node.store.read {
           try blocks.joined().filter { index in
-            // In a part, the bytes may still be on their way to the disk.
+            // Skip partial files, whose bytes may not have reached the disk yet.
             try member.node.store.places(of: index..<index + 1, in: log).allSatisfy { $0.file.stamp != nil }
               && log.has(index) && log.soundBlock(index) == nil
           }
         }
       }
     if !damaged.isEmpty {
-      // The node asks for no block that it believes to have.
+      // Clear the damaged blocks, since the node never requests a block marked as stored.
       let store = try readerPool.openToWrite()
       let log = try store.get(key: version.contents.key)
       try store.write { for range in damaged.map({ $0..<$0 + 1 }).joiningNeighbours() { try log.clear(range) } }

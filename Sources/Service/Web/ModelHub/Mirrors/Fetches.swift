@@ -10,7 +10,7 @@ import Synchronization
 import SystemPackage
 import Upstream
 
-/// Gives the contents of mirrored files, and fetches each from the upstream once.
+/// Serves the contents of mirrored files, and fetches each from the upstream only once.
 final class Fetches: Sendable {
   private struct Key: Hashable {
     let name, tag: String
@@ -34,9 +34,10 @@ final class Fetches: Sendable {
   func reader(of file: FileList.File, in commit: Mirrored) throws -> DownloadHandler.Read {
     if let kept = commit.kept, let own = try? kept.file(file.path) { return reader(.version(own, kept.version)) }
     let key = Key(name: commit.name, tag: file.tag, byteCount: file.byteCount)
-    // A content goes from a fetch to the writer, and from there to a version. In this order, none is missed.
+    // A content moves from a fetch to the writer, and then to a version. Looking in the same order cannot miss it.
     if let fetch = running.withLock({ $0[key] }), fetch.add(file, of: commit.snapshot) { return fetch.read }
-    guard let found = try writer.content(of: file, in: commit.name) ?? kept.twins(of: [file], in: commit.name)[file]
+    guard
+      let found = try writer.content(of: file, in: commit.name) ?? kept.duplicates(of: [file], in: commit.name)[file]
     else {
       return try start(file, commit, key)
     }
@@ -102,12 +103,12 @@ final class Fetches: Sendable {
     if case .failure(let error as UpstreamFailure) = result {
       readerPool.settings.warn("\(key.name): \(error.text(of: hub.address))")
     }
-    fetch.end(result.map { _ in }.mapError(readerPool.problem)) { wishes, wasRead in
-      for (file, snapshot) in wishes {
+    fetch.end(result.map { _ in }.mapError(readerPool.problem)) { destinations, wasRead in
+      for (file, snapshot) in destinations {
         switch result {
         case .success(let content): writer.add(key.name, snapshot, file, content)
         case .failure(let error):
-          if wasRead, error as? UpstreamFailure == ContentCheck.mismatch(wishes[0].file) {
+          if wasRead, error as? UpstreamFailure == ContentCheck.mismatch(destinations[0].file) {
             writer.doubt(key.name, snapshot, file)
           }
         }
@@ -117,39 +118,39 @@ final class Fetches: Sendable {
   }
 }
 
-/// A content on its way into the folder of uploads, which clients read as it grows.
+/// A download from the upstream into ``Uploads``. Clients read the file as it grows.
 private final class Fetch: Sendable {
-  typealias Wish = (file: FileList.File, snapshot: HubSnapshot)
+  typealias Destination = (file: FileList.File, snapshot: HubSnapshot)
 
   private struct State {
     var file: Uploads.File?
     var count: UInt64 = 0
-    var wishes: [Wish] = []
+    var destinations: [Destination] = []
     var wasRead = false
     var result: Result<Void, HubError>?
   }
 
-  /// Clients get these last bytes only when the hash is right, and so never take a wrong file for whole.
+  /// How many final bytes are withheld until the hash is verified, so that no client completes a corrupt file.
   private static let heldByteCount: UInt64 = 64 << 10
 
   let byteCount: UInt64
   private let state: Monitor<State>
 
   init(_ file: FileList.File, of snapshot: HubSnapshot) {
-    (byteCount, state) = (file.byteCount, Monitor(State(wishes: [(file, snapshot)])))
+    (byteCount, state) = (file.byteCount, Monitor(State(destinations: [(file, snapshot)])))
   }
 
   init(whole item: Uploads.Item) {
     (byteCount, state) = (item.byteCount, Monitor(State(file: item.file, result: .success(()))))
   }
 
-  /// Another path or commit has the same content.
+  /// Registers another path or commit that has the same content.
   ///
-  /// - Returns: false when it has ended.
+  /// - Returns: false if the fetch has already ended.
   func add(_ file: FileList.File, of snapshot: HubSnapshot) -> Bool {
     state.change { state in
-      if !state.wishes.contains(where: { $0.file == file && $0.snapshot.commit == snapshot.commit }) {
-        state.wishes.append((file, snapshot))
+      if !state.destinations.contains(where: { $0.file == file && $0.snapshot.commit == snapshot.commit }) {
+        state.destinations.append((file, snapshot))
       }
       return state.result == nil
     }
@@ -159,9 +160,9 @@ private final class Fetch: Sendable {
   func arrived(_ count: Int) { state.change { $0.count += UInt64(count) } }
 
   /// - Parameter handOver: runs before any reader hears of the end.
-  func end(_ result: Result<Void, HubError>, handOver: ([Wish], _ wasRead: Bool) -> Void) {
+  func end(_ result: Result<Void, HubError>, handOver: ([Destination], _ wasRead: Bool) -> Void) {
     state.change { state in
-      handOver(state.wishes, state.wasRead)
+      handOver(state.destinations, state.wasRead)
       state.result = result
     }
   }

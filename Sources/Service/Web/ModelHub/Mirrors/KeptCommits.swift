@@ -10,7 +10,7 @@ import Upstream
 struct Mirrored {
   let name: String
   var snapshot: HubSnapshot
-  /// The version with those of its files that are signed; nil until there is one.
+  /// The signed version that has the files mirrored so far; nil until there is one.
   let kept: Listing?
 
   func file(_ path: String) throws(HubError) -> FileList.File {
@@ -19,7 +19,7 @@ struct Mirrored {
   }
 }
 
-/// Reads what the signed view has of an upstream's commits.
+/// Reads mirrored commits from the signed view.
 final class KeptCommits: Sendable {
   private static let snapshotCount = 16
 
@@ -28,7 +28,7 @@ final class KeptCommits: Sendable {
 
   init(_ readerPool: StoreReaderPool) { self.readerPool = readerPool }
 
-  /// Nil for an own version.
+  /// The upstream's file list that a mirror's version contains; nil for a version that has none.
   func snapshot(in version: ModelVersion) throws -> HubSnapshot? {
     guard let file = Mirror.list(in: version), file.byteCount <= HubSnapshot.maximumByteCount else { return nil }
     if let known = snapshots.withLock({ $0.first { $0.hash == file.hash } }) { return known.snapshot }
@@ -48,22 +48,22 @@ final class KeptCommits: Sendable {
     }
   }
 
-  /// The list that was signed first stays.
+  /// The commit for a snapshot. If the commit is signed already, its stored file list wins over `snapshot`.
   func commit(_ name: String, _ snapshot: HubSnapshot) throws -> Mirrored {
     try commit(name, snapshot.commit) ?? Mirrored(name: name, snapshot: snapshot, kept: nil)
   }
 
-  /// Nil for a version of an own model.
+  /// The upstream commit that a version mirrors; nil for a version of a local model.
   func commit(_ name: String, of listing: Listing) throws -> Mirrored? {
     guard let id = Mirror.commit(of: listing.version) else { return nil }
     if let found = try commit(name, id) { return found }
-    // Its branch was deleted, or an own model only has a mirror's files and message.
+    // Either the commit's branch was deleted, or a local model merely has a mirror's files and message.
     guard try readerPool.now({ try $0.notes.isMirror(name) }) else { return nil }
     return try snapshot(in: listing.version).map { Mirrored(name: name, snapshot: $0, kept: listing) }
   }
 
-  /// The same contents in any commit of a model, also under other paths.
-  func twins(of files: [FileList.File], in name: String) throws -> [FileList.File: MirrorWriter.Content] {
+  /// Finds stored contents equal to `files` in any mirrored commit of a model, under any path.
+  func duplicates(of files: [FileList.File], in name: String) throws -> [FileList.File: MirrorWriter.Content] {
     var (open, found) = (Dictionary(grouping: files, by: \.tag), [FileList.File: MirrorWriter.Content]())
     let sizes = Set(files.map(\.byteCount))
     for (_, id) in try readerPool.now({ try $0.notes.commits(of: name) }) where !open.isEmpty {

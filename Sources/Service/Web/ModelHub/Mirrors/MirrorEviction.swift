@@ -3,7 +3,8 @@ import Models
 import Registry
 import RegistryNode
 
-/// Keeps what readers have made nodes fetch within a limit: the least recently used commits go first, unless the upstream has lost them.
+/// Keeps on-demand mirrors within their size limit by evicting the least recently used commits. A commit that the
+/// upstream no longer serves is never evicted.
 struct MirrorEviction {
   private struct Commit {
     let name: String
@@ -18,9 +19,9 @@ struct MirrorEviction {
   }
 
   private(set) var taggedByteCounts: [String: UInt64] = [:]
-  /// The models that would have gone if the upstream still had them, and whether they leave too little room.
+  /// The models spared because the upstream has lost their commits, and whether that leaves the limit exceeded.
   private(set) var (lostNames, isFull) = (Set<String>(), false)
-  /// Whether any commit stays because of what the upstream has answered.
+  /// Whether any commit was spared because the upstream has lost it, or did not answer.
   private(set) var isBlocked = false
   private var commits: [Commit] = []
   private var surplus: [String: [VersionTable.Ref]] = [:]
@@ -29,12 +30,12 @@ struct MirrorEviction {
     var last: String?
     while let name = try registry.notes.name(after: last) {
       last = name
-      // One that was renamed cannot be fetched again.
+      // A renamed mirror cannot be fetched again, so it is never evicted.
       guard try registry.wasFetched(as: name, keptAt: name) == true else { continue }
       let versions = try Dictionary(grouping: registry.notes.refs(of: name), by: \.id).map {
         ($0.value, try registry.version(name, $0.key))
       }
-      // A tag stays at a version that a fuller one has replaced.
+      // A commit can have several versions, because a tag stays on a version that one with more files has replaced.
       for (id, same) in Dictionary(grouping: versions, by: { Mirror.commit(of: $0.1) })
       where same.allSatisfy({ $0.1.author == Mirror.author }) {
         let refs = same.flatMap(\.0)
@@ -48,12 +49,12 @@ struct MirrorEviction {
     }
   }
 
-  /// Decides what goes.
+  /// Chooses the commits to evict.
   ///
   /// - Parameters:
   ///   - incoming: the sizes of files that the newest commit is about to get.
-  ///   - uses: is asked only beyond the limit.
-  ///   - isLost: whether the upstream no longer gives a commit; nil if it does not say, and then the commit stays for now.
+  ///   - uses: returns the last use of each commit. Called only if the limit is exceeded.
+  ///   - isLost: whether the upstream no longer serves a commit; nil if unknown, which spares the commit for now.
   mutating func plan(
     limit: UInt64, incoming: [Fixed32: UInt64] = [:], uses: () throws -> [VersionID: UInt64],
     isLost: (String, VersionID) -> Bool?
@@ -66,7 +67,7 @@ struct MirrorEviction {
     guard total > limit, case let times = try uses() else { return }
     var holders = Dictionary((commits.flatMap(\.sizes.keys) + incoming.keys).map { ($0, 1) }, uniquingKeysWith: +)
     func lastUse(_ commit: Commit) -> UInt64 { max(commit.time, commit.id.flatMap { times[$0] } ?? 0) }
-    // The commit of `main` goes only after all others of its model.
+    // The commit of `main` is evicted only after all other commits of its model.
     var staying = Dictionary(commits.map { ($0.name, 1) }, uniquingKeysWith: +)
     let latest = Dictionary(commits.map { ($0.name, lastUse($0)) }, uniquingKeysWith: max)
     func rank(_ commit: Commit) -> (UInt64, Int) {
@@ -93,7 +94,7 @@ struct MirrorEviction {
   func drop(_ access: RegistryAccess, warn: (String) -> Void) throws {
     for (name, refs) in surplus {
       let all = try access.read().notes.refs(of: name)
-      // The branch `main` goes only with its model.
+      // The branch `main` is deleted only with its whole model.
       let main = all.first { $0.name == ModelOperation.main }?.id
       let going = Set(all) == Set(refs) ? refs : refs.filter { $0.id != main }
       guard !going.isEmpty else { continue }

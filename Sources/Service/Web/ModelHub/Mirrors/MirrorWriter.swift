@@ -8,7 +8,7 @@ import RegistryNode
 import Transport
 import Upstream
 
-/// Gathers what was fetched from the upstream, and publishes it in the node's own name. No reader waits for that.
+/// Batches the files fetched from the upstream, and publishes them in the background with the node's own permissions.
 final class MirrorWriter: Sendable {
   struct Content {
     let hash: Fixed32
@@ -20,13 +20,13 @@ final class MirrorWriter: Sendable {
     let commit: VersionID
   }
 
-  /// What is not signed yet of a commit.
-  private struct News {
+  /// The changes to a mirrored commit that are not signed yet.
+  private struct PendingCommit {
     var snapshot: HubSnapshot
     var revisions: Set<String> = []
     var files: [FileList.File: Content] = [:]
     var changeCount = 0
-    /// When it is published if nothing more comes, and at the latest.
+    /// When to publish: at `quiet` if nothing more arrives, and no later than `latest`.
     var time: (quiet: UInt64, latest: UInt64)
     var failure: String?
     var failureCount = 0
@@ -35,16 +35,16 @@ final class MirrorWriter: Sendable {
   }
 
   private struct State {
-    var news: [Key: News] = [:]
+    var pending: [Key: PendingCommit] = [:]
     var (isRunning, isEnding) = (false, false)
-    /// What tags keep from being dropped.
+    /// The bytes that tags protect from eviction, by model.
     var taggedByteCounts: [String: UInt64] = [:]
-    /// Until when the upstream is not asked again for commits that it has not given.
+    /// Cached results for commits that the upstream has lost or not answered for, each with its expiry time.
     var probes: [Key: (isLost: Bool?, end: UInt64)] = [:]
     var shortage: String?
   }
 
-  /// Each version repeats the list of those before, so a burst of files should make one.
+  /// Publishing delays in milliseconds. Each version repeats the whole file list, so a burst of files should share one.
   private static let delay = (
     quiet: UInt64(500), latest: UInt64(15_000), afterFailure: UInt64(2_000)
   )
@@ -59,18 +59,18 @@ final class MirrorWriter: Sendable {
     (self.readerPool, self.uploads, self.kept, self.uses) = (readerPool, uploads, kept, uses)
   }
 
-  // MARK: What waits
+  // MARK: Pending commits
 
-  func hasUnsigned(_ name: String) -> Bool { state.wait().news.keys.contains { $0.name == name } }
+  func hasUnsigned(_ name: String) -> Bool { state.wait().pending.keys.contains { $0.name == name } }
 
   func snapshot(_ name: String, _ revision: String) -> HubSnapshot? {
-    state.wait().news.first {
+    state.wait().pending.first {
       $0.key.name == name && ($0.value.revisions.contains(revision) || $0.value.snapshot.isNamed(by: revision))
     }?.value.snapshot
   }
 
   func content(of file: FileList.File, in name: String) -> Content? {
-    state.wait().news.lazy.filter { $0.key.name == name }.flatMap(\.value.files)
+    state.wait().pending.lazy.filter { $0.key.name == name }.flatMap(\.value.files)
       .first { $0.key.content == file.content && $0.key.byteCount == file.byteCount }?.value
   }
 
@@ -78,7 +78,7 @@ final class MirrorWriter: Sendable {
     for file: FileList.File, beside others: UInt64, in name: String, _ upstream: UpstreamSettings
   ) throws(HubError) {
     let now = state.wait()
-    let waiting = now.news.filter { $0.key.name == name }.flatMap(\.value.files.keys).map(\.byteCount)
+    let waiting = now.pending.filter { $0.key.name == name }.flatMap(\.value.files.keys).map(\.byteCount)
     guard
       (waiting + now.taggedByteCounts.filter { $0.key != name }.values).reduce(file.byteCount + others, +)
         > upstream.byteCount
@@ -91,40 +91,42 @@ final class MirrorWriter: Sendable {
 
   func add(_ name: String, _ snapshot: HubSnapshot, as revision: String) {
     state.change { state in
-      for key in state.news.keys where key.name == name { state.news[key]?.revisions.remove(revision) }
+      for key in state.pending.keys where key.name == name { state.pending[key]?.revisions.remove(revision) }
     }
     change(name, snapshot) { $0.revisions.insert(revision) }
   }
 
   func add(_ name: String, _ snapshot: HubSnapshot, _ file: FileList.File, _ content: Content) {
-    guard state.wait().news[Key(name: name, commit: snapshot.commit)]?.files[file] == nil else { return }
+    guard state.wait().pending[Key(name: name, commit: snapshot.commit)]?.files[file] == nil else { return }
     change(name, snapshot) { $0.files[file] = content }
   }
 
   func doubt(_ name: String, _ snapshot: HubSnapshot, _ file: FileList.File) {
-    change(name, snapshot) { news in
-      news.snapshot.doubted.insert(file.tag)
-      news.time.latest = 0
+    change(name, snapshot) { pending in
+      pending.snapshot.doubted.insert(file.tag)
+      pending.time.latest = 0
     }
   }
 
-  private func change(_ name: String, _ snapshot: HubSnapshot, _ body: (inout News) -> Void) {
+  private func change(_ name: String, _ snapshot: HubSnapshot, _ body: (inout PendingCommit) -> Void) {
     state.change { state in
       let (key, now) = (Key(name: name, commit: snapshot.commit), TransportLoop.now)
-      var news = state.news.removeValue(forKey: key) ?? News(snapshot: snapshot, time: (0, now + Self.delay.latest))
-      news.time.quiet = now + Self.delay.quiet
-      news.changeCount += 1
-      body(&news)
-      state.news[key] = news
+      var pending =
+        state.pending.removeValue(forKey: key) ?? PendingCommit(snapshot: snapshot, time: (0, now + Self.delay.latest))
+      pending.time.quiet = now + Self.delay.quiet
+      pending.changeCount += 1
+      body(&pending)
+      state.pending[key] = pending
       if !state.isRunning { state.isRunning = (try? WorkerThread.detach { [self] in run() }) != nil }
     }
   }
 
-  /// Before the process ends.
+  /// Publishes the pending commits at shutdown, and warns about those that are not signed in time.
   func finish(within milliseconds: UInt64) {
     state.change { $0.isEnding = true }
     for name in Set(
-      state.wait(milliseconds: milliseconds) { $0.news.values.allSatisfy { $0.failure != nil } }.news.keys.map(\.name))
+      state.wait(milliseconds: milliseconds) { $0.pending.values.allSatisfy { $0.failure != nil } }.pending.keys.map(
+        \.name))
     {
       readerPool.settings.warn("the newest files of \(name) are not signed, and must be fetched again")
     }
@@ -133,61 +135,62 @@ final class MirrorWriter: Sendable {
   // MARK: Publishing
 
   private func run() {
-    while let (key, news) = next() {
+    while let (key, pending) = next() {
       do {
-        var fitting = news
-        if !news.files.isEmpty, !hasRoom(for: key, news) { fitting.files = [:] }
+        var fitting = pending
+        if !pending.files.isEmpty, !hasRoom(for: key, pending) { fitting.files = [:] }
         try publish(key.name, fitting)
-        uploads.release(Set(news.files.values.map(\.hash)))
-        settle(key, news)
+        uploads.release(Set(pending.files.values.map(\.hash)))
+        settle(key, pending)
         makeRoom(for: key)
       } catch {
         let problem = error as? HubError ?? readerPool.settings.explain(error)
-        if problem.text != news.failure {
+        if problem.text != pending.failure {
           readerPool.settings.warn(
             "what was fetched of \(key.name) is not kept\(problem.status == 400 ? "" : " yet"): \(problem.text)")
         }
-        if problem.status == 400 { uploads.release(Set(news.files.values.map(\.hash))) }
-        // Each attempt leaves an unfinished version in the logs.
-        let time = TransportLoop.now + Self.delay.afterFailure << min(news.failureCount, 7)
+        if problem.status == 400 { uploads.release(Set(pending.files.values.map(\.hash))) }
+        // Back off exponentially, since each attempt leaves an unfinished version in the logs.
+        let time = TransportLoop.now + Self.delay.afterFailure << min(pending.failureCount, 7)
         state.change { state in
-          guard var rest = state.news.removeValue(forKey: key), problem.status != 400 else { return }
-          // The version that was to lend a content may be gone. The next reader finds another.
+          guard var rest = state.pending.removeValue(forKey: key), problem.status != 400 else { return }
+          // Keep only uploads: a version that was to supply a content may be gone. The next reader finds another
+          // source.
           rest.files = rest.files.filter { if case .upload = $0.value.source { true } else { false } }
           (rest.failure, rest.failureCount, rest.time) = (problem.text, rest.failureCount + 1, (time, time))
-          state.news[key] = rest
+          state.pending[key] = rest
         }
       }
     }
   }
 
-  private func next() -> (Key, News)? {
+  private func next() -> (Key, PendingCommit)? {
     while true {
       let (first, isEnding) = state.change { state in
-        state.isRunning = !state.news.isEmpty
-        return (state.news.min { $0.value.due < $1.value.due }, state.isEnding)
+        state.isRunning = !state.pending.isEmpty
+        return (state.pending.min { $0.value.due < $1.value.due }, state.isEnding)
       }
-      guard let (key, news) = first else { return nil }
-      guard case let now = TransportLoop.now, news.due > now, !isEnding || news.failure != nil else {
-        return (key, news)
+      guard let (key, pending) = first else { return nil }
+      guard case let now = TransportLoop.now, pending.due > now, !isEnding || pending.failure != nil else {
+        return (key, pending)
       }
-      _ = state.wait(milliseconds: news.due - now) {
-        $0.isEnding != isEnding || $0.news.values.contains { $0.due < news.due }
+      _ = state.wait(milliseconds: pending.due - now) {
+        $0.isEnding != isEnding || $0.pending.values.contains { $0.due < pending.due }
       }
     }
   }
 
-  private func settle(_ key: Key, _ done: News) {
+  private func settle(_ key: Key, _ done: PendingCommit) {
     state.change { state in
-      guard var rest = state.news.removeValue(forKey: key), rest.changeCount != done.changeCount else { return }
+      guard var rest = state.pending.removeValue(forKey: key), rest.changeCount != done.changeCount else { return }
       rest.files = rest.files.filter { done.files[$0.key] == nil }
       (rest.failure, rest.failureCount, rest.time.latest) = (nil, 0, TransportLoop.now + Self.delay.latest)
-      state.news[key] = rest
+      state.pending[key] = rest
     }
   }
 
-  private func publish(_ name: String, _ news: News) throws {
-    let options = news.snapshot.publishing(as: news.revisions)
+  private func publish(_ name: String, _ pending: PendingCommit) throws {
+    let options = pending.snapshot.publishing(as: pending.revisions)
     let publisher = try Publisher(name, options, readerPool.ownAccess())
     let update = try DriveUpdate(of: name, branch: options.branch, readerPool, uploads)
     var lists: Set<Fixed32> = []
@@ -195,14 +198,14 @@ final class MirrorWriter: Sendable {
     _ = try publisher.run { parent, registry in
       let head = try registry.notes.ref(name, options.branch) == nil ? nil : parent?.version
       let signed = try head.flatMap(kept.snapshot)
-      var (snapshot, sources) = (signed ?? news.snapshot, [Fixed32: DriveUpdate.Source]())
+      var (snapshot, sources) = (signed ?? pending.snapshot, [Fixed32: DriveUpdate.Source]())
       var files = Dictionary((head?.files ?? []).map { (ExactText($0.path), $0) }) { first, _ in first }
       func put(_ path: String, _ content: Content) {
         files[path] = ModelVersion.File(
           path: path, kind: .plain, byteCount: content.source.byteCount, hash: content.hash)
         sources[content.hash] = content.source
       }
-      snapshot.doubted.formUnion(news.snapshot.doubted)
+      snapshot.doubted.formUnion(pending.snapshot.doubted)
       if snapshot.doubted != signed?.doubted {
         let bytes = snapshot.encoded()
         let hash = try uploads.receive(UInt64(bytes.count), expected: nil) { try bytes.withUnsafeBytes($0) }
@@ -212,15 +215,15 @@ final class MirrorWriter: Sendable {
         lists.insert(hash)
         put(Mirror.listPath, Content(hash: hash, source: .upload(item)))
       }
-      for (file, content) in news.files where snapshot[file.path] == file { put(file.path, content) }
-      // A client asks only for what its cache lacks, and a commit must outlast those before it. Their contents can be out of reach,
-      // so every other attempt does without.
+      for (file, content) in pending.files where snapshot[file.path] == file { put(file.path, content) }
+      // Add the files whose contents are stored already: a client requests only what its cache lacks, and this commit
+      // must outlast earlier ones. Their contents may be unreachable, so every second attempt does without them.
       let missing = snapshot.list.files.filter { files[$0.path] == nil }
-      let arrived = Dictionary(news.files.map { ($0.key.tag, $0.value) }) { first, _ in first }
-      let twins = try news.failureCount.isMultiple(of: 2) ? kept.twins(of: missing, in: name) : [:]
+      let arrived = Dictionary(pending.files.map { ($0.key.tag, $0.value) }) { first, _ in first }
+      let duplicates = try pending.failureCount.isMultiple(of: 2) ? kept.duplicates(of: missing, in: name) : [:]
       var room = ModelVersion.maximumSize - 4_096 - files.keys.reduce(0) { $0 + $1.text.utf8.count + 44 }
       for file in missing {
-        guard let content = arrived[file.tag] ?? twins[file], content.source.byteCount == file.byteCount else {
+        guard let content = arrived[file.tag] ?? duplicates[file], content.source.byteCount == file.byteCount else {
           continue
         }
         room -= file.path.utf8.count + 44
@@ -246,7 +249,7 @@ final class MirrorWriter: Sendable {
 
   private func isLost(_ key: Key, _ upstream: UpstreamSettings) -> Bool? {
     if let known = state.wait().probes[key], TransportLoop.now < known.end { return known.isLost }
-    // All that was fetched waits meanwhile, so a silent upstream gets little time.
+    // All publishing waits for this probe, so its timeout is short.
     let answer = Monitor(Result<Bool, HubError>?.none)
     try? WorkerThread.detach { [self] in
       let result = Result { try upstream.stillGives(key.name, kept.commit(key.name, key.commit), key.commit) }
@@ -264,9 +267,9 @@ final class MirrorWriter: Sendable {
     return nil
   }
 
-  private func hasRoom(for key: Key, _ news: News) -> Bool {
-    let sizes = Dictionary(news.files.values.map { ($0.hash, $0.source.byteCount) }) { $1 }
-    // `makeRoom` reports a failure.
+  private func hasRoom(for key: Key, _ pending: PendingCommit) -> Bool {
+    let sizes = Dictionary(pending.files.values.map { ($0.hash, $0.source.byteCount) }) { $1 }
+    // Ignore an error here; `makeRoom` reports it.
     guard let room = try? room(for: key, incoming: sizes) else { return true }
     guard room.isFull else {
       if !room.isBlocked { UpstreamNote.full.leave(nil, in: readerPool.settings.directory) }

@@ -29,16 +29,17 @@ enum Revision {
 final class Mirrors: Sendable {
   private struct Key: Hashable { let name, revision: String }
 
-  /// One question to the upstream, which all clients share. It goes on when they have given up.
+  /// One request to the upstream, shared by all waiting clients. It continues after they have given up.
   private final class Lookup: Sendable {
     let start = SystemClock.milliseconds()
     let answer = Monitor((time: UInt64, result: Result<VersionID, HubError>)?.none)
   }
 
-  /// How long a client waits if there is an older answer, and if not: it gives up by itself after ten seconds.
-  private static let patience = (old: TimeScale.scaled(UInt64(3_000)), new: TimeScale.scaled(UInt64(8_000)))
-  /// How long a no is remembered, and a failure if there is an older answer.
-  private static let pauseMilliseconds = TimeScale.scaled(UInt64(60_000))
+  /// How long a client waits for the upstream with a stale answer at hand (`old`), and without one (`new`). Clients
+  /// time out after ten seconds.
+  private static let timeout = (old: TimeScale.scaled(UInt64(3_000)), new: TimeScale.scaled(UInt64(8_000)))
+  /// How long "not found" is cached. Other failures are cached as long, but only if a stale answer can be served.
+  private static let failureCacheMilliseconds = TimeScale.scaled(UInt64(60_000))
   private static let (runningCount, rememberedCount) = (64, 20_000)
 
   let kept: KeptCommits
@@ -62,7 +63,7 @@ final class Mirrors: Sendable {
 
   func revision(_ name: String, _ typed: String, for request: HubRequest) throws -> Revision {
     let found = try lookUp(name, typed, for: request)
-    // The caller's own model of a short name comes first.
+    // For a name without an owner, the caller's own model takes precedence over a mirror.
     if case .mirrored = found, HubName.owner(of: name) == nil,
       try readerPool.now({ try $0.model(meantBy: name, owner: request.ownerOfToken, followsMoves: true) ?? name })
         != name
@@ -80,7 +81,7 @@ final class Mirrors: Sendable {
       if current == nil {
         let listing = try readerPool.listing(name, typed)
         guard let found = try kept.commit(name, of: listing) else { return .own(listing) }
-        // Only the upstream's branches move, and only those that nobody has set by hand.
+        // Refresh only branches that were mirrored on demand. Tags, ids and branches set by hand stay as they are.
         guard listing.version.author == Mirror.author,
           try readerPool.now({ try $0.notes.ref(name, revision)?.isTag == false })
         else {
@@ -95,8 +96,9 @@ final class Mirrors: Sendable {
     return .mirrored(doubting(try refresh(current, Key(name: name, revision: revision), request)))
   }
 
-  /// A node without a majority denies no id. And while nothing in the registry is signed, its own first mirror looks like the
-  /// changes of others that it is still fetching.
+  /// Whether an error may mean that the registry lacks the model or revision. A node without a majority fails instead
+  /// of answering "not found" for an id. And while nothing is signed yet, the node's own first mirror makes it report
+  /// that it is still fetching the registry.
   private func isAboutAbsence(_ error: any Error, of name: String) -> Bool {
     guard let error = error as? HubError else { return error is NodeClient.Refusal || error is NodeClient.NoAnswer }
     return error.isAboutAbsentModel || error == .stillFetching && writer.hasUnsigned(name)
@@ -126,12 +128,14 @@ final class Mirrors: Sendable {
     var (current, lookup) = (current, last)
     switch last?.answer.wait() {
     case let (time, .success(commit))?:
-      // Not every revision can be a branch here.
+      // Not every upstream revision can be stored as a branch here, so look it up by its commit.
       current = try current ?? find(key.name, commit)
       if let current, isRecent(time, refresh) { return current }
       lookup = nil
     case let (time, .failure(error))?:
-      if !isRecent(time, error.isAboutAbsentModel || current != nil ? Self.pauseMilliseconds : 0) { lookup = nil }
+      if !isRecent(time, error.isAboutAbsentModel || current != nil ? Self.failureCacheMilliseconds : 0) {
+        lookup = nil
+      }
     case nil: break
     }
     if let current, try isRecent(current.snapshot.time, refresh) || lookup == nil && !isAllowed(key.name, for: request)
@@ -141,7 +145,7 @@ final class Mirrors: Sendable {
     guard let upstream = readerPool.settings.upstream else { throw HubError.noModel(key.name) }
     var failure = HubError(503, UpstreamFailure.unavailable("has not answered yet").text(of: upstream.hub.address))
     if let asked = try lookup ?? ask(upstream, key, replacing: last) {
-      let end = current == nil ? now + Self.patience.new : asked.start + Self.patience.old
+      let end = current == nil ? now + Self.timeout.new : asked.start + Self.timeout.old
       switch asked.answer.wait(milliseconds: end - min(end, now), until: { $0 != nil })?.result {
       case .success(let commit)?: if let found = try find(key.name, commit) { return found }
       case .failure(let error)?: failure = error
@@ -160,7 +164,7 @@ final class Mirrors: Sendable {
     return current
   }
 
-  /// Nil when too many questions are open.
+  /// Starts a lookup, or joins one that another request has just started; nil if too many are running.
   private func ask(_ upstream: UpstreamSettings, _ key: Key, replacing last: Lookup?) throws -> Lookup? {
     try lookups.withLock { lookups in
       if let other = lookups[key], other !== last { return other }

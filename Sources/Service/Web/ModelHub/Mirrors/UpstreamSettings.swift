@@ -10,12 +10,12 @@ package import Upstream
 package struct UpstreamSettings: Sendable {
   let hub: Upstream
   private let patterns: [String]
-  /// After this time, a branch is asked for again; nil for never.
+  /// How long a mirrored branch is served before the upstream is asked again; nil to never refresh.
   let refreshMilliseconds: UInt64?
-  /// The most that fetched files may take.
+  /// The most disk space that fetched files may take.
   let byteCount: UInt64
 
-  /// - Parameter patterns: those of a shell, for ids, paths or the names of entries. A star also stands for a slash.
+  /// - Parameter patterns: shell globs for the allowed ids, paths or entry names. `*` also matches a slash.
   package init(_ hub: Upstream, patterns: [String], refreshMilliseconds: UInt64?, byteCount: UInt64) {
     (self.hub, self.patterns) = (hub, patterns.map { $0.lowercased() })
     (self.refreshMilliseconds, self.byteCount) = (refreshMilliseconds, byteCount)
@@ -27,7 +27,7 @@ package struct UpstreamSettings: Sendable {
     }
   }
 
-  /// All readers would get a gated or private model, so the operator must have named it.
+  /// Refuses a gated or private model unless a pattern names it without wildcards, since all readers would get it.
   func check(_ name: String, isRestricted: Bool) throws(HubError) {
     guard isRestricted, !patterns(for: name).contains(where: { !$0.contains(where: "*?[".contains) }) else { return }
     let id = HubName.id(of: name)
@@ -37,10 +37,10 @@ package struct UpstreamSettings: Sendable {
       code: "GatedRepo")
   }
 
-  /// Whether a commit could be fetched again. A hub goes on describing a model that it has gated or disabled, so this also begins to
-  /// download the largest file that is kept.
+  /// Whether a commit could be fetched again. A hub goes on describing a model that it has gated or disabled, so this
+  /// also begins to download the largest file that is kept.
   ///
-  /// - Throws: when the upstream does not say.
+  /// - Throws: if the upstream is unavailable, so that the answer is unknown.
   func stillGives(_ name: String, _ mirrored: Mirrored?, _ commit: VersionID) throws -> Bool {
     struct Enough: Error {}
     do {
@@ -57,7 +57,8 @@ package struct UpstreamSettings: Sendable {
     return true
   }
 
-  /// Whether the upstream may hear of a name. A typing error must neither tell it a private one, nor load a stranger's model.
+  /// Whether a name may be looked up at the upstream. A typo must neither leak a private name, nor load a stranger's
+  /// model.
   func allows(_ name: String, _ registry: SignedRegistry, _ permits: PermissionTable) throws -> Bool {
     let fitting = patterns(for: name)
     guard HubName.isValid(name), !fitting.isEmpty, try registry.mayMirror(name) else { return false }
@@ -78,7 +79,7 @@ package struct UpstreamSettings: Sendable {
 }
 
 extension SignedRegistry {
-  /// Whether an entry that is no mirror begins so, in any case of the letters.
+  /// Whether the name of any entry that is not a mirror starts with `prefix`, ignoring case.
   fileprivate func hasOwnEntry(below prefix: String) throws -> Bool {
     func next(after last: String, in start: String) throws -> String? {
       try entries.list(ListRequest(after: last, limit: 1)).entries.first.flatMap {

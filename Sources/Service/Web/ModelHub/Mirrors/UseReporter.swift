@@ -21,7 +21,7 @@ final class UseReporter: Sendable {
     }
   }
 
-  /// The uses at all nodes.
+  /// When each mirrored commit was last used at any node.
   func all() throws -> [VersionID: UInt64] {
     let own = state.withLock { $0.times }
     return try LastUses(decoding: readerPool.client().call(NodeMethod.uses.rawValue)).times.merging(

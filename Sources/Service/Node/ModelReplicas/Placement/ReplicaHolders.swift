@@ -3,14 +3,14 @@ package import Database
 import HypercoreCrypto
 package import NodeCore
 
-/// The members as a node sees them, for counting copies.
+/// Counts the replicas of a version on the members that a node believes to be up.
 package struct ReplicaHolders {
-  /// How many copies a version needs: as many as a majority of the indexers are, so it outlasts as many losses.
+  /// The replicas that a version needs: the size of an indexer majority, so that it survives as many failures.
   package let needed: Int
   private let members: [Fixed32]
   private let nodes: [Fixed32: LiveStatus.Node]
 
-  /// - Parameter nodes: what a running node knows of them, if there is one.
+  /// - Parameter nodes: the liveness of the members as a running node sees it; empty if no node runs.
   package init(_ nodes: [LiveStatus.Node], members: [Fixed32], indexerCount: Int) {
     (self.members, needed) = (members, indexerCount / 2 + 1)
     self.nodes = Dictionary(nodes.map { ($0.key, $0) }) { first, _ in first }
@@ -27,7 +27,7 @@ package struct ReplicaHolders {
 
   package func isShort(_ standing: VersionTable.Standing) -> Bool { count(standing) < needed }
 
-  /// The members whose copy counts, or the others, for people.
+  /// The display names of the members whose replica counts, or, if `having` is false, of the other members.
   func names(_ standing: VersionTable.Standing, having: Bool) -> [String] {
     members.filter { present(standing).contains($0) == having }.map {
       (nodes[$0]?.name ?? KeyIdentifier.encode($0)) + (nodes[$0]?.presence == .silent ? " (silent)" : "")

@@ -3,7 +3,7 @@ import Corestore
 import Hypercore
 import Hyperdrive
 
-/// Reads a node's copies again and again, and so finds damage while other nodes still have the blocks.
+/// Rereads a node's replicas periodically, to find damage while other nodes still have the blocks.
 ///
 /// It reads up to 8 MiB a second, and rests ten times as long as a round took.
 struct ReplicaScrubber {
@@ -17,7 +17,7 @@ struct ReplicaScrubber {
   private static let stepMilliseconds: UInt64 = 20
 
   private let restMilliseconds: UInt64
-  /// The last one comes first.
+  /// The ranges left in this round, taken from the end.
   private var targets: [Target] = []
   private var roundStart: UInt64 = 0
   private(set) var time: UInt64?
@@ -27,11 +27,11 @@ struct ReplicaScrubber {
   /// Plans a round, unless one is planned.
   mutating func wake(at now: UInt64) { time = time ?? now + restMilliseconds }
 
-  /// - Parameter all: what the node believes to have.
-  /// - Returns: the place of a block that is missing or damaged. The store has forgotten a damaged one.
+  /// - Parameter all: returns the block ranges that the node should have. Called at the start of a round.
+  /// - Returns: a missing or damaged block, if one was found. A damaged block has been cleared from the store.
   mutating func step(at now: UInt64, in store: Corestore, all: () -> [Target]) throws -> Target? {
     if targets.isEmpty {
-      // A node that is restarted often should not read the same ones each time.
+      // Vary the starting point, so that a node that restarts often does not always scrub the same blocks.
       let found = all()
       let start = found.isEmpty ? 0 : Int(now % UInt64(found.count))
       (targets, roundStart) = (Array(found[start...] + found[..<start]), now)
@@ -51,7 +51,7 @@ struct ReplicaScrubber {
       let next = try block != nil ? rest.first : log.storedBlockIndexes(in: rest, limit: 1).first
       let found = Target(drive: target.drive, log: target.log, blocks: index..<index + 1)
       target.blocks = (next ?? rest.upperBound)..<rest.upperBound
-      // A last step that reads nothing would plan no further round.
+      // Drop a finished target now: a last step that reads nothing would schedule no further round.
       if !target.blocks.isEmpty { targets.append(target) }
       guard block == nil else { continue }
       if try log.has(index), try !store.isInMissingFile(found.blocks, of: log) {

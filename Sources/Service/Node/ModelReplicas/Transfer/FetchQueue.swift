@@ -5,10 +5,10 @@ import Hyperdrive
 import Registry
 import Replication
 
-/// What a node has of each state of a drive that it wants, and the jobs that bring the rest.
+/// Tracks the state of each replica that a node wants, and schedules the jobs that fetch what is missing.
 ///
-/// A few large jobs run at a time, and many small ones, which mostly wait for round trips; one for a drive. One that gets
-/// nothing makes way for others, and is tried again ever more rarely, or when there is news.
+/// A few large jobs run at a time, and many small ones, which mostly wait for round trips. A drive has at most one job.
+/// A stalled job makes way for others, and is retried with exponential backoff, or when peers or versions change.
 final class FetchQueue {
   enum Goal: Hashable {
     case version(VersionID)
@@ -19,29 +19,29 @@ final class FetchQueue {
   struct Task {
     let goal: Goal
     let drive: Fixed32
-    /// For messages.
+    /// Names the goal in messages.
     let text: String
-    /// Of its files, if that is known.
+    /// The total size of the files, if known.
     var byteCount: UInt64?
-    /// Whether a publisher waits for it.
+    /// Whether a publisher is waiting for the replica.
     var isUrgent = false
     /// Reads a version of the same model.
     var version: (VersionID) throws -> ModelVersion? = { _ in nil }
   }
 
-  struct Holding {
+  struct Replica {
     enum State: Equatable {
       case unchecked, lacking, complete
-      /// It does not fit into the node's limit.
+      /// The drive does not fit within the node's storage limit.
       case excluded
       case failed(String)
     }
 
     var state = State.unchecked
-    /// The blocks of contents that it needs; nil as long as that is not known.
+    /// The content blocks that the replica needs; nil until its file list has been read.
     var blocks: [Range<UInt64>]?
     var contents: Fixed32?
-    /// Of the list of files.
+    /// The fork and length of the file list.
     var (fork, length): (UInt64, UInt64) = (0, 0)
     var byteCount: UInt64 = 0
     fileprivate var retry: (time: UInt64, count: UInt64) = (0, 0)
@@ -50,33 +50,33 @@ final class FetchQueue {
   private struct Running {
     let task: Task
     let job: FetchJob
-    /// Its size, if it counts among the small ones.
+    /// The size of a job that was started as a small one; nil for a large one.
     let smallByteCount: UInt64?
-    /// When it last got on, and how many bytes had arrived by then.
+    /// When the job last made progress, and how many bytes had arrived by then.
     var progress: (time: UInt64, byteCount: UInt64)
   }
 
   private static let largeCount = 2
-  /// All their bytes may be on the way at once, in front of votes.
+  /// Limits on all small jobs together. Their bytes may all be in flight at once, and delay the indexers' votes.
   private static let small = (count: 64, byteCount: UInt64(2 << 20))
-  /// After this time without an answer, and after the longer one with requests still open, a job is stuck.
-  private static let patience: (idle: UInt64, asking: UInt64) = (2_000, 60_000)
+  /// Milliseconds without progress until a job is stalled: `asking` with requests in flight, otherwise `idle`.
+  private static let stallTimeout: (idle: UInt64, asking: UInt64) = (2_000, 60_000)
 
-  private(set) var holdings: [Goal: Holding] = [:]
-  /// Called when a goal has another state.
-  var onChange: (Task, Holding.State) -> Void = { _, _ in }
+  private(set) var replicas: [Goal: Replica] = [:]
+  /// Called when the state of a goal changes.
+  var onChange: (Task, Replica.State) -> Void = { _, _ in }
   /// Whether a drive without a version may be kept at this size.
   var admits: (Fixed32, UInt64) -> Bool = { _, _ in true }
   private(set) var nextDeadline: UInt64?
-  /// Whether a job would get on in another turn.
+  /// Whether another tick would make progress without waiting for peers.
   private(set) var isBusy = false
-  /// The turns in which a job got on without a peer.
-  private(set) var turnCount: UInt64 = 0
+  /// Counts the steps in which a job made progress locally.
+  private(set) var localStepCount: UInt64 = 0
 
   private let store: Corestore
   private let kept: KeptDrives
   private let logs: DriveLogs
-  /// Those that are not complete, most urgent first.
+  /// The incomplete tasks without a running job, most urgent first.
   private(set) var waiting: [Task] = []
   private var running: [Running] = []
   private var crew: FileFetch.Crew?
@@ -85,15 +85,15 @@ final class FetchQueue {
     (self.store, self.kept, self.logs) = (store, kept, logs)
   }
 
-  subscript(goal: Goal) -> Holding { holdings[goal] ?? Holding() }
+  subscript(goal: Goal) -> Replica { replicas[goal] ?? Replica() }
 
   func isWorking(on drive: Fixed32) -> Bool { running.contains { $0.task.drive == drive } }
   var unfinished: [Task] { running.map(\.task) + waiting }
 
-  /// What the node knows of a goal that it gives up is forgotten, since its blocks may go.
-  func forget(_ goal: Goal) { holdings[goal] = nil }
+  /// Forgets the state of a goal that the node has dropped, since its blocks may be deleted.
+  func forget(_ goal: Goal) { replicas[goal] = nil }
 
-  /// Replaces the goals that are not reached.
+  /// Replaces the set of tasks. Jobs for other goals are canceled; complete and excluded goals are skipped.
   func want(_ tasks: [Task]) {
     let goals = Set(tasks.map(\.goal))
     for item in running where !goals.contains(item.task.goal) { item.job.end() }
@@ -103,14 +103,14 @@ final class FetchQueue {
   }
 
   /// Makes the next ``want(_:)`` look at a goal again.
-  func doubt(_ goal: Goal) {
-    if [.complete, .excluded].contains(self[goal].state) { holdings[goal]?.state = .unchecked }
-    holdings[goal]?.retry = (0, 0)
+  func recheck(_ goal: Goal) {
+    if [.complete, .excluded].contains(self[goal].state) { replicas[goal]?.state = .unchecked }
+    replicas[goal]?.retry = (0, 0)
   }
 
-  /// Another node may have what was missing.
+  /// Resets the backoff of waiting tasks, because a peer may now have what was missing.
   func retrySoon(_ isConcerned: (_ drive: Fixed32) -> Bool = { _ in true }) {
-    for task in waiting where isConcerned(task.drive) { holdings[task.goal]?.retry = (0, 0) }
+    for task in waiting where isConcerned(task.drive) { replicas[task.goal]?.retry = (0, 0) }
   }
 
   func step(at now: UInt64, work: inout Int) {
@@ -118,7 +118,7 @@ final class FetchQueue {
     var unfinished = running[...]
     running = []
     while let item = unfinished.popFirst() ?? (work > 0 ? start(at: now) : nil) {
-      // Each job says in each turn which blocks it wants, so each gets a little.
+      // Every job must request its blocks again on every tick, so each gets a minimal budget.
       work = max(work, 1)
       if let item = step(item, at: now, work: &work) { running.append(item) }
     }
@@ -140,20 +140,20 @@ final class FetchQueue {
         && !drives.contains(task.drive)
     }) {
       let task = waiting.remove(at: index)
-      let means = FetchJob.Means(store: store, kept: kept, logs: logs) { [unowned self] in
+      let context = FetchJob.Context(store: store, kept: kept, logs: logs) { [unowned self] in
         crew = crew ?? FileFetch.Crew()
         return crew
       }
       do {
         var version: ModelVersion?
         if case .version(let id) = task.goal { version = try task.version(id) }
-        let job = try FetchJob(task.drive, version, means) { [unowned self, version] in
+        let job = try FetchJob(task.drive, version, context) { [unowned self, version] in
           version != nil || admits(task.drive, $0)
         }
         if let parent = version?.parent, case let known = self[.version(parent)], known.state == .complete,
           let old = try? task.version(parent)
         {
-          job.takeForGranted(old)
+          job.skipUnchangedFiles(old)
         }
         return Running(task: task, job: job, smallByteCount: isSmall(task) ? task.byteCount : nil, progress: (now, 0))
       } catch {
@@ -177,48 +177,48 @@ final class FetchQueue {
     guard step != .complete, step != .excluded else {
       job.end()
       set(task, job, step == .complete ? .complete : .excluded)
-      holdings[task.goal]?.retry = (0, 0)
+      replicas[task.goal]?.retry = (0, 0)
       return nil
     }
     if job.isLacking, self[task.goal].state != .lacking { set(task, nil, .lacking) }
     let byteCount = job.cores.reduce(0) { $0 + $1.traffic.bytesDownloaded + $1.log.length }
     if step == .working || byteCount != item.progress.byteCount { item.progress = (now, byteCount) }
-    if step == .working { (isBusy, turnCount) = (true, turnCount + 1) }
-    let idleEnd = item.progress.time + Self.patience.idle
-    let lastEnd = item.progress.time + Self.patience.asking
+    if step == .working { (isBusy, localStepCount) = (true, localStepCount + 1) }
+    let idleEnd = item.progress.time + Self.stallTimeout.idle
+    let lastEnd = item.progress.time + Self.stallTimeout.asking
     wake(at: now < idleEnd ? idleEnd : lastEnd)
     guard now >= idleEnd else { return item }
-    if now < lastEnd, job.cores.areAsking { return item }
+    if now < lastEnd, job.cores.haveRequestsInFlight { return item }
     if job.doWithoutProofs() {
       isBusy = true
       item.progress.time = now
       return item
     }
-    // The newest state of a drive can have become an earlier one, whose contents are gone.
+    // The drive may have grown since the job began, and peers may have deleted the contents of the older state.
     let isOutdated = task.goal == .head(task.drive) && job.length > 0 && job.drive.log.length > job.length
     guard now >= lastEnd || isOutdated || waiting.contains(where: { isDue($0, now) }) else { return item }
     postpone(task, job, .lacking, at: now)
     return nil
   }
 
-  private func postpone(_ task: Task, _ job: FetchJob?, _ state: Holding.State, at now: UInt64) {
+  private func postpone(_ task: Task, _ job: FetchJob?, _ state: Replica.State, at now: UInt64) {
     job?.end()
     set(task, job, state)
     let count = min(self[task.goal].retry.count + 1, 8)
-    holdings[task.goal]?.retry = (now + 1_000 << count, count)
+    replicas[task.goal]?.retry = (now + 1_000 << count, count)
     waiting.append(task)
   }
 
-  private func set(_ task: Task, _ job: FetchJob?, _ state: Holding.State) {
-    var holding = self[task.goal]
-    let isNews = holding.state != state
-    holding.state = state
+  private func set(_ task: Task, _ job: FetchJob?, _ state: Replica.State) {
+    var replica = self[task.goal]
+    let hasChanged = replica.state != state
+    replica.state = state
     if let job, job.length > 0 {
-      (holding.blocks, holding.length, holding.byteCount) = (job.blocks, job.length, job.byteCount)
-      holding.fork = job.fork
-      holding.contents = try? job.drive.contents().key
+      (replica.blocks, replica.length, replica.byteCount) = (job.blocks, job.length, job.byteCount)
+      replica.fork = job.fork
+      replica.contents = try? job.drive.contents().key
     }
-    holdings[task.goal] = holding
-    if isNews { onChange(task, state) }
+    replicas[task.goal] = replica
+    if hasChanged { onChange(task, state) }
   }
 }

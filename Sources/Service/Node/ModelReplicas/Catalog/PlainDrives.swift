@@ -11,16 +11,16 @@ import Registry
 /// Finds the drives of entries that a node follows although no version pins them: those that the store has, and those
 /// that a peer offers. Any other entry costs nothing.
 ///
-/// An offer names a log only by a hash of its key. So a new one is compared with all entries, in the background, and
-/// one that fits none with those that come later.
+/// An offer names a log only by its discovery key, a hash. So a new offer is compared with all entries in the
+/// background, and an unmatched offer with each entry that is added later.
 struct PlainDrives {
   private static let entries = KeyRange(
     gt: [UInt8(RecordCollection.entries.id)], lt: [UInt8(RecordCollection.entries.id) + 1])
-  /// A version is mostly signed by then, and explains the offer.
+  /// The delay before searching for an offered log. By then, a version that pins the log is usually signed.
   private static let delayMilliseconds: UInt64 = 250
 
   private(set) var drives: Set<Fixed32> = []
-  /// Offers that no entry explains yet, by discovery key.
+  /// The discovery keys of offered logs that match no entry yet.
   private var unknown: Set<Fixed32> = []
   private var cursor = ViewCursor(Self.entries)
   private var searchTime: UInt64?
@@ -37,11 +37,13 @@ struct PlainDrives {
 
   mutating func follow(_ cut: Cut) { if cursor.isBehind(cut) { cursor = ViewCursor(Self.entries) } }
 
-  /// The store or the view may have changed.
+  /// Schedules a survey, because the store or the view may have changed.
   mutating func noteChange(at now: UInt64) { surveyTime = surveyTime ?? max(now, earliestSurvey) }
 
-  /// - Parameter isOpen: whether an offer still stands, and still needs an explanation.
-  /// - Returns: whether it is up to date.
+  /// Matches offered logs with the drives of entries.
+  ///
+  /// - Parameter isOpen: whether a log is still offered, and neither stored nor pinned by a version.
+  /// - Returns: false if the search needs another step.
   mutating func search(
     _ signed: Hyperbee, to length: UInt64, at now: UInt64, work: inout Int, isOpen: (Fixed32) throws -> Bool
   ) throws -> Bool {
@@ -74,9 +76,9 @@ struct PlainDrives {
     let (node, stored) = (sharing.node, try sharing.drivesOfEntries())
     let entries = RegistryView(signed)
     let cores = try node.store.cores().map(\.key)
-    // An entry that is deleted may come back until that is signed.
+    // Keep the drive of a deleted entry until the deletion is signed, since it may be undone until then.
     let others = try (isSurveyed ? Array(drives) : cores).filter { key in
-      // A reader asks for a drive just as a peer offers one.
+      // A reader's request for a drive looks like an offer, so drop a drive that is empty and no longer offered.
       guard !stored.contains(key), try isOpen(discoveryKey(of: key)) || node.store.get(key: key).length > 0 else {
         return false
       }

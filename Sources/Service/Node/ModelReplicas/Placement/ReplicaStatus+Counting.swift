@@ -19,7 +19,7 @@ extension ReplicaStatus {
           .copies,
           "more copies of \(key.text), which has \(count) of \(holders.needed)\(others(short.count)): \(advice)"))
     }
-    // A drive that no peer has is no reason to wait.
+    // An unversioned drive that no peer has is not reported as a wait.
     let open = replicas.queue.unfinished.compactMap { task -> String? in
       switch replicas.queue[task.goal].state {
       case .failed(let cause): "\(task.text), but \(cause)"

@@ -21,13 +21,13 @@ final class UseExchange {
   func greet(_ peer: CardPeer) { if !all.times.isEmpty { peer.send(.uses) { $0.value(all) } } }
 
   func hear(_ uses: LastUses, from source: CardPeer? = nil) {
-    guard case let news = all.merge(uses, at: node.store.context.clock()), !news.times.isEmpty else { return }
-    for peer in cards.peers where peer !== source { peer.send(.uses) { $0.value(news) } }
+    guard case let updates = all.merge(uses, at: node.store.context.clock()), !updates.times.isEmpty else { return }
+    for peer in cards.peers where peer !== source { peer.send(.uses) { $0.value(updates) } }
     // A long list is written less often.
     nextDeadline = saveTime + UInt64(all.times.count) * 3
   }
 
-  /// If the store fails, the next use tries again.
+  /// Saves the times when due. After a store error, the next use schedules another attempt.
   func save(at now: UInt64) {
     guard nextDeadline ?? .max <= now else { return }
     (nextDeadline, saveTime) = (nil, now)

@@ -9,7 +9,7 @@ package struct HoldReply: Sendable, Equatable {
   package let holders: [String]
   package let lacking: [String]
   package let obstacle: String?
-  /// Whether the model has no other unfinished version. Earlier releases do not say.
+  /// Whether the model has no other unfinished version. False in replies from earlier releases.
   var isAlone = false
 
   package var isEnough: Bool { holders.count >= needed }
@@ -32,7 +32,7 @@ package struct HoldReply: Sendable, Equatable {
 }
 
 extension HoldReply {
-  init(_ standing: VersionTable.Standing, _ holders: ReplicaHolders, _ own: FetchQueue.Holding.State, moved: UInt64) {
+  init(_ standing: VersionTable.Standing, _ holders: ReplicaHolders, _ own: FetchQueue.Replica.State, moved: UInt64) {
     let obstacle: String? = if case .failed(let cause) = own { cause } else { nil }
     self.init(
       moved: moved, needed: holders.needed, holders: holders.names(standing, having: true),

@@ -11,12 +11,12 @@ package struct ReadThroughRequest: Equatable, Sendable {
   package enum Answer: UInt8, Sendable { case notYet, ready, lacking }
 
   package let drive: Fixed32
-  /// Blocks of the contents; none to ask only for the list of files.
+  /// The content blocks to fetch; empty to ask only for the file list.
   package let blocks: [Range<UInt64>]
 
   package init(drive: Fixed32, blocks: [Range<UInt64>]) { (self.drive, self.blocks) = (drive, blocks) }
 
-  /// With the time for which the node may wait instead of answering ``Answer/notYet``.
+  /// Encodes the request with the time for which the node may wait instead of answering ``Answer/notYet``.
   package func encoded(waiting milliseconds: UInt64) -> [UInt8] { encoded() + Writer.bytes { $0.uint(milliseconds) } }
 }
 
@@ -39,16 +39,17 @@ extension ReadThroughRequest: CompactCodable {
   }
 }
 
-/// Blocks that a node fetches for one reader, and deletes after it. So a small disk passes on a model of any size.
+/// Blocks that a node fetches for one reader and deletes afterward, so that a small disk can serve a model of any size.
 final class ReadThroughLease {
   private static let byteCount: UInt64 = 16 << 20
   private static let leaseMilliseconds: UInt64 = 60_000
   /// How long peers have to answer that they have the blocks.
-  private static let patienceMilliseconds: UInt64 = 2_000
+  private static let peerTimeoutMilliseconds: UInt64 = 2_000
 
   let request: ReadThroughRequest
   let drive: Drive
-  /// A reader on the node's store takes no block away, so it needs all of them at once.
+  /// Whether to fetch all requested blocks, however many. A reader on the node's own store keeps no copies, so it needs
+  /// them all at once.
   private let isWhole: Bool
   private(set) var answer = ReadThroughRequest.Answer.notYet
   private(set) var endTime: UInt64
@@ -61,8 +62,8 @@ final class ReadThroughLease {
     (endTime, moved) = (now + Self.leaseMilliseconds, (0, now))
   }
 
-  /// When its answer changes, or it ends, unless something happens.
-  var nextDeadline: UInt64 { answer == .notYet ? moved.time + Self.patienceMilliseconds : endTime }
+  /// When the wait for peers times out, or else when the lease expires.
+  var nextDeadline: UInt64 { answer == .notYet ? moved.time + Self.peerTimeoutMilliseconds : endTime }
 
   func renew(at now: UInt64) { endTime = now + Self.leaseMilliseconds }
 
@@ -78,15 +79,17 @@ final class ReadThroughLease {
       if !request.blocks.isEmpty { isReady = try isFull || request.blocks.allSatisfy { try log.has($0) } }
     }
     let count = cores.movedByteCount
-    if count != moved.count || cores.areAsking { (moved, endTime) = ((count, now), now + Self.leaseMilliseconds) }
+    if count != moved.count || cores.haveRequestsInFlight {
+      (moved, endTime) = ((count, now), now + Self.leaseMilliseconds)
+    }
     guard answer != .ready else { return }
-    answer = isReady ? .ready : now < moved.time + Self.patienceMilliseconds ? .notYet : .lacking
+    answer = isReady ? .ready : now < moved.time + Self.peerTimeoutMilliseconds ? .notYet : .lacking
   }
 }
 
 extension [CoreReplicator] {
-  /// A number that grows while their blocks travel, in either direction.
+  /// The bytes that these replicators have sent and received, as a measure of progress.
   var movedByteCount: UInt64 { reduce(0) { $0 + $1.traffic.bytesDownloaded + $1.traffic.bytesUploaded } }
-  /// Whether a peer owes an answer.
-  var areAsking: Bool { contains { $0.status.peers.contains { $0.requestsInFlight > 0 } } }
+  /// Whether any request to a peer is in flight.
+  var haveRequestsInFlight: Bool { contains { $0.status.peers.contains { $0.requestsInFlight > 0 } } }
 }

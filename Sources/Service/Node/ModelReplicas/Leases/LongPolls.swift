@@ -2,20 +2,20 @@ import ByteCoding
 import NodeCore
 import Registry
 
-/// Calls about copies whose callers would rather wait than ask again (docs/formats/models.md §4).
+/// Long polls: `hold-version` and `lend-blocks` calls that wait for a final answer (docs/formats/models.md §4).
 struct LongPolls {
   typealias Answer = Result<[UInt8], RegistryFailure>
 
   private struct Call {
     let endTime: UInt64
-    /// The connection, if it waits for a loan.
+    /// The caller's connection, if the call waits for a read-through lease.
     let reader: Fixed32?
-    /// Gives the present answer, and whether the caller would ask again.
+    /// Returns the current answer, and whether it is provisional, so that the caller would ask again.
     let look: () -> (answer: Answer, isOpen: Bool)
     let reply: (Answer) -> Void
   }
 
-  /// Anybody may call, and each call costs work in every turn.
+  /// Bounds the waiting calls, since anybody may call and each call costs work on every tick.
   private static let limit = (count: 64, milliseconds: UInt64(1_000))
 
   private var calls: [Call] = []
@@ -33,13 +33,13 @@ struct LongPolls {
     return true
   }
 
-  /// A reader has one loan, so its new call ends the wait for an earlier one.
+  /// Answers a reader's waiting call with `notYet`. A reader has one lease, so its new call replaces the earlier one.
   mutating func endReadThrough(of reader: Fixed32) {
     guard let index = calls.firstIndex(where: { $0.reader == reader }) else { return }
     calls.remove(at: index).reply(.success([ReadThroughRequest.Answer.notYet.rawValue]))
   }
 
-  /// Answers those that have their result, or have waited long enough.
+  /// Answers the calls that have a final result, or have timed out.
   mutating func answer(at now: UInt64) {
     calls.removeAll { call in
       let (answer, isOpen) = call.look()

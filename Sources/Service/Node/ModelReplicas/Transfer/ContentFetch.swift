@@ -6,38 +6,38 @@ import Hyperdrive
 import Registry
 import Replication
 
-/// One content of a ``FetchJob``, on its way into the store: from an equal one that is there, or else from peers.
+/// Brings one file content of a ``FetchJob`` into the store: from a stored duplicate, or else from peers.
 final class ContentFetch {
   enum Step {
     case complete
-    /// `isBusy`: it may get further even if no block arrives.
+    /// The blocks to download. With `isBusy`, another step may make progress even if no block arrives.
     case wants([Range<UInt64>], isBusy: Bool)
   }
 
   private enum State {
     case undecided
-    /// It waits for the proofs with which it can take the blocks of a twin.
+    /// Waiting for the Merkle proofs that are needed to reuse the blocks of a duplicate.
     case proving(CoreReplicator, [RequestToken])
     case fetching(FileFetch)
     case hashing(ContentReader, SHA256)
   }
 
-  /// The proofs for a smaller twin cost more than its bytes.
-  private static let twinByteCount: UInt64 = 256 << 10
+  /// The smallest duplicate worth reusing. Below this size, the proofs cost more than the download.
+  private static let minimumDuplicateByteCount: UInt64 = 256 << 10
 
   let content: Content
   private let expected: ModelVersion.File?
-  private let means: FetchJob.Means
+  private let context: FetchJob.Context
   private var state = State.undecided
   private var staysInDatabase: Bool
   private var isHashed = false
-  private var mayHaveTwin = true
+  private var mayHaveDuplicate = true
   private(set) var isLacking = false
 
-  private var store: Corestore { means.store }
+  private var store: Corestore { context.store }
 
-  init(_ content: Content, _ expected: ModelVersion.File?, _ means: FetchJob.Means, staysInDatabase: Bool) {
-    (self.content, self.expected, self.means, self.staysInDatabase) = (content, expected, means, staysInDatabase)
+  init(_ content: Content, _ expected: ModelVersion.File?, _ context: FetchJob.Context, staysInDatabase: Bool) {
+    (self.content, self.expected, self.context, self.staysInDatabase) = (content, expected, context, staysInDatabase)
   }
 
   func end() {
@@ -49,30 +49,31 @@ final class ContentFetch {
     state = .undecided
   }
 
-  func giveUpTwin() -> Bool {
+  func giveUpDuplicate() -> Bool {
     guard case .proving = state else { return false }
     end()
-    mayHaveTwin = false
+    mayHaveDuplicate = false
     return true
   }
 
   var restByteCount: UInt64 {
     switch state {
     case .fetching(let fetch): fetch.restByteCount
-    // The replicator looks at all open seeks after each proof.
+    // Limits concurrent seeks, because the replicator scans all open ones after each proof.
     case .proving: UInt64(FileFetch.windowByteCount) / 16
     case .undecided, .hashing: content.blob.byteLength
     }
   }
 
-  /// The room that it needs on the disk.
+  /// The disk space that the content still needs.
   func missingByteCount() throws -> UInt64 {
-    guard try twin() == nil, try needsFile() || !content.isStored() else { return 0 }
+    guard try duplicate() == nil, try needsFile() || !content.isStored() else { return 0 }
     let size = content.blob.byteLength
     return size - min(size, (try? content.partByteCount(in: store)) ?? 0)
   }
 
-  /// Whether it belongs into the store's folder, and is not there. For a version, a file of the user does not count.
+  /// Whether the content should have a file in the store's folder, and has none. For a version, a user's file outside
+  /// the store does not count.
   func needsFile() throws -> Bool {
     if case .fetching = state { return true }
     guard !staysInDatabase, content.fitsFiles, content.blob.byteLength >= Content.ownFileByteCount,
@@ -85,14 +86,16 @@ final class ContentFetch {
       : expected != nil || places.contains(where: \.file.isOwned)
   }
 
-  private func twin() throws -> Content? {
-    guard mayHaveTwin, let expected, expected.byteCount >= Self.twinByteCount, content.fitsFiles,
+  private func duplicate() throws -> Content? {
+    guard mayHaveDuplicate, let expected, expected.byteCount >= Self.minimumDuplicateByteCount, content.fitsFiles,
       try needsFile() || !content.isStored()
     else { return nil }
-    return try means.kept.twin(expected.hash).flatMap { $0.blob.blockLength == content.blob.blockLength ? $0 : nil }
+    return try context.kept.duplicate(expected.hash).flatMap {
+      $0.blob.blockLength == content.blob.blockLength ? $0 : nil
+    }
   }
 
-  /// Call it once the log is long enough.
+  /// Advances the fetch. The length of `log` must already cover the content's blocks.
   func step(_ work: inout Int, in log: Hypercore, of drive: Fixed32) throws -> Step {
     work -= 1
     switch state {
@@ -128,26 +131,26 @@ final class ContentFetch {
   }
 
   private func decide(_ work: inout Int, _ log: Hypercore, _ drive: Fixed32) throws -> Step {
-    if let twin = try twin() {
+    if let duplicate = try duplicate() {
       isLacking = true
-      let core = means.logs.want(log, of: drive, blocks: [])
+      let core = context.logs.want(log, of: drive, blocks: [])
       guard try isProven(log) else {
-        let seeks = content.borders.map { core.seek(bytes: $0) { [logs = means.logs] _ in logs.onChange(drive) } }
+        let seeks = content.borders.map { core.seek(bytes: $0) { [logs = context.logs] _ in logs.onChange(drive) } }
         state = .proving(core, seeks)
         return .wants([], isBusy: false)
       }
-      mayHaveTwin = false
+      mayHaveDuplicate = false
       work -= Int(min(content.blob.blockLength, 1 << 20))
-      if try content.adopt(twin, in: store) { core.logChanged() }
+      if try content.adopt(duplicate, in: store) { core.logChanged() }
     }
-    // A missing file may come back. To fetch it, the store must forget it, so that waits for a peer.
+    // A missing file may reappear. Fetching it again clears its blocks, so wait until there is a peer to fetch from.
     if try content.blob.byteLength >= Content.ownFileByteCount && store.isInMissingFile(content.blob.blocks, of: log),
-      !means.logs.want(log, of: drive, blocks: []).status.peers.contains(where: \.hasSynced)
+      !context.logs.want(log, of: drive, blocks: []).status.peers.contains(where: \.hasSynced)
     {
       isLacking = true
       return .wants([], isBusy: false)
     }
-    if try needsFile(), let crew = means.crew() {
+    if try needsFile(), let crew = context.crew() {
       isLacking = true
       try forgetLostFiles(log)
       if let fetch = try FileFetch(content, in: store, crew: crew) { state = .fetching(fetch) }
@@ -159,7 +162,7 @@ final class ContentFetch {
       return .wants((try? content.blocks().joiningNeighbours()) ?? [content.blob.blocks], isBusy: false)
     }
     guard let expected else { return .complete }
-    // Earlier releases could note a wrong hash.
+    // Earlier releases could record a wrong hash, so hash the content again before reporting a mismatch.
     guard let hash = try content.knownHash(in: store), hash == expected.hash || isHashed else {
       var reader = try content.reader()
       reader.checksBlocks = true
@@ -167,7 +170,7 @@ final class ContentFetch {
       return try step(&work, in: log, of: drive)
     }
     guard hash == expected.hash, try content.byteCount() == expected.byteCount else { throw expected.mismatch }
-    if expected.byteCount >= Self.twinByteCount { try means.kept.remember(content, in: log, as: hash) }
+    if expected.byteCount >= Self.minimumDuplicateByteCount { try context.kept.remember(content, in: log, as: hash) }
     return .complete
   }
 
@@ -175,7 +178,7 @@ final class ContentFetch {
     try content.borders.allSatisfy { try log.seek(bytes: $0) != nil }
   }
 
-  /// The replicator asks for no block that it believes to have.
+  /// Clears the blocks of missing or changed files, since the replicator never requests a block marked as stored.
   private func forgetLostFiles(_ log: Hypercore) throws {
     let lost = try content.places(in: store).filter { $0.file.condition != .sound }
     guard !lost.isEmpty else { return }
@@ -186,7 +189,7 @@ final class ContentFetch {
 }
 
 extension Corestore {
-  /// Whether some of the blocks belong into a complete file of the store's folder, which is not there.
+  /// Whether any of the blocks is in a complete file that has disappeared from the store's folder.
   func isInMissingFile(_ blocks: Range<UInt64>, of log: Hypercore) throws -> Bool {
     try places(of: blocks, in: log).contains {
       $0.file.isOwned && $0.file.stamp != nil && $0.file.condition == .missing

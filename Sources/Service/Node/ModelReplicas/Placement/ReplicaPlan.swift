@@ -12,10 +12,10 @@ struct ReplicaPlan {
 
   init() {}
 
-  /// - Parameter yielded: versions that do not fit, whatever the limit.
+  /// - Parameter evicted: versions to treat as not fitting, regardless of the limit.
   init(
     _ items: some Sequence<VersionCatalog.Item>, own: Fixed32?, _ holders: ReplicaHolders, limit: UInt64?,
-    without yielded: Set<VersionID>
+    without evicted: Set<VersionID>
   ) {
     func rank(_ item: VersionCatalog.Item) -> Int {
       guard holders.count(item.standing, without: own) < holders.needed else { return 2 }
@@ -28,7 +28,7 @@ struct ReplicaPlan {
     for (rank, item) in ranked {
       let new = Dictionary(item.sizes.filter { !counted.contains($0.hash) }) { first, _ in first }
       let total = new.values.reduce(byteCount) { min($0 + $1, 1 << 62) }
-      guard rank == 0 || total <= limit ?? .max && !yielded.contains(item.key.id) else { continue }
+      guard rank == 0 || total <= limit ?? .max && !evicted.contains(item.key.id) else { continue }
       counted.formUnion(new.keys)
       byteCount = total
       order.append((item.key, item.version.drive))

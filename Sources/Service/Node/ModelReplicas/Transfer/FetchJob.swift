@@ -7,15 +7,15 @@ import Hyperdrive
 import Registry
 import Replication
 
-/// Makes sure that the store has one state of a drive, in steps that each take a moment: a version, whose files it
-/// checks against their hashes, or the newest state of a drive without one. If nothing is missing, no peer hears of it.
+/// Brings one state of a drive into the store, in short steps: either a version, whose files are checked against their
+/// hashes, or the newest state of an unversioned drive. If nothing is missing, no peer is contacted.
 final class FetchJob {
   /// What all jobs of a node share.
-  struct Means {
+  struct Context {
     let store: Corestore
     let kept: KeptDrives
     let logs: DriveLogs
-    /// Nil for a store in memory.
+    /// Returns the worker threads for fetching into files, creating them on first use.
     let crew: () -> FileFetch.Crew?
   }
 
@@ -35,40 +35,43 @@ final class FetchJob {
 
   let drive: Drive
   private let version: ModelVersion?
-  private let means: Means
+  private let context: Context
   /// Whether a drive of this size may be kept.
   private let admits: (UInt64) -> Bool
   private var phase = Phase.head
-  private var copies: [ContentFetch] = []
+  private var fetches: [ContentFetch] = []
   private var blobs: Set<Blob> = []
   private var (fileCount, position) = (0, 0)
   private var open: [ContentFetch] = []
   private var lock: LogLock?
-  /// The log of contents as the version names it, while the store has no list to do so.
+  /// The content log that the version names, for use until the file list has arrived and names it.
   private var namedContents: Hypercore?
   private var missingByteCount: UInt64 = 0
-  /// Of an earlier version of the drive that the store has: the length of its list, and its small files.
+  /// The list length and the small files of an earlier version of the drive that is fully stored.
   private var earlier = (length: UInt64(0), files: Set<ModelVersion.File>())
-  /// The blocks of those that this version has, too.
+  /// The blocks of the small files that are unchanged since ``earlier``.
   private var sharedBlocks: [Range<UInt64>] = []
 
-  /// Of the list of files.
+  /// The fork and length of the file list being fetched.
   private(set) var (fork, length): (UInt64, UInt64) = (0, 0)
   private(set) var byteCount: UInt64 = 0
-  /// Whether it has found that the store lacks something.
+  /// Whether the job has found anything missing from the store.
   private(set) var isLacking = false
   /// The replicators that the last step waited for.
   private(set) var cores: [CoreReplicator] = []
 
-  init(_ key: Fixed32, _ version: ModelVersion?, _ means: Means, admits: @escaping (UInt64) -> Bool) throws {
-    (self.version, self.means, self.admits) = (version, means, admits)
-    drive = try Drive(key: key, in: means.store)
-    // Nothing has checked that name, so it must not lead to a log that the store has for another purpose.
-    if let key = version?.contents.key, try !means.store.has(key: key) { namedContents = try means.store.get(key: key) }
+  init(_ key: Fixed32, _ version: ModelVersion?, _ context: Context, admits: @escaping (UInt64) -> Bool) throws {
+    (self.version, self.context, self.admits) = (version, context, admits)
+    drive = try Drive(key: key, in: context.store)
+    // The version's content key is not verified yet, so it must not open a log that is stored for another purpose.
+    if let key = version?.contents.key, try !context.store.has(key: key) {
+      namedContents = try context.store.get(key: key)
+    }
   }
 
-  /// Spares it the small files that have not changed since a version that the store has. Large ones can get lost outside the database.
-  func takeForGranted(_ old: ModelVersion) {
+  /// Skips the small files that are unchanged since `old`, a fully stored version. Large files are still checked,
+  /// because they are stored outside the database and can get lost.
+  func skipUnchangedFiles(_ old: ModelVersion) {
     guard old.drive == drive.key, old.list.length <= version?.list.length ?? 0, old.list.fork == version?.list.fork,
       old.contents.fork == version?.contents.fork
     else { return }
@@ -77,21 +80,21 @@ final class FetchJob {
 
   func end() { for copy in open { copy.end() } }
 
-  /// The blocks of contents that the state needs; nil as long as that is not known.
+  /// The content blocks that this state of the drive needs; nil until the file list has been read.
   var blocks: [Range<UInt64>]? {
     guard case .contents = phase else { return nil }
-    return try? (copies.flatMap { try $0.content.blocks() } + sharedBlocks).sorted { $0.lowerBound < $1.lowerBound }
+    return try? (fetches.flatMap { try $0.content.blocks() } + sharedBlocks).sorted { $0.lowerBound < $1.lowerBound }
       .joiningNeighbours()
   }
 
-  /// Fetches what proofs were to spare it, if peers are there and give none.
+  /// Falls back from reusing duplicates to downloading, when peers are connected but send no proofs.
   ///
-  /// - Returns: whether it waited for any.
+  /// - Returns: whether any content fell back.
   func doWithoutProofs() -> Bool {
-    cores.contains { $0.status.peers.contains(where: \.hasSynced) } && open.count { $0.giveUpTwin() } > 0
+    cores.contains { $0.status.peers.contains(where: \.hasSynced) } && open.count { $0.giveUpDuplicate() } > 0
   }
 
-  /// - Parameter work: how much it may do. A file takes one, and one more for each 16 KiB that it reads.
+  /// - Parameter work: the remaining work budget. A file costs one unit, plus one for each 16 KiB read.
   func step(_ work: inout Int) throws -> Step {
     cores = []
     if version == nil, length > 0, drive.log.fork != fork { throw Obstacle("its owner has truncated it meanwhile") }
@@ -109,17 +112,17 @@ final class FetchJob {
     return try fetch(&work)
   }
 
-  /// The head of the contents comes meanwhile, which saves two round trips.
+  /// Requests the file list, and the head of the content log along with it, which saves two round trips.
   private func waitForList() throws -> Step {
     if version != nil, let log = try drive.log.has(0) ? try? drive.contents() : namedContents {
-      means.logs.want(log, of: drive.key, blocks: [])
+      context.logs.want(log, of: drive.key, blocks: [])
     }
     return wait(for: drive.log, DriveLogs.everything)
   }
 
   private func wait(for log: Hypercore, _ blocks: [Range<UInt64>]) -> Step {
     isLacking = true
-    cores.append(means.logs.want(log, of: drive.key, blocks: blocks))
+    cores.append(context.logs.want(log, of: drive.key, blocks: blocks))
     return .waiting
   }
 
@@ -129,7 +132,7 @@ final class FetchJob {
     // The first block can name the log of contents.
     guard try drive.log.has(0), try version?.list.isComparable(with: drive.log) ?? true else { return false }
     try version?.list.check(drive.log)
-    try means.kept.claim(drive, isPinned: version != nil)
+    try context.kept.claim(drive, isPinned: version != nil)
     (fork, length) = (drive.log.fork, version?.list.length ?? drive.log.length)
     phase = .listing(try drive.checkout(length), after: .root)
     return true
@@ -141,7 +144,7 @@ final class FetchJob {
       var files = try state.files(after: last)
       while let file = try files.next() {
         let expected = try version?.file(at: fileCount, for: file)
-        // The size of a content in pieces is not known yet, and its hash proves it.
+        // The size of a block-mapped content is not known yet. It is checked later, with the hash.
         if file.entry.blob?.isBlockMap != true { try expected?.check(file) }
         if let blob = file.entry.blob, !blob.isBlockMap, file.sequence < earlier.length,
           expected.map(earlier.files.contains) == true
@@ -157,9 +160,9 @@ final class FetchJob {
         if work <= 0 { return false }
       }
     } catch is BeeError where version == nil {
-      // The list is encrypted, so all contents count.
+      // The list is encrypted, so fetch the whole content log.
       let log = try drive.contents()
-      means.logs.want(log, of: drive.key, blocks: [])
+      context.logs.want(log, of: drive.key, blocks: [])
       guard log.length > 0 else { throw LogError.blockNotAvailable(index: 0, length: 0) }
       let all = Blob(blockOffset: 0, byteOffset: 0, blockLength: log.length, byteLength: log.byteLength)
       try add(Content(all, in: log), nil, staysInDatabase: true)
@@ -170,16 +173,16 @@ final class FetchJob {
   }
 
   private func add(_ content: Content, _ expected: ModelVersion.File?, staysInDatabase: Bool = false) throws {
-    let copy = ContentFetch(content, expected, means, staysInDatabase: staysInDatabase)
+    let copy = ContentFetch(content, expected, context, staysInDatabase: staysInDatabase)
     // Two files of a version can name one content, and still claim different hashes.
     guard blobs.insert(content.blob).inserted || version != nil else { return }
-    copies.append(copy)
+    fetches.append(copy)
     byteCount = min(byteCount + content.blob.byteLength, 1 << 62)
     missingByteCount = min(missingByteCount + (try copy.missingByteCount()), 1 << 62)
   }
 
   private func checkRoom() throws {
-    guard missingByteCount > 0, let folder = try? means.store.fileFolder(), let room = Room.spare(folder.store),
+    guard missingByteCount > 0, let folder = try? context.store.fileFolder(), let room = Room.spare(folder.store),
       room < missingByteCount
     else { return }
     isLacking = true
@@ -212,35 +215,35 @@ final class FetchJob {
         continue
       case .wants(let blocks, let isWorking):
         (wanted, isBusy) = (wanted + blocks, isBusy || isWorking)
-        // Waiting is no work, or a job with many files that no peer has would be busy for ever.
+        // Waiting costs no budget. Otherwise a job with many files that no peer has would be busy forever.
         if !isWorking { work += 1 }
       }
       ahead += min(copy.restByteCount, .max - ahead)
     }
     isLacking = isLacking || unfinished.contains(where: \.isLacking)
-    if unfinished.isEmpty, position == copies.count {
+    if unfinished.isEmpty, position == fetches.count {
       guard let pin = version?.contents else { return .complete }
       guard try pin.isComparable(with: log) else { return wait(for: log, [pin.length - 1..<pin.length]) }
       try pin.check(log)
       return .complete
     }
     if isLacking || ahead == .max { _ = wait(for: log, wanted) }
-    // A peer that has fetched the list gets the contents from the same node.
-    if isLacking { means.logs.want(drive.log, of: drive.key, blocks: nil) }
+    // Keep serving the list: a peer that has fetched it gets the contents from the same node.
+    if isLacking { context.logs.want(drive.log, of: drive.key, blocks: nil) }
     return isBusy || work <= 0 ? .working : .waiting
   }
 
-  /// The next content, unless enough is under way. One that another file shares waits until that is done.
+  /// The next content to start; nil if enough are in progress, or if its blob is being fetched for another file.
   private func next(ahead: UInt64, _ unfinished: [ContentFetch], _ work: Int) -> ContentFetch? {
-    guard position < copies.count, work > 0, unfinished.count < 256, ahead < FileFetch.windowByteCount,
-      !unfinished.contains(where: { $0.content.blob == copies[position].content.blob })
+    guard position < fetches.count, work > 0, unfinished.count < 256, ahead < FileFetch.windowByteCount,
+      !unfinished.contains(where: { $0.content.blob == fetches[position].content.blob })
     else { return nil }
     position += 1
-    return copies[position - 1]
+    return fetches[position - 1]
   }
 
   private func takeLock(_ log: Hypercore) throws -> Bool {
-    if lock == nil { lock = try LogLock(log.key, in: means.store.fileFolder().store) { false } }
+    if lock == nil { lock = try LogLock(log.key, in: context.store.fileFolder().store) { false } }
     return lock != nil
   }
 }

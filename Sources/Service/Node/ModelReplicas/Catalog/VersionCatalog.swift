@@ -16,7 +16,7 @@ struct VersionCatalog {
 
   final class Item {
     let key: Key
-    /// Has no files.
+    /// The version without its files and message, to save memory.
     let version: ModelVersion
     /// The beginning of each file's hash, and its size. Only a node with a limit needs them.
     let sizes: [(hash: Int, byteCount: UInt64)]
@@ -33,10 +33,10 @@ struct VersionCatalog {
 
   private(set) var items: [Key: Item] = [:]
   private(set) var byDrive: [Fixed32: [Item]] = [:]
-  /// Several models can have one version, and so can the trash.
+  /// The items of each version id. Several models, and the trash, can share one version.
   private(set) var byID: [VersionID: [Item]] = [:]
   private(set) var unfinished: Set<Key> = []
-  /// By their places.
+  /// The trash items, by their place in the trash.
   private(set) var trash: [ExactText: TrashItem] = [:]
   /// How many versions pin each log, by its discovery key, and how many of them are in the trash.
   private var pinCounts: [Fixed32: (all: Int, deleted: Int)] = [:]
@@ -51,7 +51,7 @@ struct VersionCatalog {
   func isOnlyInTrash(discoveryKey: Fixed32) -> Bool { pinCounts[discoveryKey].map { $0.all == $0.deleted } == true }
   func versions(of drive: Fixed32) -> [Item] { byDrive[drive] ?? [] }
 
-  /// - Returns: whether it has reached `length`.
+  /// - Returns: whether the catalog has reached `length`.
   mutating func advance(in signed: Hyperbee, to length: UInt64, work: inout Int) throws -> Bool {
     var cursor = cursor
     defer { self.cursor = cursor }
@@ -59,7 +59,7 @@ struct VersionCatalog {
       switch VersionTable.subject(of: key) {
       case (let name, .version(let id))?: set(Key(name: ExactText(name), id: id), value)
       case (let name, .standing(let id))?:
-        // The version comes first in the order of the keys.
+        // A version's key sorts before the key of its `Standing`, so the item exists by now.
         let key = Key(name: ExactText(name), id: id)
         guard let value, let item = items[key] else { return }
         item.standing = try VersionTable.Standing(decoding: value)

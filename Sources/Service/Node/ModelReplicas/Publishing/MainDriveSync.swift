@@ -6,34 +6,34 @@ import Hyperdrive
 import NodeCore
 import Registry
 
-/// Keeps the drive of each entry at the files of its branch `main`, which is all that readers without versions have.
+/// Makes the drive of each entry show the files of its branch `main`, for readers that do not know about versions.
 ///
-/// A drive shows its newest state. That is not `main` after the branch was moved back, or a publication has failed, and only the
-/// publisher could change it. So the entry gets a ``FixedList`` instead, which each node makes by itself.
+/// A drive shows its newest state. That is not `main` after the branch was moved back, or a publication has failed, and
+/// only the publisher could change it. So the entry gets a ``FixedList`` instead, which each node makes by itself.
 struct MainDriveSync {
-  /// The drives whose models may need one.
-  var open: Set<Fixed32> = []
-  /// About 2 ms.
+  /// The drives whose models may need a ``FixedList``.
+  var pending: Set<Fixed32> = []
+  /// Limits a step to about 2 ms.
   private static let drivesPerStep = 16
   private let restMilliseconds: UInt64
   private var surveyTime: UInt64?
-  /// For drives that have gone on without a finished version: until when a publication has time to finish.
-  private var patience: [Fixed32: UInt64] = [:]
+  /// For each drive that has grown without a finished version, when the grace period for its publication ends.
+  private var graceDeadlines: [Fixed32: UInt64] = [:]
 
   init(restMilliseconds: UInt64) { self.restMilliseconds = restMilliseconds }
 
-  var nextDeadline: UInt64? { open.isEmpty ? ([surveyTime].compactMap(\.self) + patience.values).min() : 0 }
+  var nextDeadline: UInt64? { pending.isEmpty ? ([surveyTime].compactMap(\.self) + graceDeadlines.values).min() : 0 }
 
-  /// Stores the lists that are needed.
+  /// Stores the fixed lists that entries need.
   ///
-  /// - Returns: the operations that give them to their entries.
+  /// - Returns: the operations that point the entries to the new lists.
   mutating func step(_ catalog: VersionCatalog, at node: RegistryNode, now: UInt64) throws -> [ModelOperation] {
-    // No change of the view tells of a publisher that was killed.
-    if surveyTime ?? .max <= now { (open, surveyTime) = (Set(catalog.byDrive.keys), nil) }
+    // Check all drives periodically, since a killed publisher may leave no change in the view.
+    if surveyTime ?? .max <= now { (pending, surveyTime) = (Set(catalog.byDrive.keys), nil) }
     surveyTime = catalog.items.isEmpty ? nil : surveyTime ?? now + restMilliseconds
-    let drives = open.union(patience.filter { $0.value <= now }.keys).sorted().prefix(Self.drivesPerStep)
-    open.subtract(drives)
-    defer { for drive in drives where patience[drive] ?? .max <= now { patience[drive] = nil } }
+    let drives = pending.union(graceDeadlines.filter { $0.value <= now }.keys).sorted().prefix(Self.drivesPerStep)
+    pending.subtract(drives)
+    defer { for drive in drives where graceDeadlines[drive] ?? .max <= now { graceDeadlines[drive] = nil } }
     var operations: [ModelOperation] = []
     for drive in drives {
       let versions = catalog.versions(of: drive).filter(\.standing.isFinished)
@@ -45,7 +45,7 @@ struct MainDriveSync {
           try list.store(in: node.store)
           if isNew { operations.append(.showMain(name: name.text, main, drive: list.key)) }
         } catch is LogError {
-          // The node looks again when it has the version.
+          // Blocks are missing. The drive is checked again once the version has been fetched.
         }
       }
     }
@@ -65,13 +65,13 @@ struct MainDriveSync {
     if shown != main.drive {
       guard try notes.isStandIn(shown), try !isStored(shown, in: store) else { return nil }
     } else if !versions.contains(where: { $0.version.list.length > main.list.length }) {
-      // The owner of a pinned drive means to go on with it.
+      // A drive that was pinned, not published, is expected to grow: its owner still writes to it.
       guard main.source.isExactly(ModelVersion.published), drive.log.length > main.list.length else {
-        patience[main.drive] = nil
+        graceDeadlines[main.drive] = nil
         return nil
       }
-      let end = patience[main.drive] ?? now + restMilliseconds / 4
-      patience[main.drive] = end
+      let end = graceDeadlines[main.drive] ?? now + restMilliseconds / 4
+      graceDeadlines[main.drive] = end
       guard end <= now else { return nil }
     }
     return (id, try FixedList(drive.checkout(main.list.length)), shown == main.drive)

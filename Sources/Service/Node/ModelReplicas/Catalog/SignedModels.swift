@@ -12,7 +12,7 @@ import Replication
 struct SignedModels {
   private(set) var catalog: VersionCatalog
   var plain = PlainDrives()
-  /// The signed log alone, so that reading it never holds up the base.
+  /// The view's signed log, opened separately so that reading it never blocks the base.
   private var signed: Hyperbee?
   private(set) var viewKey: Fixed32?
   private(set) var cut = Cut.none
@@ -24,7 +24,7 @@ struct SignedModels {
   }
 
   var isOpen: Bool { signed != nil }
-  /// The state that the catalogue has.
+  /// The version table at the length that the catalog has reached.
   var notes: VersionTable? { signed.map { VersionTable($0.at(catalog.cursor.length)) } }
 
   /// The versions that have changed since the last call, and their drives.
@@ -39,7 +39,8 @@ struct SignedModels {
     guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
     cut = view.cut
     if viewKey != view.key || catalog.cursor.isBehind(view.cut) {
-      // Indexers that were replaced by force take back what only they had signed.
+      // Rebuild the catalog: a forced replacement of indexers can undo signed changes, and a compaction drops old
+      // states.
       signed = Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256))
       viewKey = view.key
       let changed = (

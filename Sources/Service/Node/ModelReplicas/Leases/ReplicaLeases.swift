@@ -4,24 +4,24 @@ import Hypercore
 import Hyperdrive
 import Registry
 
-/// What a node holds for a while, whatever its limit: versions that it passes on for their publishers, and blocks that
-/// it fetches for readers.
+/// What a node stores temporarily, regardless of its limit: *holds* on versions that it relays from their publishers to
+/// other nodes, and *read-through leases* on blocks that it fetches for readers.
 struct ReplicaLeases {
   private static let holdMilliseconds: UInt64 = 10_000
   private static let readThroughCount = 8
 
   private(set) var holds: [VersionID: (drive: Fixed32, endTime: UInt64)] = [:]
-  /// By the connection of the reader.
+  /// The read-through leases, by the reader's connection.
   private var readThroughs: [Fixed32: ReadThroughLease] = [:]
-  /// The logs of the drives of holds.
+  /// The logs of held versions, by drive.
   private var offered: [Fixed32: [Hypercore]] = [:]
 
   var hasReadThroughs: Bool { !readThroughs.isEmpty }
   var nextDeadline: UInt64? { (holds.values.map(\.endTime) + readThroughs.values.map(\.nextDeadline)).min() }
-  var lentDrives: [Drive] { readThroughs.sorted { $0.key < $1.key }.map(\.value.drive) }
+  var leasedDrives: [Drive] { readThroughs.sorted { $0.key < $1.key }.map(\.value.drive) }
 
-  /// The blocks of contents that readers wait for; nil when none reads the drive.
-  func lentBlocks(of drive: Fixed32) -> [Range<UInt64>]? {
+  /// The content blocks of a drive that readers have leased; nil if the drive has no lease.
+  func leasedBlocks(of drive: Fixed32) -> [Range<UInt64>]? {
     let requests = readThroughs.values.map(\.request).filter { $0.drive == drive }
     return requests.isEmpty ? nil : requests.flatMap(\.blocks)
   }
@@ -31,21 +31,22 @@ struct ReplicaLeases {
     holds.updateValue((drive, now + Self.holdMilliseconds), forKey: id) == nil
   }
 
-  /// The version has its copies. Its logs stay in use for a moment, for the next commit and for the other nodes.
+  /// Shortens the hold on a version that has enough replicas. Its logs stay active briefly, for the next commit and for
+  /// the remaining nodes.
   mutating func release(_ id: VersionID, at now: UInt64) {
     if let hold = holds[id] { holds[id]?.endTime = min(hold.endTime, now + Self.holdMilliseconds / 10) }
   }
 
-  /// The answer to a reader that asks again.
+  /// Renews a reader's lease and returns its answer; nil if the reader has no lease for this request.
   func answer(_ request: ReadThroughRequest?, of reader: Fixed32, at now: UInt64) -> ReadThroughRequest.Answer? {
     guard let readThrough = readThroughs[reader], readThrough.request == request else { return nil }
     readThrough.renew(at: now)
     return readThrough.answer
   }
 
-  /// Does nothing while too many others have a loan. The reader asks again.
+  /// Grants a read-through lease, unless there are too many or another process is writing to the store.
   ///
-  /// - Returns: whether the reader has its loan.
+  /// - Returns: whether the lease was granted. If not, the reader retries.
   mutating func lend(
     _ request: ReadThroughRequest, to reader: Fixed32, in store: Corestore, isWhole: Bool, at now: UInt64
   ) throws -> Bool {
@@ -54,13 +55,13 @@ struct ReplicaLeases {
     return true
   }
 
-  /// - Returns: the drive of the loan.
+  /// - Returns: the drive of the ended lease, if the reader had one.
   mutating func endReadThrough(of reader: Fixed32) -> Fixed32? {
     readThroughs.removeValue(forKey: reader)?.request.drive
   }
 
   /// - Parameter isDeleted: whether a drive has only versions in the trash, and so must not be offered any more.
-  /// - Returns: the drives of those that have ended.
+  /// - Returns: the drives of the holds and leases that have ended.
   mutating func expire(at now: UInt64, isDeleted: (Fixed32) -> Bool) -> [Fixed32] {
     for (id, hold) in holds where isDeleted(hold.drive) { holds[id]?.endTime = now }
     let ended =
@@ -70,7 +71,7 @@ struct ReplicaLeases {
     return ended
   }
 
-  /// Asks for what readers wait for, and offers what publishers have brought.
+  /// Requests the blocks that readers wait for, and offers the logs of held versions to peers.
   mutating func step(_ logs: DriveLogs, in store: Corestore, at now: UInt64) throws {
     for (_, readThrough) in readThroughs.sorted(by: { $0.key < $1.key }) { try readThrough.step(logs, at: now) }
     let drives = Set(holds.values.map(\.drive))

@@ -6,7 +6,7 @@ package import Hyperdrive
 import NodeCore
 import Registry
 
-/// What a node notes about the drives of its store, beside the first log of the registry.
+/// A node's local records about the drives in its store. They are stored with the registry's first log.
 ///
 /// | key | value |
 /// |---|---|
@@ -21,11 +21,12 @@ package struct KeptDrives {
 
   init(_ node: RegistryNode) throws { (store, notes) = (node.store, try node.store.get(key: node.base.key)) }
 
-  /// Says that a drive of this store exists only for versions. A node never deletes from the other drives of its user.
+  /// Marks a drive of this store as existing only for versions. A node never deletes from its user's other drives.
   package static func dedicate(_ drive: Drive) throws { try drive.log.setUserData(publishedKey, [1]) }
   package static func isDedicated(_ list: Hypercore) throws -> Bool { try list.userData(publishedKey) != nil }
 
-  /// Takes a drive over, unless the user has made it, or has fetched it by hand and no version pins it.
+  /// Lets the node garbage-collect a drive. Exempt are the user's own drives, unless dedicated to versions, and drives
+  /// that were fetched by hand and that no version pins.
   func claim(_ drive: Drive, isPinned: Bool) throws {
     // The contents of a ``FixedList`` belong to another drive.
     guard try !isKept(drive.key), drive.log.manifest?.signers.isEmpty != true else { return }
@@ -44,10 +45,10 @@ package struct KeptDrives {
     try notes.locals(from: Self.keptPrefix, to: Array("kepu".utf8)).compactMap { Fixed32($0.key.suffix(32)) }
   }
 
-  /// Deletes all other contents of a drive, and gives their space back.
+  /// Deletes the content blocks of a drive outside `needed`, and frees their disk space.
   ///
-  /// - Parameter isWanted: asked before anything is deleted.
-  /// - Returns: false when it is wanted, or another program is at work on the drive.
+  /// - Parameter isWanted: a last check before deleting; true cancels the deletion.
+  /// - Returns: false if the deletion was canceled, or another process has locked the drive.
   func free(_ drive: Fixed32, except needed: [Range<UInt64>], isWanted: () throws -> Bool) throws -> Bool {
     let (log, folder) = (try Drive(key: drive, in: store).contents(), try? store.fileFolder())
     let lock = try folder.flatMap { try LogLock(log.key, in: $0.store) { false } }
@@ -64,7 +65,7 @@ package struct KeptDrives {
     return true
   }
 
-  // MARK: Equal contents
+  // MARK: Deduplication
 
   func remember(_ content: Content, in log: Hypercore, as hash: Fixed32) throws {
     guard content.fitsFiles else { return }
@@ -73,11 +74,11 @@ package struct KeptDrives {
       writer.fixed32(log.key)
       for number in [blob.blockOffset, blob.byteOffset, blob.blockLength, blob.byteLength] { writer.uint(number) }
     }
-    if try twin(hash) == nil { try set("file".utf8 + hash.bytes, value) }
+    if try duplicate(hash) == nil { try set("file".utf8 + hash.bytes, value) }
   }
 
   /// A stored content with this hash.
-  func twin(_ hash: Fixed32) throws -> Content? {
+  func duplicate(_ hash: Fixed32) throws -> Content? {
     guard let value = try notes.local("file".utf8 + hash.bytes) else { return nil }
     var reader = Reader(value.span.bytes)
     let key = try reader.fixed32()

@@ -2,12 +2,12 @@ import Hyperbee
 import Hypercore
 import IndexEncoder
 
-/// Reads what has changed in a range of the signed view, a little at a time. It holds nothing of the view in between.
+/// Reads the changes in a key range of the signed view incrementally. It keeps no snapshot open between steps.
 struct ViewCursor {
   private let range: KeyRange
   /// The length up to which all changes were read.
   private(set) var length: UInt64
-  /// While changes are being read: up to which length, and the last key.
+  /// The pass in progress: its target length, and the last key read.
   private var pass: (length: UInt64, key: [UInt8]?)?
 
   init(_ range: KeyRange, at length: UInt64 = 0) { (self.range, self.length) = (range, length) }
@@ -15,11 +15,11 @@ struct ViewCursor {
   /// Whether all that was read belongs to one state of the view.
   var isSettled: Bool { pass == nil }
 
-  /// Whether it would need a state that a compaction has given up.
+  /// Whether the cursor needs a state of the view that a compaction has removed.
   func isBehind(_ cut: Cut) -> Bool { cut.lacks(stateAt: length) || cut.lacks(stateAt: pass?.length ?? 0) }
 
-  /// - Parameter take: gets each key that has changed, and its value; nil for one that is gone.
-  /// - Returns: whether it has reached the end of `signed`.
+  /// - Parameter take: receives each changed key and its value, which is nil for a deleted key.
+  /// - Returns: whether the cursor has reached `end`.
   mutating func advance(
     in signed: Hyperbee, to end: UInt64, work: inout Int, _ take: ([UInt8], [UInt8]?) throws -> Void
   ) throws -> Bool {

@@ -9,16 +9,17 @@ import Registry
 
 /// Measures how long ago the node saw a deletion signed, and a branch or tag leave a version (docs/adr/0044).
 ///
-/// An age is the time for which the node has run since, or what the members' clocks agree on, if that is more. What the node has not
-/// seen counts from when it began to look. So an age can be too low, but no single clock makes it too high.
+/// An age is the node's uptime since the event, or the elapsed time that the members' clocks agree on, if that is more.
+/// Events that the node has not seen count from when it began to measure. So an age can be too low, but no single wrong
+/// clock makes it too high.
 struct RetentionClock {
   fileprivate struct Moment {
-    /// For how many milliseconds the node had run.
+    /// The node's accumulated uptime at this moment, in milliseconds.
     let running: UInt64
     var time: UInt64
     var isAgreed = false
 
-    /// Call it as soon as clocks agree.
+    /// Replaces the local timestamp with one derived from the members' clocks. Call it as soon as they agree.
     mutating func agree(_ clocks: MemberClocks, running now: UInt64) {
       guard !isAgreed, let end = clocks.agreed.map({ max($0.upperBound, clocks.own) }) else { return }
       (time, isAgreed) = (end - min(end, now - min(now, running)), true)
@@ -26,15 +27,15 @@ struct RetentionClock {
   }
 
   fileprivate struct Position {
-    /// Of the signed view, as far as its changes were read.
+    /// The length of the signed view up to which changes have been read.
     var length: UInt64
-    /// The forced replacements of the indexers, which take back changes.
+    /// Counts forced replacements of the indexers. They can undo signed changes, so each restarts all ages.
     let replacementCount: UInt64
     var running: UInt64
     var start: Moment
   }
 
-  /// By the id of a version, or by a place in the trash.
+  /// The moments from which ages count, by version id or by place in the trash.
   fileprivate struct Table { var moments: [[UInt8]: Moment] = [:] }
 
   private var position: Position?
@@ -82,7 +83,7 @@ struct RetentionClock {
       }
       if length < end { nextDeadline = now }
     } catch is LogError {
-      // The blocks come by themselves after a fast-forward.
+      // After a fast-forward, the missing blocks of the view arrive without being requested here.
       nextDeadline = now + 1_000
     }
     if !areAllAgreed, clocks.agreed != nil {
@@ -97,7 +98,7 @@ struct RetentionClock {
 
   /// Reads each block, since a branch may have come and gone while the node was down.
   ///
-  /// - Returns: false if a compaction has taken what would tell.
+  /// - Returns: false if a compaction has removed blocks that were not read yet.
   private mutating func read(_ bee: Hyperbee, _ catalog: VersionCatalog, _ cut: Cut, _ moment: Moment) throws -> Bool {
     guard length >= cut.start, case let end = catalog.cursor.length else { return false }
     for sequence in (min(length, end)..<end).prefix(Self.blocksPerStep) {
@@ -118,7 +119,7 @@ struct RetentionClock {
     return true
   }
 
-  /// A crash, or a store that fails, only makes ages lower.
+  /// Saves the state when due. A save lost to a crash or a store error only makes ages lower, which is safe.
   private mutating func save(to node: RegistryNode, _ catalog: VersionCatalog, at now: UInt64) {
     var due: UInt64 {
       saved.time + (hasNewMoments || saved.length != length ? 500 : catalog.trash.isEmpty ? 600_000 : 60_000)

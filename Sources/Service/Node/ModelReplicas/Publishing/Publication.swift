@@ -1,9 +1,10 @@
 import ByteCoding
 package import Registry
 
-/// Makes a state of a drive a version: the nodes hear of it, a majority fetches it, and only then does a branch name it.
+/// Publishes a state of a drive as a version: the version is recorded, a majority fetches its files, and only then does
+/// the branch move to it.
 ///
-/// If another publisher was first, the version is put again as the child of that one. No file travels twice for that.
+/// If another publisher moves the branch first, the version is put again on top of the new head. No file is sent twice.
 ///
 /// A state machine without I/O or a clock: the caller does what ``step`` says, and reports what came of it.
 package struct Publication {
@@ -14,9 +15,10 @@ package struct Publication {
   package struct Options {
     package var (message, author, branch) = ("", "", ModelOperation.main)
     package var tags: [String] = []
-    /// False to begin a history.
+    /// False to publish a version without a parent, which starts a new history.
     package var hasParent = true
-    /// Of a ``Mirror``: the upstream's names for the commit. They move to the version, like all that named the one before.
+    /// For a ``Mirror``, the upstream's branch names for the commit. These branches move to the new version, as do all
+    /// that pointed to the version it replaces.
     package var upstreamNames: [String]?
 
     package init() {}
@@ -66,7 +68,7 @@ package struct Publication {
     return head?.id
   }
 
-  /// Neither an own version nor an upstream's may pass for the other.
+  /// Throws if a local version would be published to a mirror, or an upstream's version to a local model.
   package static func check(_ name: String, isMirror: Bool, in notes: VersionTable) throws {
     guard try notes.isMirror(name) != isMirror else { return }
     guard isMirror else { throw Failure.mirror(name) }
@@ -102,7 +104,7 @@ package struct Publication {
     {
       plan = ((id, old, false), try moves(to: id, from: head, notes))
     } else {
-      // Those of a mirror depend on the version that it replaces.
+      // For a mirror, `make` sets the message and author, since they depend on the version being replaced.
       if options.upstreamNames == nil { (version.message, version.author) = (options.message, options.author) }
       (version.parent, version.time) = (parent?.0, max(time(), (parent?.1.time ?? 0) + 1))
       let bytes = version.encoded()
@@ -115,7 +117,7 @@ package struct Publication {
     changedNode()
   }
 
-  /// The calls go to another node now, or over another connection. The node that has taken the version may be gone with it.
+  /// Restarts from `put` or `hold` after a failover or reconnection. The version may be lost with the previous node.
   package mutating func changedNode() {
     guard let (id, version, isNew) = plan?.outcome else { return }
     step = isNew ? .put(.putVersion(name: name, version: version.encoded()), id) : .hold(id)
@@ -158,7 +160,7 @@ package struct Publication {
     return moves
   }
 
-  /// Deletions of what this drive's earlier attempts have left, and of what other publishers have given up.
+  /// The operations that delete unfinished versions: earlier attempts from this drive, and abandoned ones of others.
   package func leftovers(in notes: @autoclosure () throws -> VersionTable, at time: UInt64) throws -> [ModelOperation] {
     guard !isAlone, case let notes = try notes() else { return [] }
     return try notes.standings(of: name).filter { !$0.standing.isFinished }.compactMap { id, _ in

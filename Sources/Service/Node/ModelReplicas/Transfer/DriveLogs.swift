@@ -3,23 +3,23 @@ import Hypercore
 import HypercoreCrypto
 package import Replication
 
-/// The logs of drives that a node replicates by its own wish, and the peers to which it offers them.
+/// Tracks the drive logs that a node replicates on its own initiative, and the peers to which it offers them.
 ///
-/// Those who need a log say so anew in each turn, and ``commit()`` makes the replicator follow. Callers get no offers:
-/// only other nodes do, and peers that have named the drive themselves.
+/// Jobs and leases declare the logs they need on every tick, and ``commit()`` applies that to the replicator. Logs are
+/// offered only to other nodes and to peers that have asked for the drive, not to every RPC client.
 package final class DriveLogs {
-  private struct Wish {
+  private struct Demand {
     let log: Hypercore
     let drive: Fixed32
-    /// Nil to serve the log and fetch nothing, not even its head.
+    /// The blocks to download. Nil serves the log and fetches nothing, not even its head.
     var blocks: [Range<UInt64>]?
   }
 
   private struct Peer {
-    /// The beginning of the handshake's hash.
+    /// Identifies the connection: the first 32 bytes of its handshake hash.
     let connection: Fixed32?
     var isNode = false
-    /// The discovery keys of the logs that it has opened, or tried to.
+    /// The discovery keys of the logs that the peer has opened, or tried to.
     var named: Set<Fixed32> = []
 
     init(_ stream: ReplicationStream) { connection = Fixed32(Array(stream.handshakeHash.prefix(32))) }
@@ -33,60 +33,61 @@ package final class DriveLogs {
   var forkLimit: (_ log: Fixed32, _ drive: Fixed32) -> UInt64 = { _, _ in .max }
 
   private let replicator: StoreReplicator
-  private var wishes: [Fixed32: Wish] = [:]
+  private var demands: [Fixed32: Demand] = [:]
   /// The drive of each log in use, by its discovery key.
   private var active: [Fixed32: Fixed32] = [:]
-  /// Logs that stay in use from turn to turn.
-  private var lasting: [Fixed32: Wish] = [:]
-  /// The logs that the last turn has named.
-  private var passing: Set<Fixed32> = []
+  /// Logs that stay active without being requested on every tick.
+  private var followed: [Fixed32: Demand] = [:]
+  /// The logs that the next ``commit()`` must revisit: requested on the last tick, or just followed or unfollowed.
+  private var toRevisit: Set<Fixed32> = []
   private var peers: [ObjectIdentifier: Peer] = [:]
 
   init(_ replicator: StoreReplicator) { self.replicator = replicator }
 
   // MARK: Logs
 
-  /// The replicator of a log, which is in use until the end of the next turn at least.
+  /// Requests a log for this tick, and returns its replicator. The log stays active until the next tick ends.
   @discardableResult
   func want(_ log: Hypercore, of drive: Fixed32, blocks: [Range<UInt64>]?) -> CoreReplicator {
-    var wish = wishes[log.discoveryKey] ?? lasting[log.discoveryKey] ?? Wish(log: log, drive: drive)
-    if let blocks { wish.blocks = (wish.blocks ?? []) + blocks }
-    wishes[log.discoveryKey] = wish
-    return activate(wish)
+    var demand = demands[log.discoveryKey] ?? followed[log.discoveryKey] ?? Demand(log: log, drive: drive)
+    if let blocks { demand.blocks = (demand.blocks ?? []) + blocks }
+    demands[log.discoveryKey] = demand
+    return activate(demand)
   }
 
-  /// Keeps the list of a drive in use until ``unfollow(_:)``.
+  /// Replicates the file list of a drive until ``unfollow(_:)``.
   func follow(_ list: Hypercore) {
-    lasting[list.discoveryKey] = Wish(log: list, drive: list.key, blocks: list.keyPair == nil ? Self.everything : nil)
-    passing.insert(list.discoveryKey)
+    followed[list.discoveryKey] = Demand(
+      log: list, drive: list.key, blocks: list.keyPair == nil ? Self.everything : nil)
+    toRevisit.insert(list.discoveryKey)
   }
 
   func unfollow(_ drive: Fixed32) {
-    lasting[discoveryKey(of: drive)] = nil
-    passing.insert(discoveryKey(of: drive))
+    followed[discoveryKey(of: drive)] = nil
+    toRevisit.insert(discoveryKey(of: drive))
   }
 
   func commit() {
-    for key in passing.union(wishes.keys).sorted(by: <) {
-      if let wish = wishes[key] ?? lasting[key] {
-        let core = activate(wish)
-        core.forkLimit = forkLimit(wish.log.key, wish.drive)
-        core.downloadPolicy = wish.blocks.map { .ranges($0) } ?? .none
+    for key in toRevisit.union(demands.keys).sorted(by: <) {
+      if let demand = demands[key] ?? followed[key] {
+        let core = activate(demand)
+        core.forkLimit = forkLimit(demand.log.key, demand.drive)
+        core.downloadPolicy = demand.blocks.map { .ranges($0) } ?? .none
       } else if active.removeValue(forKey: key) != nil {
         replicator.deactivate(key)
       }
     }
-    (passing, wishes) = (Set(wishes.keys), [:])
+    (toRevisit, demands) = (Set(demands.keys), [:])
     replicator.flush()
   }
 
-  private func activate(_ wish: Wish) -> CoreReplicator {
-    let key = wish.log.discoveryKey
+  private func activate(_ demand: Demand) -> CoreReplicator {
+    let key = demand.log.discoveryKey
     if active[key] != nil, let core = replicator.core(key) { return core }
-    active[key] = wish.drive
-    let core = replicator.activate(wish.log, policy: .none)
-    core.forkLimit = forkLimit(wish.log.key, wish.drive)
-    core.onChange = { [weak self, drive = wish.drive] in self?.onChange(drive) }
+    active[key] = demand.drive
+    let core = replicator.activate(demand.log, policy: .none)
+    core.forkLimit = forkLimit(demand.log.key, demand.drive)
+    core.onChange = { [weak self, drive = demand.drive] in self?.onChange(drive) }
     return core
   }
 
@@ -99,18 +100,18 @@ package final class DriveLogs {
     return peer.isNode || peer.named.contains(log) || peer.named.contains(discoveryKey(of: drive))
   }
 
-  /// - Returns: whether that is news.
+  /// Records that a peer has asked for a log. Returns whether the log was added to the peer's set.
   func heard(of log: Fixed32, on stream: ReplicationStream) -> Bool {
     let id = ObjectIdentifier(stream)
     if peers[id] == nil { peers[id] = Peer(stream) }
-    // Any caller can name logs.
+    // Bound the set, since any client can ask for arbitrary logs.
     guard peers[id]?.named.count ?? 0 < (peers[id]?.isNode == true ? 1 << 16 : 1 << 10) else { return false }
     return peers[id]?.named.insert(log).inserted == true
   }
 
   func hasNode(at stream: ReplicationStream) -> Bool { peers[ObjectIdentifier(stream)]?.isNode == true }
 
-  /// - Returns: whether that is news.
+  /// Marks a peer as a node, and offers it all active logs. Returns false if it was marked already.
   package func isNode(at stream: ReplicationStream) -> Bool {
     guard !hasNode(at: stream) else { return false }
     peers[ObjectIdentifier(stream), default: Peer(stream)].isNode = true
@@ -118,7 +119,7 @@ package final class DriveLogs {
     return true
   }
 
-  /// - Returns: whether the peer had named any log.
+  /// Forgets the peer of a closed stream. Returns whether it was a node or had asked for a log.
   func closed(_ stream: ReplicationStream) -> Bool { peers.removeValue(forKey: ObjectIdentifier(stream)) != nil }
 
   func isNamed(_ log: Fixed32) -> Bool { peers.values.contains { $0.named.contains(log) } }

@@ -5,7 +5,7 @@ package import Hypercore
 import HypercoreCrypto
 package import Hyperdrive
 
-/// A drive is not what a version says of it.
+/// The error for a drive that does not match its version.
 package struct VersionMismatch: Error, CustomStringConvertible {
   package let description: String
 }
@@ -16,12 +16,12 @@ extension ModelVersion.Pin {
       key: log.key, fork: log.fork, length: length, treeHash: length == 0 ? Fixed32() : try log.treeHash(at: length))
   }
 
-  /// Whether the log has reached the pinned blocks, and so much of its tree is here that they can be compared.
+  /// Whether the log has reached the pinned length, and enough of its tree is stored to compare it with the pin.
   package func isComparable(with log: Hypercore) throws -> Bool {
     try length == 0 || log.fork >= fork && log.length >= length && log.hasRoots(of: length)
   }
 
-  /// Call it once the pin ``isComparable(with:)`` the log.
+  /// Throws if the log differs from the pin. Requires ``isComparable(with:)``.
   package func check(_ log: Hypercore) throws {
     guard try log.key != key || length > 0 && log.treeHash(at: length) != treeHash else { return }
     throw VersionMismatch(
@@ -30,7 +30,7 @@ extension ModelVersion.Pin {
 }
 
 extension ModelVersion.File {
-  /// - Parameter hash: that of the file's content, if it has one.
+  /// - Parameter hash: the SHA-256 of the file's content; nil if it has no content, like a link.
   package init(_ file: DriveFile, hash: Fixed32?) throws {
     let text = Array((file.entry.link ?? "").utf8)
     self.init(
@@ -39,7 +39,7 @@ extension ModelVersion.File {
       byteCount: try file.content?.byteCount() ?? UInt64(text.count), hash: hash ?? SHA256.hash(text))
   }
 
-  /// Compares all but the bytes of the content. Call it once the size of that is known.
+  /// Throws if `file` differs in anything but its content bytes. The size of the content must be known already.
   package func check(_ file: DriveFile) throws {
     let found = try ModelVersion.File(file, hash: file.content == nil ? nil : hash)
     guard found == self, file.path.bytes.elementsEqual("/\(path)".utf8) else { throw mismatch }
@@ -59,7 +59,7 @@ extension ModelVersion {
     return files[position]
   }
 
-  /// Whether a store has all its files.
+  /// Whether a store has all files of the version.
   package func isStored(in store: Corestore) throws -> Bool {
     guard try store.has(key: drive), case let whole = try Drive(key: drive, in: store), whole.log.length >= list.length
     else { return false }
