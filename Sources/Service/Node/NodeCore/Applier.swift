@@ -4,8 +4,8 @@ package import Autobase
 package enum Applier {
   /// This process, by the rule of the database.
   case rule
-  /// This process, by asking a program that follows the same rule. It is not asked before the node runs.
+  /// This process, by asking a program that follows the same rule. The program is not asked before the node runs.
   case program(any Application)
-  /// The stage that orders. This process applies only when it appends, since a log entry carries a vote.
+  /// The `order` stage. This process applies only when it appends, since a log entry carries a vote.
   case stage
 }

@@ -9,7 +9,7 @@ import Registry
 package enum FormerViews {
   /// The newest former keys that a node's store knows.
   ///
-  /// - Parameter limit: by default as many as a node announces in a DHT.
+  /// - Parameter limit: the most keys to return; by default as many as a node announces in a DHT.
   package static func keys(
     of node: RegistryNode, named name: String = RegistryView.name, limit: Int = 16
   ) throws -> [Fixed32] {

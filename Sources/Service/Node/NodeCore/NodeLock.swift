@@ -1,12 +1,11 @@
 import Corestore
 import Glibc
 
-/// The lock that makes a process the node of a store. The kernel releases it when the process ends, even after a
-/// crash.
+/// The lock that makes a process the node of a store. The kernel releases it when the process ends, even after a crash.
 ///
-/// The stages of a node share this lock, and each has another one alone.
+/// The stages of a node share this lock, and each also holds an exclusive lock of its own.
 public final class NodeLock {
-  /// The file that this process has locked alone.
+  /// The file that this process has locked exclusively.
   package let descriptor: Int32
   private let shared: Int32?
 
@@ -47,7 +46,7 @@ public final class NodeLock {
     let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw .lock(path: path, code: errno) }
     StoreOwner.handOver(path)
-    // Whoever looks for the holder has the lock for a moment, and a holder that was killed needs one to end.
+    // Retry: a process that looks for the holder takes the lock briefly, and a killed holder needs a moment to exit.
     for _ in 0..<50 {
       if flock(descriptor, kind | LOCK_NB) == 0 { return descriptor }
       let code = errno
@@ -61,14 +60,14 @@ public final class NodeLock {
     throw .alreadyRunning(path: path, processID: holder())
   }
 
-  /// The process that holds the lock of a store, or that of its first stage that runs; nil when none does.
+  /// The process that holds the lock of a store, or else that runs its first running stage; nil if there is neither.
   public static func holder(directory: String) -> Int32? {
     holder(of: directory + "/" + fileName) ?? NodeStage.allCases.compactMap { $0.holder(directory: directory) }.first
   }
 
   static func holder(of path: String) -> Int32? { whileHeld(path, processID(in:)) }
 
-  /// Reads a file that a process has locked alone; nil when none has.
+  /// Reads a file that a process has locked exclusively; nil if the file is not locked in that way.
   package static func whileHeld<R>(_ path: String, _ read: (Int32) -> R?) -> R? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return nil }

@@ -23,7 +23,7 @@ package enum NodeStage: String, CaseIterable, Sendable {
     case "--ack-interval", "--ack-threshold", "--write-delay": self == .order
     case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd":
       self == .peers
-    // The stage for peers lets in those who have a right, and the stage for calls decides what they may do.
+    // The `peers` stage admits callers that have a permission, and the `calls` stage decides what they may do.
     case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",
       "--verbose":
       self != .order

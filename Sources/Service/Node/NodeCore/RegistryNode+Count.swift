@@ -7,7 +7,7 @@ import IndexEncoder
 import Registry
 
 extension RegistryNode {
-  /// The number of entries; in another database, that of the records of all collections.
+  /// The number of entries of a registry; in any other database, the number of records in all collections.
   ///
   /// - Throws: `LogError` while blocks of the view are missing.
   public func entryCount() throws -> Int {
@@ -20,7 +20,7 @@ extension RegistryNode {
   /// - Throws: `LogError` while blocks of the view are missing.
   package func recordCounts() throws -> [(collection: RecordCollection, count: Int)] { try recordCounts(lag: .max) }
 
-  /// The same, without the large collections that the running node is still counting in slices.
+  /// The number of records of each collection, except large ones that the running node is still counting in slices.
   package func recordCountsAtOnce() throws -> [(collection: RecordCollection, count: Int)] {
     try recordCounts(lag: 65_536)
   }

@@ -111,7 +111,7 @@ public final class RegistryNode {
       do { try base.advance() } catch AutobaseError.manifestUnknown, LogError.blockNotAvailable, is CannotApply,
         is SlowProgram
       {
-        // The node must start to be able to fetch the missing data, and to say which program it lacks.
+        // Not fatal: the node must start to be able to fetch the missing data, and to say which program it lacks.
       }
     }
     do { return (base, view, try store.keyPair(named: serverName)) } catch StoreError.secretsMissing
@@ -121,7 +121,7 @@ public final class RegistryNode {
     }
   }
 
-  /// The records of the database, whichever it is.
+  /// The records of the database, whether or not it is a registry.
   package var records: DatabaseView { view.records }
 
   /// The newest definition that is signed. Writes that use a later one could lose their meaning in another order.

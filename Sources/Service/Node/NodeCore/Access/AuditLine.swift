@@ -8,12 +8,12 @@ package import RegistryCalls
 
 /// A line of the audit log (docs/access.md).
 ///
-/// Only the process that answers calls has that log. Other doors add their lines to the file `audit` of the store, from which
-/// that process takes them. The file is there as long as the node has an audit log.
+/// Only the process that answers calls writes the audit log. Commands and HTTP handlers append their lines to the spool
+/// file `audit` in the store, which that process drains. The spool file exists while the node has an audit log.
 package struct AuditLine {
   private static let fileName = "/audit"
-  /// What callers without a name may add between two looks of the node, so that strangers cannot fill its disk quickly.
-  private static let strangersByteCount = 2 << 10
+  /// The size of the spool file up to which anonymous callers may add lines, so that they cannot fill the disk quickly.
+  private static let anonymousByteLimit = 2 << 10
 
   package var object: JSONObject
   private let isNamed: Bool
@@ -33,39 +33,39 @@ package struct AuditLine {
 
   package var bytes: [UInt8] { JSON.object(object).utf8() + [10] }
 
-  /// Leaves the line for the node of a store, if that keeps an audit log.
+  /// Appends the line to the spool file of a store, if its node keeps an audit log.
   ///
-  /// - Returns: false if it does, and will not get the line.
+  /// - Returns: false if the node keeps an audit log and will not get the line.
   @discardableResult
   package func leave(in directory: String) -> Bool {
     let file = open(directory + Self.fileName, O_WRONLY | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
     guard file >= 0 else { return errno == ENOENT }
     defer { close(file) }
-    // A process that was stopped with the lock must not stop the node.
+    // Wait for the lock only briefly: a suspended process that holds it must not block the node.
     _ = (0..<50).first { _ in flock(file, LOCK_SH | LOCK_NB) == 0 || usleep(1_000) != 0 }
     var (bytes, size) = (bytes, Int(lseek(file, 0, SEEK_END)))
-    if !isNamed, size + bytes.count > Self.strangersByteCount {
-      guard size < Self.strangersByteCount else { return false }
+    if !isNamed, size + bytes.count > Self.anonymousByteLimit {
+      guard size < Self.anonymousByteLimit else { return false }
       let notice = AuditLine(nil, key: nil, "", result: "LINES_LEFT_OUT").bytes
-      // Blanks before it take the file past the limit.
-      bytes = [UInt8](repeating: 32, count: max(0, Self.strangersByteCount - size - notice.count)) + notice
+      // Pad the notice with spaces, so that the file reaches the limit and the notice is written only once.
+      bytes = [UInt8](repeating: 32, count: max(0, Self.anonymousByteLimit - size - notice.count)) + notice
     }
     return write(file, bytes, bytes.count) == bytes.count
   }
 
-  /// Lets other doors leave lines from now on.
+  /// Creates the spool file, which turns ``leave(in:)`` on.
   package static func invite(in directory: String) {
     close(open(directory + fileName, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0o600))
     StoreOwner.handOver(directory + fileName)
   }
 
-  /// Ends that, unless lines still wait.
+  /// Removes the spool file, unless it still holds lines.
   package static func decline(in directory: String) {
     var status = stat()
     if stat(directory + fileName, &status) == 0, status.st_size == 0 { unlink(directory + fileName) }
   }
 
-  /// Gives `keep` the lines that wait, and removes them unless it throws.
+  /// Passes the lines of the spool file to `keep`, and empties the file unless `keep` throws.
   package static func collect(in directory: String, _ keep: ([UInt8]) throws -> Void) rethrows {
     let file = open(directory + fileName, O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
     guard file >= 0 else { return }

@@ -3,18 +3,19 @@ package import ByteCoding
 import Corestore
 import Hypercore
 
-/// Which registry a node belongs to, and whom it lets in. It lies with the secrets, so that a node which has lost its database
-/// neither founds a registry with its old entries, nor shows a private one to strangers.
+/// Which registry a node belongs to, and whom it lets in. It is stored with the secrets, so that a node which has lost
+/// its database neither founds a registry with its old entries, nor shows a private one to strangers.
 package struct ClusterIdentity: Equatable {
   let registry: Fixed32
-  /// Nil when the database was lost before it was noted, until a member or the operator has told it.
+  /// Whether the registry is private. Nil if the database was lost before this was saved, until a member or the
+  /// operator supplies it.
   package var privacy: Privacy?
-  /// The servers of the other members, from which the log must come back.
+  /// The server keys of the other members, from which the node recovers its log.
   package var members: [Fixed32] = []
-  /// The encoded ``RestoreMark``; empty for none.
+  /// The encoded ``RestoreMark``; empty if the cluster was never restored.
   var restoreMark: [UInt8] = []
 
-  /// Nil for none, and for one that cannot be read: the node then acts as if it did not know.
+  /// The identity stored with the secrets of a store; nil if it is missing or unreadable.
   static func of(_ store: Corestore) -> ClusterIdentity? {
     (try? (store.secrets as? SecretDirectory)?.note()).flatMap { try? ClusterIdentity(decoding: $0) }
   }
@@ -46,14 +47,16 @@ extension RegistryNode {
   /// Whether the node lets no stranger in, since it cannot tell whether its registry is private.
   package var doubtsPrivacy: Bool { identity.privacy == nil }
 
-  /// Whether the node, for lack of a note, has taken its own key for the registry's, and its log has come back and shows that it
-  /// had joined: only a founder's first entry refers to no other. It must never write then, nor show what it has fetched.
+  /// Whether the node, lacking a stored identity, took its own key for the registry's, but its recovered log shows that
+  /// it had joined: only a founder's first entry refers to no other. Such a node must never write, nor serve what it
+  /// has fetched.
   package var isMistakenForFounder: Bool {
     guard base.isRecovering, localKey == base.key, let log = base.local else { return false }
     return (try? store.read { try OplogMessage(decoding: log.block(at: 0)) })?.heads.isEmpty == false
   }
 
-  /// Whether it has taken its own key, and no peer has sent a first entry. A node that had joined may never have written one.
+  /// Whether the node took its own key for the registry's, and no peer has sent the first entry of its log. A node that
+  /// had joined may never have written one.
   package var isUnprovenFounder: Bool {
     base.isRecovering && localKey == base.key && base.local?.length == 0 && doubtsPrivacy
   }
@@ -67,7 +70,7 @@ extension RegistryNode {
     if new != ClusterIdentity.of(store) { try secrets.setNote(new.encoded()) }
   }
 
-  /// Brings the note and the database up to each other.
+  /// Reconciles the stored identity with the database: each gets the restore mark and privacy that it lacks.
   func loadIdentity() throws {
     guard !store.isReadOnly else { return }
     if let mark = try? RestoreMark(decoding: identity.restoreMark), try restoreMark() == nil { try adopt(mark) }

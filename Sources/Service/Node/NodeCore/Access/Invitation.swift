@@ -22,10 +22,10 @@ package struct Invitation: Sendable, Hashable {
 
   package let registry: Fixed32
   package let checkpoint: Fixed32
-  /// The key of the node that has invited, and the `HOST:PORT` of each address that it has.
+  /// The server key of the inviting node. `addresses` has its addresses, as `HOST:PORT`.
   package let server: Fixed32
   package let addresses: [String]
-  /// The `--dht` of that node; empty for none.
+  /// The `--dht` of the inviting node; empty if it uses no DHT.
   package let dht: String
   package let privacy: Privacy
   package var secret: [UInt8]
@@ -43,7 +43,7 @@ package struct Invitation: Sendable, Hashable {
     return Self.prefix + ZBase32.encode(bytes + Blake2b.hash(bytes).bytes.prefix(Self.checkCount))
   }
 
-  /// Mail and terminals break long lines, and people add quotes.
+  /// Parses a token. Ignores whitespace and quotes, since mail and terminals break long lines, and people add quotes.
   package init(token: String) throws(Fault) {
     let text = token.lowercased().filter { !$0.isWhitespace && !"\"'“”‘’`".contains($0) }
     guard text.hasPrefix(Self.prefix) else { throw .other }
@@ -75,7 +75,7 @@ extension Invitation: CompactCodable {
 extension RegistryNode {
   private static let joinedKey = "hypertools/joined"
 
-  /// The invitation with which the node has joined, with the hash of the secret in its place.
+  /// The invitation with which the node joined. Its `secret` holds only the hash of the secret.
   package func joined() throws -> Invitation? { try kept(Self.joinedKey) }
 
   package func hasUsed(_ invitation: Invitation) throws -> Bool {

@@ -4,18 +4,18 @@ import Corestore
 import Hypercore
 import HypercoreCrypto
 
-/// The invitations that a node has given out. They lie beside its own log, so no node that is restored as a new one
-/// honours them, and only as hashes, so no backup holds a secret.
+/// The invitations that a node has issued. They are stored beside its own log, so a node that is restored as a new one
+/// does not accept them, and only as hashes, so no backup holds a secret.
 package struct Invitations {
   package struct Item: Sendable {
     let hash: Fixed32
-    /// In milliseconds since 1970.
+    /// When the invitation expires, in milliseconds since 1970.
     package let expiry: UInt64
     package let isPlain: Bool
-    /// The log of the node that has used it.
+    /// The writer key of the node that used the invitation; nil while it is unused.
     package fileprivate(set) var user: Fixed32?
 
-    /// What people call it.
+    /// The short id by which operators refer to the invitation.
     package var id: String { String(KeyIdentifier.encode(hash).prefix(8)) }
     package func matches(_ secret: [UInt8]) -> Bool { constantTimeEqual(hash, Blake2b.hash(secret)) }
   }
@@ -25,7 +25,7 @@ package struct Invitations {
   package var items: [Item]
   private let log: (any LocalLog)?
 
-  /// Read, change and ``save()`` them in one transaction.
+  /// Loads the invitations of a node. Load, change and ``save()`` them in one transaction.
   package init(of node: RegistryNode) throws {
     log = node.base.local
     let bytes = try log?.userData(Self.storedName) ?? [0]
@@ -40,6 +40,8 @@ package struct Invitations {
     return items[items.count - 1]
   }
 
+  /// Marks the invitation with this secret as used by `writer`.
+  ///
   /// - Returns: the invitation; nil if this writer has used it before, and may have missed the answer.
   package mutating func use(_ secret: [UInt8], for writer: Fixed32, now: UInt64) throws(RegistryFailure) -> Item? {
     func refusal(_ text: String) -> RegistryFailure { .refused(text, .badInvitation) }
@@ -60,8 +62,8 @@ extension LiveStatus {
 }
 
 extension RegistryNode {
-  /// How long the bearer of an expired invitation is told so.
-  private static let memoryMilliseconds: UInt64 = 30 * 86_400_000
+  /// How long an expired invitation is kept, so that a node that presents it is told that it has expired.
+  private static let retentionMilliseconds: UInt64 = 30 * 86_400_000
 
   /// Gives out an invitation. Call it in a transaction.
   ///
@@ -74,7 +76,7 @@ extension RegistryNode {
       addresses: live.addresses, dht: live.dht, privacy: try privacy(), secret: Array(Fixed32.random().bytes.prefix(16))
     )
     var (all, now) = (try Invitations(of: self), SystemClock.milliseconds())
-    all.items.removeAll { $0.user == nil && $0.expiry + Self.memoryMilliseconds < now }
+    all.items.removeAll { $0.user == nil && $0.expiry + Self.retentionMilliseconds < now }
     let item = all.add(invitation.secret, expiry: now + lifetime, isPlain: isPlain)
     try all.save()
     return (invitation, item)

@@ -5,8 +5,8 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// The nodes that have used an invitation of this one, and are not added yet. Each is added when its card shows that it
-/// runs: a member that never starts would keep all others from the operations that it may not know.
+/// The nodes that have used an invitation of this node, but are not members yet. Each is added when its card shows that
+/// it runs: a member that never starts would block, for all others, the operations that it may not know.
 package struct PendingJoins {
   private static let storedName = "hypertools/newcomers"
   private let node: RegistryNode
@@ -21,15 +21,17 @@ package struct PendingJoins {
 
   package func forget(_ key: Fixed32) throws { try save(all().filter { $0 != key }) }
 
+  /// Records a node as pending.
+  ///
   /// - Throws: what would keep the node from being added now, so that its operator learns of it.
   package func expect(_ key: Fixed32, isPlain: Bool, card: ((Fixed32) throws -> NodeCard?)?) throws {
     _ = try addition(of: key, isPlain: isPlain, card)
     try save(all().filter { $0 != key } + [key])
   }
 
-  /// Adds those that are up.
+  /// Adds the pending nodes that are up as members.
   ///
-  /// - Returns: for each of them nil, or why it is not added yet.
+  /// - Returns: for each node that is up, nil if it is no longer pending, or why it cannot be added yet.
   package func add(card: @escaping (Fixed32) -> NodeCard?, where isUp: (Fixed32) -> Bool) -> [String?] {
     ((try? all()) ?? []).filter(isUp).map { key in
       do {

@@ -4,8 +4,8 @@ package import RegistryCalls
 
 /// Who may do what at one moment: callers by their keys, and HTTP clients by their tokens.
 ///
-/// Each token stands for a key pair that only this process knows, with which its writes are made. So one rule decides
-/// about all writes, however they come.
+/// Each token maps to a key pair that only this process knows, and that makes the token's writes. So one rule
+/// authorizes all writes, over RPC or HTTP.
 package struct PermissionTable: Sendable {
   package struct Bearer: Sendable {
     package let token: String
@@ -14,7 +14,7 @@ package struct PermissionTable: Sendable {
   }
 
   package private(set) var rights: RegistryRights
-  /// By a keyed hash, so that the time of a search tells nothing about a token.
+  /// The token holders, by a keyed hash of the token, so that the duration of a lookup reveals nothing about a token.
   private var bearers: [Fixed32: Bearer] = [:]
   private static let secret = Fixed32.random().bytes
 

@@ -3,9 +3,9 @@ package import ByteCoding
 import Corestore
 import Hypercore
 
-/// Whether a registry is private. Members pass it on in their cards, and the one that has seen most changes is right.
+/// Whether a registry is private. Members pass the setting on in their cards, and the highest change count wins.
 package struct Privacy: Sendable, Hashable, Comparable {
-  /// How often it was changed. A registry begins as a public one.
+  /// How often the setting was changed. A registry starts out public, so an odd count means private.
   let changeCount: UInt32
 
   package init() { changeCount = 0 }
@@ -15,7 +15,7 @@ package struct Privacy: Sendable, Hashable, Comparable {
 
   package static func < (a: Privacy, b: Privacy) -> Bool { a.changeCount < b.changeCount }
 
-  /// The highest count is odd, so a registry that has reached it stays private.
+  /// The setting after a change to `wanted`. The highest count is odd, so a registry that has reached it stays private.
   package func turned(private wanted: Bool) -> Privacy {
     wanted == isPrivate || changeCount == .max ? self : Privacy(changeCount: changeCount + 1)
   }
@@ -31,7 +31,7 @@ extension RegistryNode {
 
   package func privacy() throws -> Privacy { try kept(Self.privacyKey) ?? Privacy() }
 
-  /// Stores it, unless the store knows of more changes.
+  /// Stores a privacy setting, unless the stored one is newer.
   package func adopt(_ privacy: Privacy) throws {
     // The secrets may be read-only, or the disk full. A running node tries again.
     try? saveIdentity(privacy)
@@ -39,7 +39,7 @@ extension RegistryNode {
     try store.write { try keep(max(self.privacy(), privacy), as: Self.privacyKey) }
   }
 
-  /// What is kept beside the founder's log, where a node that is restored from a backup finds it, too.
+  /// Reads a value stored beside the founder's log, where a node that is restored from a backup finds it, too.
   package func kept<Value: CompactDecodable>(_ name: String) throws -> Value? {
     let logs = store.namespace(Self.namespace)
     let bytes = try store.read {

@@ -2,21 +2,23 @@ package import ByteCoding
 package import RegistryCalls
 import Synchronization
 
-/// Rights that can change while a node runs, such as those of a file.
+/// A source of permissions that can change while a node runs, such as a file.
 package protocol RightsSource: Sendable {
   var lines: [RightsLine] { get }
+  /// Reloads ``lines`` if the source has changed.
+  ///
   /// - Returns: whether the lines were read again.
   mutating func follow() -> Bool
 }
 
-/// The rights that a server's options and files give, as they change while it runs. From any thread.
+/// The permissions from a server's options and files, which may change while it runs. Thread-safe.
 package final class Rights: Sendable {
   private struct State {
     var fixed: RegistryRights
     var sources: [any RightsSource]
-    var permits = PermissionTable()
+    var table = PermissionTable()
 
-    mutating func update() { permits = PermissionTable(fixed, sources.flatMap(\.lines)) }
+    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines)) }
   }
 
   private let state: Mutex<State>
@@ -36,26 +38,26 @@ package final class Rights: Sendable {
     }
   }
 
-  /// Looks at the sources first, so a change holds for the very next request.
+  /// The permissions after reloading changed sources, so that a change applies to the very next request.
   package var current: PermissionTable {
     state.withLock { state in
-      guard state.sources.indices.count(where: { state.sources[$0].follow() }) > 0 else { return state.permits }
+      guard state.sources.indices.count(where: { state.sources[$0].follow() }) > 0 else { return state.table }
       state.update()
       changes.add(1, ordering: .relaxed)
-      return state.permits
+      return state.table
     }
   }
 
-  /// The same without that look.
-  package var last: PermissionTable { state.withLock(\.permits) }
+  /// The permissions as last loaded, without checking the sources.
+  package var last: PermissionTable { state.withLock(\.table) }
 
-  /// Whether reading needs a right, too.
+  /// Whether reading needs a permission, too.
   package var isPrivate: Bool { privacy.load(ordering: .relaxed) }
 
   package func setPrivate(_ isPrivate: Bool) {
     if privacy.exchange(isPrivate, ordering: .relaxed) != isPrivate { changes.add(1, ordering: .relaxed) }
   }
 
-  /// Grows whenever somebody may have lost a right.
+  /// A counter that increases whenever a caller may have lost a permission.
   package var changeCount: Int { changes.load(ordering: .relaxed) }
 }

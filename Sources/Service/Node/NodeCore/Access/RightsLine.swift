@@ -2,29 +2,29 @@ package import ByteCoding
 import HypercoreCrypto
 package import RegistryCalls
 
-/// A line of a file of rights: `RIGHT HOLDER NAME`, separated by spaces or tabs. The right is `read`, `write`,
-/// `write:PREFIX` or `admin`. Blank lines and lines that begin with `#` say nothing.
+/// A line of a permissions file: `RIGHT HOLDER NAME`, separated by spaces or tabs. The right is `read`, `write`,
+/// `write:PREFIX` or `admin`. Blank lines and lines that begin with `#` are ignored.
 package struct RightsLine: Sendable, Hashable {
   package enum Holder: Sendable, Hashable {
     case key(Fixed32)
     case token(String)
   }
 
-  /// Never holds a token.
+  /// Why a line is invalid. The text never contains a token.
   package struct Fault: Error, CustomStringConvertible { package let description: String }
 
-  /// llama.cpp sends only tokens that begin like this.
+  /// The prefix that tells tokens from keys. llama.cpp sends only tokens that have it.
   package static let tokenPrefix = "hf_"
-  /// Enough for 64 random bits.
+  /// The length of the shortest token: enough for 64 random bits.
   private static let minimumTokenLength = 16
 
   package let holder: Holder
   package let grant: Grant
 
-  /// Nil for a line that says nothing.
+  /// Parses a line; nil for a blank line or a comment.
   ///
-  /// - Parameter hasKeys: whether the file names keys. Its tokens must then look like tokens: a key is no secret, and
-  ///   a mistyped one must not become a token.
+  /// - Parameter hasKeys: whether the file names keys. Its tokens must then look like tokens: a key is no secret, and a
+  ///   mistyped one must not become a token.
   package init?(_ line: some StringProtocol, hasKeys: Bool) throws(Fault) {
     let words = line.split { $0.isWhitespace }.map { String($0) }
     guard let first = words.first, !first.hasPrefix("#") else { return nil }
@@ -39,7 +39,7 @@ package struct RightsLine: Sendable, Hashable {
     (self.grant, holder) = (grant, try grant.isOfToken ? Self.token(words[1]) : Self.key(words[1]))
   }
 
-  /// What the first word of a line gives.
+  /// Parses the first word of a line; nil if it names no permission.
   package static func grant(_ word: String, _ name: String = "") -> Grant? {
     if word.utf8.starts(with: "write:".utf8), word.utf8.count > 6, !word.contains(where: \.isWhitespace) {
       return Grant(.write, prefix: String(decoding: word.utf8.dropFirst(6), as: UTF8.self), name: name)
@@ -58,7 +58,7 @@ package struct RightsLine: Sendable, Hashable {
     guard word.utf8.count >= minimumTokenLength else {
       throw Fault(description: "a token has at least \(minimumTokenLength) characters")
     }
-    // What clients can send after `Bearer` (RFC 6750).
+    // Allow only the characters that clients can send after `Bearer` (RFC 6750).
     guard word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._~+/=".contains($0)) }) else {
       throw Fault(description: "a token has only letters, digits and -._~+/=")
     }

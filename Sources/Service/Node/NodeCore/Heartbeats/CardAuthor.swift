@@ -2,6 +2,7 @@ import ByteCoding
 import Hypercore
 import HypercoreCrypto
 
+/// Writes and signs this node's cards, and its answers to relayed quorum reads.
 struct CardAuthor {
   let writer: Fixed32
   private let registry: Fixed32

@@ -1,7 +1,7 @@
 import Basics
 
 extension CardExchange.Settings {
-  /// The usual times, under `TimeScale`.
+  /// The default settings, with their durations scaled by `TimeScale`.
   package static var scaled: Self {
     var settings = Self()
     for time in [\Self.renewalMilliseconds, \.silenceMilliseconds, \.lossMilliseconds, \.voteMilliseconds] {

@@ -5,20 +5,20 @@ public import Protomux
 
 /// Tells the nodes of a registry about each other, and which of them are up.
 ///
-/// Every node writes a card (``NodeCard``) and renews it every few seconds while it has peers. Peers pass on cards
-/// that are newer than those the other side has, so that nodes hear of each other without a direct connection. A node
-/// counts as up when this node heard of it recently by its own clock; no other clock counts.
+/// Every node writes a card (``NodeCard``, a signed heartbeat) and renews it every few seconds while it has peers.
+/// Peers pass on cards that are newer than those the other side has, so that nodes hear of each other without a direct
+/// connection. A node counts as up when this node heard of it recently by its own clock; no other clock counts.
 ///
 /// Protocol `hypertools/cards`, id = discovery key of the registry, one channel per connection. The OPEN message
 /// carries the capability of the registry's key (`SharedCapability`), so that only peers that know the key get cards.
 /// Other peers, such as programs that do not know the protocol, reject the channel and receive nothing more. Messages
 /// are lists `uint count ‖ card…` (`SealedCard`). Type 0 carries remembered cards, type 1 cards that were written a
-/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as they
-/// do type 3: a private node says with it that the other one is not let in, and sends nothing else. Type 4 carries the signatures
-/// that the node has made ahead of its log. Types 5 and 6 are the question for a fresh read, and its answer; 7 and 8 are
-/// the same by way of other nodes. `CardMessage` has the further types, and `Greeting` what follows the capability.
+/// moment ago. Only type 1 shows that a node is up. Type 2 is the node's `Offer`, which earlier releases ignore, as
+/// they do type 3: a private node tells a peer that it is not admitted, and sends nothing else. Type 4 carries the
+/// signatures that the node has made ahead of its log. Types 5 and 6 are the request and reply of a quorum read; 7 and
+/// 8 relay them through other nodes. `CardMessage` has the further types, and `Greeting` what follows the capability.
 ///
-/// After a crash, a node's counter may be lower than in its last card. Peers then send it that card, and it continues
+/// After a crash, a node's sequence may be lower than in its last card. Peers then send it that card, and it continues
 /// from there.
 ///
 /// This class does no I/O and reads no clock.
@@ -27,7 +27,7 @@ public final class CardExchange {
     public var renewalMilliseconds: UInt64 = 2_000
     /// How long a node counts as up after it was last heard of.
     public var silenceMilliseconds: UInt64 = 10_000
-    /// How long to wait for news of a node through other peers after its last connection ended.
+    /// How long to wait for a node's card through other peers after its last connection ended.
     public var lossMilliseconds: UInt64 = 5_000
     /// For a node that sends no cards: how long after this node wrote an entry a vote for that entry shows that the
     /// other node is up. Also how long changes may wait for votes before an operator must act.
@@ -48,7 +48,7 @@ public final class CardExchange {
   package private(set) var peers: [CardPeer] = []
   private(set) var isolated: [CardPeer] = []
   var clock: () -> UInt64 = { 0 }
-  /// Called when a peer has told its time for the first time.
+  /// Called when a peer first reports the time on its clock.
   package var onClock: () -> Void = {}
   package var onOpen: (CardPeer) -> Void = { _ in }
   package var onUses: (LastUses, CardPeer) -> Void = { _, _ in }
@@ -64,18 +64,18 @@ public final class CardExchange {
   private var knownMembers: Set<Fixed32>?
   /// Returns the offer of this node; nil while it cannot be made.
   package var makeOffer: () -> Offer? = { nil }
-  /// The offers of the peers, each link in only one of them, and who is not up.
+  /// The offers of the peers, without duplicate links, and the writers that are not up.
   package private(set) var company = Company()
   package var onCompany: () -> Void = {}
   package var makeAnswer: (_ question: UInt64) -> Freshness.Answer? = { _ in nil }
   package var onAnswer: (_ now: UInt64) -> Void = { _ in }
   /// What the next card of this node says about its addresses and its privacy.
   package var contact = Contact()
-  /// The same for ``NodeCard/parting``.
+  /// The ``NodeCard/parting`` for the next card of this node.
   var parting: Checkout?
   var makeCapabilities: () -> NodeCapabilities? = { nil }
-  /// Since when nodes are up without a connection to this one, by their logs.
-  private var detourTimes: [Fixed32: UInt64] = [:]
+  /// Since when each node has been up without a direct connection to this one, by writer key.
+  private var indirectSince: [Fixed32: UInt64] = [:]
   private var relay = QuorumReadRelay()
 
   /// - Parameter author: writes the cards of this node; nil for a node that only listens.
@@ -121,11 +121,11 @@ public final class CardExchange {
     attach(carrier, role: role, handshakeHash: handshakeHash, remotePublicKey: remotePublicKey, isStranger: false)
   }
 
-  /// - Parameter isStranger: whether only to take cards.
+  /// - Parameter isStranger: whether the peer is not admitted, so that this node receives its cards but sends none.
   package func attach(
     _ carrier: any MuxCarrier, role: StreamRole, handshakeHash: [UInt8], remotePublicKey: Fixed32?, isStranger: Bool
   ) -> CardPeer? {
-    // A stranger gets no logs anyway, and must show its card whatever its cluster is.
+    // Send no greeting to a peer that is not admitted: it gets no logs, and must show its card whatever its cluster.
     let rest = isStranger || greeting == Greeting() ? [] : greeting.encoded()
     let capability = SharedCapability.make(role, secret: registry, handshakeHash: handshakeHash)
     guard let channel = try? carrier.mux.open(channelKey, handshake: capability.bytes + rest) else { return nil }
@@ -180,7 +180,7 @@ public final class CardExchange {
     if card.writer == author?.writer {
       // This node wrote the card before a restart. The next card must have a higher sequence, and is due soon.
       author?.sequence = sealed.sequence
-      // Or a clone has.
+      // A fresh card may also come from a clone of this node.
       if isNews { clones?.announce(now: now) }
       renewalTime = renewalTime.map { min($0, earliestRenewalTime) }
     } else if table[card.writer] != nil || makeRoom(for: card.writer, now) {
@@ -237,7 +237,7 @@ public final class CardExchange {
     guard let time = renewalTime, time <= now else { return }
     renewalTime = now + settings.renewalMilliseconds
     knownMembers = nil
-    relay.forgetOldWays()
+    relay.expireRoutes()
     renew(now)
     let offer = makeOffer()
     for peer in peers {
@@ -245,8 +245,8 @@ public final class CardExchange {
       peer.send(table, now: now)
     }
     noteCompany(now)
-    detourTimes = Dictionary(
-      uniqueKeysWithValues: table.writers.filter { isIndirect($0, now) }.map { ($0, detourTimes[$0] ?? now) })
+    indirectSince = Dictionary(
+      uniqueKeysWithValues: table.writers.filter { isIndirect($0, now) }.map { ($0, indirectSince[$0] ?? now) })
   }
 
   func noteCompany(_ now: UInt64) {
@@ -257,11 +257,12 @@ public final class CardExchange {
     if exchange(&company, with: new) != new { onCompany() }
   }
 
-  // MARK: Signatures and marks
+  // MARK: Signatures and quorum reads
 
   package func tell(_ signatures: [UInt8]) { for peer in peers { peer.send(.signatures) { $0.raw(signatures) } } }
 
-  /// Also has the peers pass the question on, unless this node and those that answer it are a majority.
+  /// Sends a quorum read to all peers. Also asks them to relay it, unless this node and its responsive peers are a
+  /// majority of the indexers.
   package func ask(_ number: UInt64, of indexers: [Fixed32], now: UInt64) {
     for peer in peers { peer.ask(number, now: now) }
     let near = Set(peers.filter { $0.isResponsive(now) }.compactMap(\.remotePublicKey))
@@ -281,13 +282,13 @@ public final class CardExchange {
 
   func received(_ answer: QuorumReadRelay.Answer, now: UInt64) {
     if answer.question.asker != author?.writer {
-      relay.way(back: answer.question)?.send(.farAnswer) { $0.value(answer) }
+      relay.route(back: answer.question)?.send(.farAnswer) { $0.value(answer) }
     } else if let card = table[answer.writer]?.card, relay.take(answer, of: card, registry: registry) {
       onAnswer(now)
     }
   }
 
-  /// The last signatures that each connected writer has told.
+  /// The latest signatures that each connected writer has sent ahead of its log.
   package var signatures: [Fixed32: [UInt8]] { byWriter({ $0.signatures.isEmpty ? nil : $0.signatures }) { $1 } }
 
   package var answers: [Fixed32: Freshness.Answer] {
@@ -305,7 +306,7 @@ public final class CardExchange {
       }, choosing: max)
   }
 
-  /// Only its card says which connections are a writer's.
+  /// Collects a value from each peer, by writer key. Only a writer's card says which connections belong to it.
   private func byWriter<T>(_ told: (CardPeer) -> T?, choosing choose: (T, T) -> T) -> [Fixed32: T] {
     var all: [Fixed32: T] = [:]
     for peer in peers {
@@ -317,7 +318,7 @@ public final class CardExchange {
     return all
   }
 
-  // MARK: Asking
+  // MARK: Queries
 
   var isMember: Bool { author.map { members().contains($0.writer) } ?? false }
 
@@ -327,12 +328,13 @@ public final class CardExchange {
   /// Whether the peer with this server key has proved that it knows the registry's key.
   package func isOpen(with server: Fixed32) -> Bool { peers.contains { $0.isOpen && $0.remotePublicKey == server } }
 
-  /// The servers that are private, and do not let this node in.
+  /// The server keys of the private peers that do not admit this node.
   package var closedDoors: [Fixed32] { peers.filter { $0.standing == .barred }.compactMap(\.remotePublicKey).sorted() }
 
-  /// Whether a member does not let this node in, and no other peer does.
+  /// Whether a member refuses to admit this node, and no other peer has admitted it.
   package var isShutOut: Bool {
-    guard case let doors = closedDoors, !doors.isEmpty, !peers.contains(where: { $0.hasLetIn && $0.standing == .equal })
+    guard case let doors = closedDoors, !doors.isEmpty,
+      !peers.contains(where: { $0.hasAdmitted && $0.standing == .equal })
     else { return false }
     return members().contains { table[$0].map { doors.contains($0.card.server) } == true }
   }
@@ -342,10 +344,10 @@ public final class CardExchange {
     return !peers.contains { $0.isOpen && $0.standing == .equal && $0.remotePublicKey == table[writer]?.card.server }
   }
 
-  /// How this node hears of another one; nil unless that is up.
+  /// How the cards of a writer reach this node; nil unless the writer is up.
   func route(to writer: Fixed32, now: UInt64) -> LiveStatus.Node.Route? {
     guard isIndirect(writer, now) else { return presence(of: writer, now: now) == .up ? .direct : nil }
-    return now >= (detourTimes[writer] ?? now) + settings.voteMilliseconds ? .cutOff : .indirect
+    return now >= (indirectSince[writer] ?? now) + settings.voteMilliseconds ? .cutOff : .indirect
   }
 
   package func makesOffers(_ server: Fixed32?) -> Bool {

@@ -3,12 +3,13 @@ package import ByteCoding
 import HypercoreCrypto
 public import Protomux
 
+/// The channel of a ``CardExchange`` on one connection, and what the peer has sent on it.
 public final class CardPeer {
   package enum Standing {
     case equal
-    /// This side is private, and only takes the cards of the other one.
+    /// This node is private and does not admit the peer: it only receives the peer's cards.
     case stranger
-    /// The other side does that.
+    /// The peer is private and does not admit this node.
     case barred
   }
 
@@ -18,7 +19,7 @@ public final class CardPeer {
   package private(set) var isolation: Isolation?
   /// Ends the connection.
   package var disconnect: () -> Void = {}
-  /// Nil from an earlier release, and from a private node that does not let this one in.
+  /// The peer's greeting; nil from an earlier release, and from a private node that does not admit this one.
   private(set) var greeting: Greeting?
   private(set) var restoreMark: RestoreMark?
   /// What the operator was told about an isolated peer.
@@ -26,20 +27,21 @@ public final class CardPeer {
   private(set) var heardTime: UInt64 = 0
   /// Whether the other side takes this one for a possible clone.
   private(set) var isHoldingBack = false
-  /// What its clock has last shown, and when that was by the steady clock of this node.
+  /// The last time that the peer's clock showed, and when that report arrived, by this node's monotonic clock.
   private(set) var clock: (time: UInt64, heardTime: UInt64)?
-  /// Whether only its first message can show which cluster it is of.
+  /// Whether the peer's cluster is unknown until its first message, because it sent no greeting.
   private var isUndecided = false
 
-  /// Set it before the first event.
+  /// Whether the two sides admit each other. Set it before the first event.
   package var standing = Standing.equal
   /// The channel. Its events go to this object.
   public let channel: MuxChannel
   /// Whether the other side has opened the channel and proved that it knows the registry's key.
   public private(set) var isOpen = false
   private(set) var isClosed = false
-  /// Whether the other side has sent what a stranger does not get. An open channel alone may be barred a moment later.
-  private(set) var hasLetIn = false
+  /// Whether the peer has sent a message that only admitted nodes get. An open channel is no proof: `barred` may follow
+  /// a moment later.
+  private(set) var hasAdmitted = false
   /// The public key that the other side has proved; nil when the caller did not supply it.
   package let remotePublicKey: Fixed32?
 
@@ -55,7 +57,7 @@ public final class CardPeer {
   private(set) var sentOffer: Offer?
   private(set) var signatures: [UInt8] = []
   private(set) var answer: Freshness.Answer?
-  /// Since when a question has had no answer.
+  /// Since when the peer has left a quorum read unanswered.
   private var questionTime: UInt64?
 
   private static let answerMilliseconds: UInt64 = 1_000
@@ -123,9 +125,11 @@ public final class CardPeer {
     review(now: now)
   }
 
-  /// Call it every second while the peer is isolated.
+  /// Checks again whether the peer must stay isolated. Call it every second while the peer is isolated.
   package func review(now: UInt64) { if !isClosed { exchange.review(self, now: now) } }
 
+  /// Records why the peer is isolated, and notifies the operator the first time.
+  ///
   /// - Parameter needsOperator: false for what any stranger can cause, which must not make a node unhealthy.
   func report(_ reason: NodeStatus.Reason, _ text: String, needsOperator: Bool = true) {
     if finding == nil { exchange.onNotice("I wait for " + text, reason.rawValue) }
@@ -148,15 +152,15 @@ public final class CardPeer {
       decide(exchange.restores?.isOfOtherCluster(self) == true ? .otherCluster : nil, now)
     }
     guard carries(type) else { return }
-    (hasLetIn, heardTime) = (type != .barred, now)
+    (hasAdmitted, heardTime) = (type != .barred, now)
     switch type {
-    case .remembered, .news: try receiveCards(payload, areNews: type == .news, now)
+    case .remembered, .fresh: try receiveCards(payload, areFresh: type == .fresh, now)
     case .barred:
       if standing == .equal { standing = .barred }
       exchange.onCompany()
     case _ where standing != .equal: break
     case .signatures:
-      // A signature has 64 bytes, and a registry three views.
+      // The limit is generous: a signature has 64 bytes, and a registry three views.
       guard payload.count <= 4_096 else { return }
       signatures = Array(payload)
       exchange.onCompany()
@@ -194,12 +198,12 @@ public final class CardPeer {
     send(.question) { $0.uint(question) }
   }
 
-  /// A connection that drops all packets stays open for a minute.
+  /// Whether the peer answers quorum reads in time. A connection that drops all packets stays open for a minute.
   func isResponsive(_ now: UInt64) -> Bool {
     isOpen && standing == .equal && now < (questionTime ?? now) + Self.answerMilliseconds
   }
 
-  private func receiveCards(_ payload: ArraySlice<UInt8>, areNews: Bool, _ now: UInt64) throws(ProtomuxError) {
+  private func receiveCards(_ payload: ArraySlice<UInt8>, areFresh: Bool, _ now: UInt64) throws(ProtomuxError) {
     let cards: [SealedCard]
     do {
       var reader = Reader(payload.span.bytes)
@@ -208,7 +212,7 @@ public final class CardPeer {
       throw .decoding(error)
     }
     for card in cards {
-      known[card.writer] = exchange.received(card, isNews: areNews, now: now) { [self] in
+      known[card.writer] = exchange.received(card, isNews: areFresh, now: now) { [self] in
         checkedCount += 1
         return checkedCount <= exchange.settings.maximumCheckCount
       }
@@ -222,11 +226,11 @@ public final class CardPeer {
     else { return }
     var new = offer
     if offer.links == before?.links { new.links = [] }
-    // Peers would not take a chain that does not fit into a frame either.
+    // An offer that does not fit into a frame is dropped: peers would not accept so long a chain of links anyway.
     send(.offer) { $0.raw(new.message) }
   }
 
-  /// Sends what only a peer gets that is let in.
+  /// Sends a message, provided that both sides admit each other and the peer's isolation allows the type.
   package func send(_ type: CardMessage, _ payload: (inout Writer) -> Void) {
     guard isOpen, !isClosed, standing == .equal, carries(type) else { return }
     try? carrier.mux.send(type: type.rawValue, on: channel, encode: payload)
@@ -235,7 +239,7 @@ public final class CardPeer {
 
   func send(_ table: CardTable, now: UInt64) {
     checkedCount = 0
-    guard isOpen, !isClosed, standing != .stranger, carries(.news) else { return }
+    guard isOpen, !isClosed, standing != .stranger, carries(.fresh) else { return }
     if greeting != nil { send(.clock) { $0.uint(exchange.clock()) } }
     // Forget what peers know about writers that this node has forgotten.
     known = known.filter { table[$0.key] != nil }
@@ -243,10 +247,10 @@ public final class CardPeer {
     for writer in table.writers {
       guard let entry = table[writer], known[writer].map({ $0 < entry.card.sealed.sequence }) != false else { continue }
       let isNews = entry.heardTime.map { $0 + exchange.settings.renewalMilliseconds >= now } == true
-      batches[isNews ? .news : .remembered, default: []].append(entry.card.sealed)
+      batches[isNews ? .fresh : .remembered, default: []].append(entry.card.sealed)
       known[writer] = entry.card.sealed.sequence
     }
-    for type in [CardMessage.remembered, .news] {
+    for type in [CardMessage.remembered, .fresh] {
       guard let cards = batches[type] else { continue }
       // A list that does not fit into a frame is dropped: no registry needs thousands of cards.
       try? carrier.mux.send(type: type.rawValue, on: channel) { $0.array(cards) }
@@ -260,10 +264,10 @@ package enum CardMessage: UInt64 {
   /// Cards from an earlier run, or of nodes that were heard of some time ago.
   case remembered = 0
   /// Cards written a moment ago.
-  case news = 1
-  /// An `Offer`. One without links keeps those of the one before.
+  case fresh = 1
+  /// An `Offer`. If it has no links, the links of the previous offer still apply.
   case offer = 2
-  /// Has no content.
+  /// The sender is private and does not admit the receiver. No payload.
   case barred = 3
   /// `Autobase.toldSignatures`.
   case signatures = 4
@@ -283,6 +287,6 @@ package enum CardMessage: UInt64 {
   case clock = 11
   /// `LastUses`.
   case uses = 12
-  /// To a possible clone: the length of its log at the sender.
+  /// Tells a suspected clone that it is isolated, and how long its log is at the sender.
   case heldBack = 13
 }

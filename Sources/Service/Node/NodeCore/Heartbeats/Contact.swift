@@ -1,10 +1,10 @@
 package import ByteCoding
 
-/// The end of a card: where a node is reached, and whom it lets in (docs/formats/members.md).
+/// The part of a card that says where a node is reached, and whom it lets in (docs/formats/members.md).
 package struct Contact: Sendable, Hashable {
   package static let maximumAddressCount = 8
 
-  /// Each as `HOST:PORT`.
+  /// The node's addresses, each as `HOST:PORT`.
   package var addresses: [String] = []
   /// The key with which tools on the node's store fetch logs.
   package var tools = Fixed32()
@@ -12,7 +12,8 @@ package struct Contact: Sendable, Hashable {
 
   package init() {}
 
-  /// Whether a text may stand for an address. People see it in a terminal, and nodes dial it, which no path allows.
+  /// Whether a card may carry this text as an address. It must be safe to print in a terminal, and must not be a socket
+  /// path, since other nodes connect to it.
   package static func carries(_ text: String) -> Bool {
     text.utf8.count <= 128 && !text.hasPrefix("unix:")
       && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:[]%".contains($0)) }

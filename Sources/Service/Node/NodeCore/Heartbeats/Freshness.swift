@@ -1,17 +1,19 @@
 package import Autobase
 package import ByteCoding
 
-/// Decides when a node's signed state has all that was signed anywhere before a question (docs/adr/0043-fresh-reads-and-repeated-writes.md).
+/// Decides when a quorum read is confirmed: when the node's signed state includes all that was signed anywhere before
+/// the read began (docs/adr/0043-fresh-reads-and-repeated-writes.md).
 ///
-/// An indexer answers with its *mark*: its system core, and the final length of its view. It has signed nothing beyond that. So
-/// once the node's signed state has reached the marks of a majority, no other majority had signed more.
+/// The node sends a numbered *question*. An indexer answers with its *mark*: its system core, and the final length of
+/// its view. It has signed nothing beyond the mark. So once the node's signed state has reached the marks of a
+/// majority, no other majority had signed more.
 ///
 /// An answer also counts for all earlier questions, which have lower numbers.
 package struct Freshness {
   package struct Answer: Equatable {
     package let question: UInt64
     package let mark: Checkout
-    /// That of the indexer's own log; 0 from release 0.2.0.
+    /// The length of the indexer's own log; 0 if the indexer runs release 0.2.0.
     package var logLength: UInt64 = 0
 
     package init(question: UInt64, mark: Checkout, logLength: UInt64 = 0) {
@@ -25,9 +27,10 @@ package struct Freshness {
   private var indexers: [Fixed32: Indexer] = [:]
 
   private struct Indexer {
-    /// The newest question to which it has given a mark that the node has reached.
+    /// The newest question that the indexer answered with a mark that this node has reached.
     var reached: UInt64 = 0
-    /// Its later answers. Under load the newest one is always ahead of the signatures.
+    /// The indexer's answers whose marks are not reached yet. Several are kept, since under load the newest is always
+    /// ahead of the signatures.
     var open: [Answer] = []
   }
 
@@ -35,8 +38,10 @@ package struct Freshness {
 
   package init() {}
 
+  /// Updates ``confirmed``.
+  ///
   /// - Parameters:
-  ///   - answers: the newest one of each writer.
+  ///   - answers: the newest answer of each writer.
   ///   - signed: the node's system core, and the signed length of its view.
   ///   - voters: the indexers of that core.
   package mutating func hear(_ answers: [Fixed32: Answer], signed: Checkout, voters: [Fixed32]) {

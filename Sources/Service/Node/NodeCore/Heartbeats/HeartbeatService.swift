@@ -13,7 +13,7 @@ package final class HeartbeatService {
   private let software: String
   private let settings: CardExchange.Settings
   private var writeTimes = WriteTimes()
-  /// Logs of peers without cards, until they are stored as confirmed.
+  /// The writer keys that peers without cards have reported, until they are stored as confirmed.
   private var answers: Set<Fixed32> = []
 
   /// Begins with the stored cards. It writes cards for this node if the node has a log and its secret key.
@@ -47,7 +47,7 @@ package final class HeartbeatService {
     }
   }
 
-  private var isOurTurn: Bool { !node.store.isWrittenByOthers }
+  private var isWriteLockFree: Bool { !node.store.isWrittenByOthers }
 
   package func noteWrites(at now: UInt64) { writeTimes.note(node.base.local?.length ?? 0, at: now) }
 
@@ -99,8 +99,9 @@ package final class HeartbeatService {
       standing.isPrivate = exchange.contact.privacy.isPrivate
     }
     guard standing.presence != .up, let local = node.localKey else { return standing }
-    // A node that sends no cards, or has stopped sending them, may still vote. Its vote shows that it was up after
-    // this node wrote the entries that the vote covers. Of a node that has cards, a vote lasts no longer than a card.
+    // A node that sends no cards, or has stopped sending them, may still vote. Its vote shows that it was up after this
+    // node wrote the entries that the vote covers. If the node has sent cards, a vote counts no longer than a card
+    // would.
     let span = entry == nil ? settings.voteMilliseconds : settings.silenceMilliseconds
     let spoke = entry?.heardTime.map { $0 + 2 * settings.renewalMilliseconds } ?? 0
     let seen = (try? node.base.lengthSeen(of: local, by: writer)) ?? 0
@@ -126,7 +127,7 @@ package final class HeartbeatService {
 
   /// Stores the cards of writers whose logs are stored. If the store fails, the next exchange tries again.
   package func keep() {
-    guard isOurTurn else { return }
+    guard isWriteLockFree else { return }
     for card in (try? node.save(exchange.unsaved)) ?? [] { exchange.saved(card) }
   }
 
@@ -138,9 +139,10 @@ package final class HeartbeatService {
     confirmAnswers()
   }
 
-  /// If the store fails, the next exchange of cards tries again.
+  /// Stores that the writers in `answers` know the first four operations. If the store fails, the next exchange of
+  /// cards tries again.
   private func confirmAnswers() {
-    guard !answers.isEmpty, isOurTurn,
+    guard !answers.isEmpty, isWriteLockFree,
       (try? node.confirm(Confirmations(Array(answers), operationCount: 4))) != nil
     else { return }
     answers = []
@@ -148,7 +150,7 @@ package final class HeartbeatService {
 
   /// Stores what other members confirm, and passes on what this node confirms.
   private func exchangeConfirmations() {
-    guard isOurTurn, let members = try? node.base.reading({ node.base.info.indexers.map(\.key) }) else { return }
+    guard isWriteLockFree, let members = try? node.base.reading({ node.base.info.indexers.map(\.key) }) else { return }
     confirmAnswers()
     var heard = Confirmations()
     for member in members { exchange.table[member].map { heard.merge($0.card.confirmations) } }

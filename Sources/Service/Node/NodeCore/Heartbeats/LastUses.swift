@@ -1,7 +1,8 @@
 package import ByteCoding
 package import Definitions
 
-/// When a client last asked any node for each mirrored commit, in milliseconds since 1970. Nodes tell each other, outside the logs.
+/// When a client last asked any node for each mirrored commit, in milliseconds since 1970. Nodes exchange these times
+/// outside the logs.
 package struct LastUses: Sendable {
   package private(set) var times: [VersionID: UInt64]
 
@@ -9,8 +10,10 @@ package struct LastUses: Sendable {
 
   package init(_ times: [VersionID: UInt64] = [:]) { self.times = times }
 
-  /// - Parameter time: the present. A clock that is ahead must not keep a commit for ever.
-  /// - Returns: those that were news.
+  /// Keeps the later time for each commit.
+  ///
+  /// - Parameter time: the current time, which caps the merged ones: a fast clock must not keep a commit for ever.
+  /// - Returns: the entries that changed.
   package mutating func merge(_ other: LastUses, at time: UInt64) -> LastUses {
     let news = other.times.mapValues { min($0, time) }.filter { $0.value > times[$0.key] ?? 0 }
     times.merge(news) { $1 }

@@ -1,7 +1,7 @@
 package import ByteCoding
 import HypercoreCrypto
 
-/// The names of nodes, by the package keys of their logs and servers.
+/// The names of nodes, by the public keys of their logs and servers.
 package struct NamesByKey: Sendable, Equatable {
   private var names: [Fixed32: String] = [:]
 

@@ -1,12 +1,12 @@
 import ByteCoding
 import Registry
 
-/// The end of a card: what other members may expect of the node. That it is there says that the node also signs after operations
-/// of programs that have changed nothing.
+/// The last part of a card: what other members may expect of the node. Its presence also means that the node signs
+/// after program operations that changed nothing.
 package struct NodeCapabilities: Hashable {
   /// Whether the node takes part in a `Lockstep`.
   package var takesTurns = true
-  /// Nil if the node does not say.
+  /// The programs that the node has; nil if its card does not list them.
   var programs: ProgramList?
   /// See ``NodeRun/place``; nil from an earlier release.
   var place: UInt64?

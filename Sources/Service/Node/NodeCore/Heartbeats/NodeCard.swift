@@ -3,11 +3,12 @@ import Hypercore
 package import HypercoreCrypto
 public import Registry
 
-/// What a node says about itself to the other nodes of its registry, signed with the key of the log that it writes.
+/// A *card* is a signed heartbeat. With it a node tells the other nodes of its registry, every few seconds, that it is
+/// up, who it is and what it supports. It is signed with the key of the log that the node writes.
 ///
-/// The statement is `manifest of that log ‖ server(32) ‖ string name ‖ string software ‖ uint count ‖ uint operation…
-/// ‖ confirmations ‖ contact ‖ parting ‖ habits` (``Confirmations``, `Contact`). Later versions may append fields. The manifest hashes to the log's key, so
-/// any node can check the signature, even before the log has arrived.
+/// The statement is `manifest of that log ‖ server(32) ‖ string name ‖ string software ‖ uint count ‖ uint operation… ‖
+/// confirmations ‖ contact ‖ parting ‖ capabilities` (``Confirmations``, `Contact`). Later versions may append fields.
+/// The manifest hashes to the log's key, so any node can check the signature, even before the log has arrived.
 public struct NodeCard: Sendable, Hashable {
   /// The core key of the log that the node writes, its local key.
   public var writer: Fixed32 { sealed.writer }
@@ -20,15 +21,15 @@ public struct NodeCard: Sendable, Hashable {
   public let operations: [UInt64]
   /// What the node confirms about members that write no cards.
   public let confirmations: Confirmations
-  /// Nil from a node of an earlier release.
+  /// The node's addresses and privacy setting; nil from an earlier release.
   package let contact: Contact?
-  /// The log entry of which the node has made something else than the majority; nil while it agrees.
+  /// The log entry at which the node's view diverged from the majority's; nil while they agree.
   package let parting: Checkout?
 
-  /// Nil from a node of an earlier release.
+  /// What other members may expect of the node; nil from an earlier release.
   package let capabilities: NodeCapabilities?
   let sealed: SealedCard
-  /// The public key that signs its log.
+  /// The public key that signs the node's log.
   let signer: Fixed32
 
   private static let maximumOperationCount = 256

@@ -1,9 +1,9 @@
 import ByteCoding
 import HypercoreCrypto
 
-/// Carries the ``QuorumRead`` of a node that has no connections to a majority, and the answers back on the same way.
+/// Relays the ``QuorumRead`` of a node that is not connected to a majority, and returns the answers by the same route.
 ///
-/// Each node passes a question on once. The answers are signed, so those in between need not be members.
+/// Each node forwards a question once. The answers are signed, so the relaying nodes need not be members.
 struct QuorumReadRelay {
   struct Question: Hashable {
     /// The key of the log of the node that asks.
@@ -26,25 +26,29 @@ struct QuorumReadRelay {
     private static let constant = namespace("hypertools/far-answer", 0)
   }
 
-  /// To the questions of this node, by writer.
+  /// The newest relayed answers to this node's questions, by writer key.
   private(set) var answers: [Fixed32: Freshness.Answer] = [:]
-  /// From where each question came first, since the last two calls of ``forgetOldWays()``.
-  private var ways: (new: [Question: CardPeer], old: [Question: CardPeer]) = ([:], [:])
+  /// The peer from which each question first came. An entry lasts until the second call of ``expireRoutes()``.
+  private var routes: (new: [Question: CardPeer], old: [Question: CardPeer]) = ([:], [:])
 
-  private static let maximumWayCount = 8_192
+  private static let maximumRouteCount = 8_192
 
-  func way(back question: Question) -> CardPeer? { ways.new[question] ?? ways.old[question] }
+  func route(back question: Question) -> CardPeer? { routes.new[question] ?? routes.old[question] }
 
+  /// Records the route back to the node that asks.
+  ///
   /// - Returns: whether the question is to be answered and passed on.
   mutating func admit(_ question: Question, from peer: CardPeer) -> Bool {
-    guard way(back: question) == nil, ways.new.count < Self.maximumWayCount else { return false }
-    ways.new[question] = peer
+    guard route(back: question) == nil, routes.new.count < Self.maximumRouteCount else { return false }
+    routes.new[question] = peer
     return true
   }
 
-  mutating func forgetOldWays() { ways = ([:], ways.new) }
+  mutating func expireRoutes() { routes = ([:], routes.new) }
 
-  /// - Returns: whether the answer is news.
+  /// Stores an answer to a question of this node.
+  ///
+  /// - Returns: false if the answer is not newer than the stored one, or its signature is invalid.
   mutating func take(_ answer: Answer, of card: NodeCard, registry: Fixed32) -> Bool {
     guard answer.question.number > answers[card.writer]?.question ?? 0,
       verifySignature(answer.signature, of: answer.signable(registry: registry), publicKey: card.signer)

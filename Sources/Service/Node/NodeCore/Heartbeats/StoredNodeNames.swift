@@ -15,8 +15,8 @@ package enum StoredNodeNames {
     try node.store.write(durability: .relaxed) { try log.setUserData(ownKey, Array(name.description.utf8)) }
   }
 
-  /// The names that a store knows which is open for reading only; none if its registry cannot be opened. In a writable
-  /// store, opening the registry would run it.
+  /// The node names in a read-only store. Empty if its registry cannot be opened, or if the store is writable, where
+  /// opening the registry would run it.
   package static func all(in store: Corestore) -> [Fixed32: String] {
     (store.isReadOnly ? try? all(of: RegistryNode(store)) : nil) ?? [:]
   }
@@ -33,7 +33,7 @@ package enum StoredNodeNames {
     return names.filter { !removed.contains($0.key) || !taken.contains($0.value) }
   }
 
-  /// The names for people: one that several nodes have is followed by `~` and the beginning of the key.
+  /// Makes names unique for display: a name that several nodes share gets `~` and the beginning of the key.
   package static func distinct(_ names: [Fixed32: String]) -> [Fixed32: String] {
     var distinct = names
     for (name, nodes) in Dictionary(grouping: names, by: \.value) where nodes.count > 1 {

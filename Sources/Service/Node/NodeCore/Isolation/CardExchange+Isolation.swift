@@ -6,16 +6,16 @@ import HypercoreCrypto
 extension CardExchange {
   var greeting: Greeting { Greeting(run: clones?.run, restore: restores?.mark?.id) }
 
-  /// Decides about a peer by its greeting.
+  /// Why a peer must be isolated, judging by its greeting; nil if it need not be.
   func isolation(of peer: CardPeer, now: UInt64) -> CardPeer.Isolation? {
     if let theirs = peer.greeting, theirs.restore != greeting.restore { return .otherCluster }
     return clones?.suspects(peer, now: now) == true ? .clone : nil
   }
 
-  /// Call it now and then for each isolated peer.
+  /// Repeats the clone check or the restore check for an isolated peer. Call it periodically.
   func review(_ peer: CardPeer, now: UInt64) {
     guard peer.isolation == .otherCluster else { return clones?.review(peer, now: now) ?? () }
-    // An earlier release would move to the offered state.
+    // Send no offer to a peer without a greeting: an earlier release would fast-forward to the offered state.
     if peer.greeting != nil, peer.sentOffer?.state.isEmpty != false {
       if let mark = restores?.mark { peer.send(.restoreMark) { $0.value(mark) } }
       makeOffer().map(peer.send)
@@ -23,7 +23,7 @@ extension CardExchange {
     restores?.review(peer)
   }
 
-  /// Whether a connection with this server has named its run, and was accepted.
+  /// Whether an accepted connection to this server has sent a ``NodeRun`` in its greeting.
   package func hasRun(of server: Fixed32) -> Bool {
     peers.contains { $0.remotePublicKey == server && $0.greeting?.run != nil }
   }

@@ -6,8 +6,9 @@ package import HypercoreCrypto
 
 /// Lets only one run of a member take part, when its disk was cloned (docs/adr/0050-clones-and-restored-clusters.md).
 ///
-/// A node isolates a run of a member that it has just heard of in another place, and sends a ``Notice`` of it through the cluster.
-/// The other run, if it lives, sends that back with a signed objection. Only such a signature stops a node.
+/// When a member connects that was just heard of in another ``NodeRun/place``, a node isolates the new run and
+/// broadcasts a ``Notice`` about it. The other run, if it is alive, returns the notice with a signed objection. Only
+/// such a signature stops a node.
 package final class CloneCheck {
   struct Notice: Hashable {
     let server: Fixed32
@@ -24,7 +25,7 @@ package final class CloneCheck {
 
   struct Objection: Hashable {
     let run: UInt64
-    /// For how many milliseconds that run has had peers without a break.
+    /// For how many milliseconds the objecting run has had peers without a break.
     let seniority: UInt64
     var signature: [UInt8] = []
   }
@@ -38,10 +39,10 @@ package final class CloneCheck {
   private unowned let exchange: CardExchange
   /// The notices that were passed on lately, and when to forget them.
   private var seen: (notices: Set<Notice>, end: UInt64) = ([], 0)
-  /// The last runs to which this one has objected.
+  /// The ids of the last runs to which this run has objected.
   private var opposed: [UInt64] = []
 
-  /// Over slow links, a notice can come back after it was forgotten.
+  /// How often a notice may be forwarded. Over slow links, it can come back after it was dropped from `seen`.
   private static let maximumHopCount: UInt64 = 8
   private static let maximumSeenCount = 1_024
 
@@ -55,7 +56,7 @@ package final class CloneCheck {
 
   // MARK: Runs of peers
 
-  /// Whether the peer is a member of which a run in another place may be alive.
+  /// Whether the peer may be a clone: it is a member that may still be running in another place.
   func suspects(_ peer: CardPeer, now: UInt64) -> Bool {
     if isRefused { return true }
     guard let place = peer.greeting?.run?.place else { return false }
@@ -81,7 +82,7 @@ package final class CloneCheck {
   }
 
   func accepted(_ peer: CardPeer, now: UInt64) {
-    // A run that was only paused must be checked when it goes on.
+    // Disconnect silent runs of the same member, so that one that was only paused is checked when it resumes.
     for rival in rivals(of: peer) where now >= rival.heardTime + exchange.settings.silenceMilliseconds {
       rival.disconnect()
     }
@@ -151,11 +152,12 @@ package final class CloneCheck {
 
   // MARK: This run
 
-  /// Without logs from its peers, an older copy of the disk would not learn that it lacks the end of its own, and would write on.
-  /// Its drives may be as old.
+  /// Begins recovery if a member that isolates this node has more of this node's log. An isolated node gets no logs, so
+  /// an older copy of the disk would not notice that the end of its log is missing, and would keep writing. Its drives
+  /// may be stale, too.
   func heldBack(by peer: CardPeer, withLength length: UInt64) {
     let isShort = try? node.base.reading { !node.base.isRecovering && node.base.local?.length ?? .max < length }
-    // If the store fails, the peer says it again in a second.
+    // If the store fails, the peer repeats its message in a second.
     guard isShort == true, member(at: peer) != nil, (try? node.store.beginDoubt()) != nil,
       (try? node.base.beginRecovery()) != nil
     else { return }
@@ -173,7 +175,8 @@ package final class CloneCheck {
     spread(notice, now: now)
   }
 
-  /// Different peers may have accepted different runs. Then the one stays that has taken part for much longer, or else the older.
+  /// Decides whether an objection stops this run. Different peers may have accepted different runs. Then the run that
+  /// has had peers for much longer stays, or else the older one.
   private func weigh(_ objection: Objection, _ now: UInt64) {
     let lead = Int64(clamping: seniority(now)) - Int64(clamping: objection.seniority)
     let (margin, hasObjected) = (Int64(exchange.settings.silenceMilliseconds), opposed.contains(objection.run))

@@ -4,7 +4,7 @@ import ByteCoding
 /// (docs/adr/0050-clones-and-restored-clusters.md).
 struct Greeting: Equatable {
   var run: NodeRun?
-  /// The ``RestoreMark/id`` of its cluster; nil if that was never restored.
+  /// The ``RestoreMark/id`` of the node's cluster; nil if the cluster was never restored.
   var restore: Fixed32?
 }
 

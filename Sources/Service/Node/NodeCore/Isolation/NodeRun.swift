@@ -5,10 +5,10 @@ import HypercoreCrypto
 
 /// One run of a node, from its start to its end.
 package struct NodeRun: Equatable, Sendable {
-  /// The second of its start, then random bits.
+  /// Identifies the run: its start time in seconds, followed by 30 random bits.
   let id: UInt64
-  /// Stands for the store's folder on this machine until it reboots. The store's lock lets only one run live in a place, so
-  /// peers need not check a restart there.
+  /// Identifies the store's folder on this machine until it reboots. The store's lock lets only one run live in a
+  /// place, so peers need not check a restart there.
   package let place: UInt64
 }
 

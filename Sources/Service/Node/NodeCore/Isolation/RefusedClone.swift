@@ -1,7 +1,7 @@
 import Glibc
 
-/// The node of a store has stopped because another one ran with its keys. A file keeps it stopped: restarted by a supervisor, it
-/// would be accepted during the other one's next pause.
+/// The node of a store has stopped because another node ran with its keys. A marker file keeps it stopped: if a
+/// supervisor restarted it, peers would accept it during the other node's next pause.
 package struct RefusedClone: Error, CustomStringConvertible {
   package let directory: String
 
@@ -17,6 +17,8 @@ package struct RefusedClone: Error, CustomStringConvertible {
     close(file)
   }
 
+  /// Removes the marker file.
+  ///
   /// - Returns: false with `errno` if the file stays.
   package func forget() -> Bool { unlink(path) == 0 || errno == ENOENT }
 

@@ -7,8 +7,8 @@ import HypercoreCrypto
 /// Keeps a cluster that was restored from a backup apart from the one that made the backup
 /// (docs/adr/0050-clones-and-restored-clusters.md).
 ///
-/// Nodes with different marks exchange only these and their offers. A node takes the mark of a peer if it gives nothing up by that,
-/// or if its operator has named a checkpoint in that cluster.
+/// Nodes with different ``RestoreMark``s exchange only marks and offers. A node adopts a peer's mark if it loses no
+/// data by doing so, or if its operator has named a checkpoint in that cluster.
 package final class RestoreCheck {
   private(set) var mark: RestoreMark?
   package var onAdoption: () -> Void = {}
@@ -31,7 +31,8 @@ package final class RestoreCheck {
     return !Self.cores(of: offer).contains(mark.core.key)
   }
 
-  /// Whether to keep a log with a second history from a peer without the mark, which could carry it to the earlier cluster.
+  /// Whether to withhold a log that the restore has forked from a peer without the mark. Such a peer could carry the
+  /// fork to the original cluster.
   package func withholds(_ log: Hypercore, from server: Fixed32?, isAsked: Bool, _ shared: SharedLogs) -> Bool {
     guard let source = mark?.source, log.key == source || log.manifest?.signerLogs.contains(source) == true,
       !exchange.peers.contains(where: { $0.remotePublicKey == server && $0.greeting?.restore == mark?.id }),
@@ -46,9 +47,10 @@ package final class RestoreCheck {
     return true
   }
 
-  /// Whether the operator has added a JavaScript node, or one of an earlier release. A drill needs none.
+  /// Whether the operator has added a JavaScript node, or one of an earlier release. Such nodes send no mark, and a
+  /// restore drill does not need them.
   private var expectsUnmarkedPeers: Bool {
-    // A node that catches up passes through the members from before the restore.
+    // A node that is catching up still sees the members from before the restore, which must not count.
     guard let mark, node.base.length >= mark.core.start, case let members = exchange.members(),
       mark.source.map(members.contains) != true
     else { return false }
@@ -68,7 +70,7 @@ package final class RestoreCheck {
     guard let server = peer.remotePublicKey, peer.finding == nil else { return }
     let (name, offer) = ("the peer " + KeyIdentifier.encode(server), peer.offer ?? Offer())
     guard let theirs = peer.restoreMark, isLater(theirs, offer) else {
-      // A new node has no mark either, and is about to take this one.
+      // A new node has no mark either, and is about to adopt this node's.
       guard peer.greeting?.restore == nil || peer.offer != nil, !offer.state.isEmpty || peer.greeting == nil else {
         return
       }
@@ -100,7 +102,8 @@ package final class RestoreCheck {
     }
   }
 
-  /// No node goes back: it has a second history of one member's log, which would ruin that log in the earlier cluster.
+  /// Whether a peer's mark is from a later restore than this node's. A node never returns to an earlier cluster: it
+  /// holds a fork of one member's log, which would ruin that log there.
   private func isLater(_ theirs: RestoreMark, _ offer: Offer) -> Bool {
     mark.map { $0.core.start < theirs.core.start && Self.cores(of: offer).contains($0.core.key) } ?? true
   }
@@ -113,7 +116,7 @@ package final class RestoreCheck {
       let later = try Anchor.core(theirs.core).trail(offer.checkedLinks, [], &logs)
       return checkpoint == core || isProven && later[checkpoint] != nil
     }
-    // It may have joined as an earlier release.
+    // This node may have joined the restored cluster while it ran an earlier release, which stores no mark.
     guard base.info.members == 0 else { return try Self.cores(of: base.offer()).contains(core) }
     // A node that has lost its database still knows the other members.
     let members = node.identity.members

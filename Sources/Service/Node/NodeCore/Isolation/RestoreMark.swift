@@ -8,7 +8,7 @@ import HypercoreCrypto
 package struct RestoreMark {
   /// The first system core of the new cluster. Its only signer has signed the mark.
   let core: Manifest
-  /// The member whose backup it was. Its log, and the views that it signs, now have a second history.
+  /// The member whose backup was restored. The restore forks its log, and the views that it signs.
   let source: Fixed32?
   private let signature: [UInt8]
 

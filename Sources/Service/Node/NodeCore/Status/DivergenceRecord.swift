@@ -3,19 +3,19 @@ package import ByteCoding
 import Hypercore
 package import HypercoreCrypto
 
-/// What a node has found out about its own way of computing the view. It lies beside the node's log, so that it outlasts a
-/// restart, and all processes on the store see it.
+/// Whether a node has found its own view to diverge from the signed one. The record is stored beside the node's log, so
+/// that it survives a restart, and all processes on the store see it.
 package struct DivergenceRecord: Equatable {
   package enum State: Equatable {
     case sound
-    /// The node has taken these blocks of the system view from others, and has yet to apply their operations for a check.
+    /// The node has fast-forwarded over these blocks of the system view, and has yet to replay their operations.
     case unchecked(Range<UInt64>)
-    /// It has made other blocks of this log entry than a quorum has signed.
+    /// From this log entry, the node computed different blocks than a quorum has signed.
     case differs(at: Checkout)
   }
 
   package var state = State.sound
-  /// Stands for the programs with which the node has found that, or has computed the unsigned part.
+  /// A hash of the programs with which the node diverged, or computed the unsigned part of the view.
   package var fingerprint = Fixed32()
 
   package var parting: Checkout? { if case .differs(let entry) = state { entry } else { nil } }

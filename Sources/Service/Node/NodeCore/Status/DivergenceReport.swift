@@ -4,7 +4,7 @@ import Hypercore
 package import HypercoreCrypto
 import Registry
 
-/// Says which members compute other views, and from which operation on.
+/// Reports which members' views have diverged, and at which operation.
 struct DivergenceReport {
   private let node: RegistryNode
   private let dissent: Dissent?
@@ -14,10 +14,10 @@ struct DivergenceReport {
     (self.node, dissent, record) = (node, try node.base.dissent(), try node.viewRecord())
   }
 
-  /// Whether the node is known to compute another view than the majority.
+  /// Whether the node's view is known to have diverged from the majority's.
   var isOwnViewOdd: Bool { record.parting != nil || dissent?.isOutnumbered == true && !node.base.isIndexer }
 
-  /// Whether the node has reason to ask for a vote.
+  /// Whether the node may ask to become an indexer: its view has not diverged, and awaits no check.
   var isFitToVote: Bool { !isOwnViewOdd && record.state == .sound }
 
   /// - Parameter members: what the other members say of themselves.
@@ -58,7 +58,8 @@ struct DivergenceReport {
       }
   }
 
-  /// Signatures only enclose the place. Within it, the operations of programs are the suspects, if there are any.
+  /// Describes where the view diverged from a signer's. Signatures only narrow that down to a range of entries, in
+  /// which the operations of programs, if any, are the likely cause.
   private func parting(from signer: Fixed32, _ name: (Fixed32) -> String) -> String? {
     guard let range = node.base.parting(from: signer), let definition = try? node.records.definition(),
       let batches = try? node.base.appliedBatches(in: range, limit: 256)
@@ -75,7 +76,7 @@ struct DivergenceReport {
 }
 
 extension RegistryNode {
-  /// A log entry for people, with the name of its operation.
+  /// Describes a log entry for messages, with the name of its operation.
   package func text(of entry: Checkout, _ name: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> String {
     let operation = (try? base.storage.isStored(entry.key) && entry.length > 0 ? base.value(of: entry) : nil).flatMap {
       value in

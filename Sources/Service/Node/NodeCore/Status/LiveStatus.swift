@@ -8,9 +8,9 @@ public struct LiveStatus: Sendable {
   public struct Node: Sendable {
     package enum Route: String, Sendable {
       case direct
-      /// The running node hears of it only through others.
+      /// The node's cards arrive only through other nodes.
       case indirect
-      /// That has lasted longer than it takes to connect.
+      /// The route has been indirect for longer than it takes to connect.
       case cutOff = "cut-off"
     }
 
@@ -27,15 +27,15 @@ public struct LiveStatus: Sendable {
     public var presence = NodePresence.unknown
     /// Milliseconds since the node was last heard of; nil when it was not heard of since the running node started.
     public var silence: UInt64?
-    /// Nil unless the node is up, and sends cards.
+    /// How the node's cards arrive; nil unless it is up and sends cards.
     package var route: Route?
-    /// Nil when it is of another program or an earlier release, which cannot be private.
+    /// Whether the node keeps the registry private; nil for another program or an earlier release, which cannot.
     package var isPrivate: Bool?
     /// See ``NodeCard/parting``.
     package var parting: Checkout?
-    /// For how many milliseconds its clock is ahead; nil unless it is known to be far off.
+    /// By how many milliseconds the node's clock is ahead; nil unless it is known to be far off.
     package var clockSkew: Int64?
-    /// Nil if the node does not say which it has.
+    /// The programs that the node has; nil if its card does not list them.
     var programs: ProgramList?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
@@ -101,36 +101,36 @@ public struct LiveStatus: Sendable {
   public var replicatingCount = 0
   /// How many clients that came through the DHT were turned away because there were too many at a time.
   public var turnedAwayCount = 0
-  /// Why its search in a DHT has led to no other node; nil without a DHT, and while a peer is connected.
+  /// Why the node's search in a DHT has led to no other node; nil without a DHT, and while a peer is connected.
   public var search: NodeWait?
   /// Why the node cannot write to its store, or why it cannot continue.
   public var storeProblem: StoreProblem?
   /// For how many milliseconds changes have waited while none was signed; nil unless that is longer than votes take.
   package var standstill: UInt64?
-  /// See ``CardExchange/isShutOut``. Only the node itself needs it, so it is in no answer.
+  /// See ``CardExchange/isShutOut``. Only the node itself needs it, so it is not in the JSON.
   package var isShutOut = false
-  /// The same for whether the node has started only seconds ago.
+  /// Whether the node started only seconds ago. Not in the JSON.
   package var isStarting = false
   /// Why the node cannot apply the next operation.
   package var programProblem: String?
-  /// Nil while the registry has no versions, and the node follows no drives.
+  /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.
   package var copies: ReplicaStatus?
   package var scrub: ScrubReport?
-  /// The addresses `HOST:PORT` at which the node takes peers and callers. The paths of sockets are nobody's business.
+  /// The addresses `HOST:PORT` at which the node accepts peers and callers. Paths of Unix sockets are not disclosed.
   package var listening: [String] = []
-  /// The addresses that the node tells other members, and its `--dht`, which is empty without one.
+  /// The addresses that the node advertises to other members. `dht` is its `--dht`, or empty.
   package var addresses: [String] = []
   package var dht = ""
-  /// The servers that are private, and do not let the node in.
+  /// The server keys of the private peers that do not admit the node.
   package var closedDoors: [Fixed32] = []
   /// The connected clones and nodes of other clusters.
   package var isolations: [NodeWait] = []
-  /// Nil without a DHT.
+  /// Whether the node can be reached through its DHT; nil without a DHT.
   package var reach: ReachStatus?
 
   package init() {}
 
-  /// What keeps the node from all its work.
+  /// The problems that stop all work of the node: a failing store or program.
   package var obstacles: [NodeWait] {
     [
       storeProblem.map { NodeWait(.store, "the store: \($0)") },

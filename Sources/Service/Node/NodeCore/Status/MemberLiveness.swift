@@ -2,7 +2,8 @@ import Autobase
 import ByteCoding
 import Corestore
 
-/// Which members the running node misses, and what that means for the registry.
+/// Finds the problems that a running node sees among the members: silence, a lost quorum, indirect routes, members that
+/// cannot keep the registry private, and clock skew.
 struct MemberLiveness {
   private let status: NodeStatus
   private let silent: [LiveStatus.Node]
@@ -16,7 +17,8 @@ struct MemberLiveness {
 
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
-    return members + [lostQuorum ?? standstill].compactMap(\.self) + detours(name) + leaks(name) + clocks(name)
+    return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + privacyLeaks(name)
+      + clocks(name)
   }
 
   private func clocks(_ name: (Fixed32) -> String) -> [NodeWait] {
@@ -32,8 +34,8 @@ struct MemberLiveness {
     }
   }
 
-  /// Between indexers, the node in the middle is a single point of failure.
-  private func detours(_ name: (Fixed32) -> String) -> [NodeWait] {
+  /// Reports the indexers that this indexer reaches only through another node, which is a single point of failure.
+  private func indirectRoutes(_ name: (Fixed32) -> String) -> [NodeWait] {
     guard let local = status.base.localKey, status.base.indexers.contains(local) else { return [] }
     return status.indirectMembers.filter { $0.route == .cutOff && status.base.indexers.contains($0.key) }.map {
       NodeWait(
@@ -43,7 +45,7 @@ struct MemberLiveness {
     }
   }
 
-  private func leaks(_ name: (Fixed32) -> String) -> [NodeWait] {
+  private func privacyLeaks(_ name: (Fixed32) -> String) -> [NodeWait] {
     let open = status.otherMembers.filter { $0.server != nil && $0.isPrivate == nil }
     return (status.isPrivate ? open : []).map {
       NodeWait(.openMember, "\(name($0.key)) does not keep the registry private: upgrade it", from: [$0.key])
@@ -60,8 +62,8 @@ struct MemberLiveness {
         + "\(absent.count == 1 ? "is" : "are") silent", from: absent, needed: majority)
   }
 
-  /// Indexers without cards are never known to be silent, and one that is up may be unable to vote. Only the result
-  /// shows it, so the result counts whether or not a cause is known.
+  /// Reports that signing has stalled, whether or not the cause is known. Liveness alone would miss it: indexers
+  /// without cards are never known to be silent, and one that is up may be unable to vote.
   private var standstill: NodeWait? {
     let awaited: [NodeStatus.Reason?] = [.votes, .signatures, .indexerNode]
     guard let time = status.live?.standstill else { return nil }
@@ -77,7 +79,7 @@ struct MemberLiveness {
 }
 
 extension LiveStatus.Node {
-  /// Whether the node is silent, or was so before a new peer connected that has brought no news of it yet.
+  /// Whether the node is silent, or was silent before a new peer connected and has not been heard of since.
   fileprivate var isMissed: Bool {
     presence == .silent || presence == .checking && silence ?? 0 >= CardExchange.Settings().silenceMilliseconds
   }

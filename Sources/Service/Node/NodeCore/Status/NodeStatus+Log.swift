@@ -18,7 +18,7 @@ extension NodeStatus {
     public var contiguousLength: UInt64
     /// All blocks below this index are stored here or not needed any more, for example after a fast-forward.
     public var reachedLength: UInt64
-    /// The blocks below this index were given up by a compaction.
+    /// The blocks below this index were discarded by a compaction.
     package var historyStart: UInt64 = 0
     /// Number of signed blocks; nil when the source does not tell.
     public var signedLength: UInt64?

@@ -4,8 +4,9 @@ import Registry
 
 /// Derives from the state why a node waits, and says so in words.
 extension NodeStatus {
-  /// Private nodes may not know yet that this one is a member, so they count only while no other lets it in.
-  func doorWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
+  /// Reports the private peers that do not admit this node. They may not know yet that it is a member, so they count
+  /// only while no other peer admits it.
+  func admissionWaits(_ admission: String?, _ name: (Fixed32) -> String) -> [NodeWait] {
     guard let live, live.replicatingCount == 0 || live.isShutOut, !live.closedDoors.isEmpty else { return [] }
     let command = admission.map { "run `\($0)` on a member, or " } ?? ""
     return [
@@ -32,7 +33,8 @@ extension NodeStatus {
       ? [NodeWait(.membership, "to be added again after it was removed as a writer: \(command)")] : []
   }
 
-  /// The members because of which the node refuses operations. A node of another program may be meant to know less.
+  /// Reports the members that may not know newer operations, which the node therefore refuses. For a node of another
+  /// program, this may be intended.
   func doubtWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) throws -> [NodeWait] {
     let newest = ModelOperation.Kind.noteCopies.rawValue
     let unsure = otherMembers.filter { $0.operations?.contains(newest) != true }.map(\.key)
@@ -55,7 +57,8 @@ extension NodeStatus {
     }
   }
 
-  /// The members that would stop at the next call of a program. An only member takes no call that it cannot apply.
+  /// Reports the members that lack a program, and would stop at its next call. A sole member is not reported, since it
+  /// accepts no call that it cannot apply.
   func programWaits(_ node: RegistryNode, _ name: (Fixed32) -> String) -> [NodeWait] {
     let present = members.filter { !$0.member.isRemoved }.map(\.key)
     guard present.count > 1 else { return [] }
@@ -80,11 +83,11 @@ extension NodeStatus {
     let late = Set(lateLogs.map(\.key))
     let waits = base.waits.filter { wait in
       switch wait {
-      // The running node has already reported it.
+      // The running node has already reported the failure.
       case .obstacle(.storeFailed): live?.storeProblem == nil
-      // `membershipWaits` already says that the peers must send it.
+      // `membershipWaits` already says that the peers must send the first entry.
       case .firstNode: if case .recovering = base.obstacle { false } else { isFounded || base.localKey == base.key }
-      // `replicationWaits` reports it with the number of blocks and the reason.
+      // `replicationWaits` reports a late log with the number of blocks and the reason.
       case .blocks(let node, nil): !late.contains(node.key)
       default: true
       }
@@ -117,13 +120,13 @@ extension NodeStatus {
       }
   }
 
-  /// Whether the node knows that it lacks much of what is signed.
+  /// Reports that the node is far behind the signed state; nil unless that is known.
   ///
-  /// A peer must say that it has signed more, so not all nodes can be behind at once; and signed heads must bear that out, since
-  /// a peer can say anything. After a start these signs arrive one by one, and the first is enough.
+  /// A peer must claim to have signed more, so that not all nodes can be behind at once. Signed heads must confirm the
+  /// claim, since a peer can claim anything. Just after a start this evidence arrives piecemeal, and either is enough.
   var lagWait: NodeWait? {
     guard let live, let view else { return nil }
-    // A damaged block keeps only few reads from their answers.
+    // A gap at a damaged block does not count, since it affects only a few reads.
     if live.replicatingCount == 0, let log = logs.first(where: { $0.key == view.key }), log.reachedLength < log.length,
       live.scrub?.losses.contains(where: { $0.log == log.key && $0.blocks.contains(log.reachedLength) }) != true
     {
@@ -142,7 +145,7 @@ extension NodeStatus {
     return NodeWait(.behind, "to catch up: the others have signed much more than it has")
   }
 
-  /// In log entries, or in blocks of the view.
+  /// The lag beyond which a node counts as behind, in log entries or in blocks of the view.
   private static let lagCount = CatchingUp.usualCount
 
   /// The logs of writers of which peers have, or may have, more blocks.

@@ -31,8 +31,8 @@ public struct NodeStatus: Sendable {
     _ node: RegistryNode, live: LiveStatus?, others: [NodeWait] = [],
     name: (Fixed32) -> String = { KeyIdentifier.encode($0) }
   ) throws {
-    // First, since the base's status counts only the signatures that agree.
-    let disagreement = try? node.store.read {
+    // Check for divergence first, since the base's status counts only the signatures that agree.
+    let divergence = try? node.store.read {
       try node.base.refresh()
       return try DivergenceReport(node)
     }
@@ -45,8 +45,8 @@ public struct NodeStatus: Sendable {
     waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
     let admission = try node.admission(name)
     waits += programWaits(node, name)
-    waits += (disagreement?.waits(otherMembers, name) ?? []) + doorWaits(admission, name)
-    if disagreement?.isFitToVote != false { waits += membershipWaits(admission, name) }
+    waits += (divergence?.waits(otherMembers, name) ?? []) + admissionWaits(admission, name)
+    if divergence?.isFitToVote != false { waits += membershipWaits(admission, name) }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
@@ -54,14 +54,14 @@ public struct NodeStatus: Sendable {
     } else if node.isUnprovenFounder {
       waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")))
     }
-    // A registry of one node is complete without others.
+    // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])
     waits += try doubtWaits(node, name)
     memberProblems = MemberLiveness(self).problems(name)
   }
 
-  /// The verdict: everything for which an operator must act. Empty when the node is healthy.
+  /// The problems for which an operator must act. Empty when the node is healthy.
   package var problems: [NodeWait] { memberProblems + waits.filter(\.isLasting) }
 
   /// The reasons for which callers should ask another node. Empty when the node is ready.
@@ -72,7 +72,7 @@ public struct NodeStatus: Sendable {
     }
   }
 
-  /// The nodes that are up, and no members.
+  /// The nodes that are up and have not diverged, but are not members.
   package var candidates: [LiveStatus.Node] {
     let known = Set(
       members.filter { !$0.member.isRemoved }.map(\.key) + base.indexers + [base.localKey].compactMap(\.self))
@@ -80,7 +80,7 @@ public struct NodeStatus: Sendable {
       ? [] : (live?.nodes ?? []).filter { $0.presence == .up && $0.parting == nil && !known.contains($0.key) }
   }
 
-  /// The present members besides this one, as the running node knows them.
+  /// The current members besides this node, as the running node knows them.
   var otherMembers: [LiveStatus.Node] {
     let present = Set(members.filter { !$0.member.isRemoved }.map(\.key))
     return (live?.nodes ?? []).filter { present.contains($0.key) && $0.key != base.localKey }

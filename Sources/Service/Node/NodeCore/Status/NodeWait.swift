@@ -9,7 +9,7 @@ public struct NodeWait: Sendable, Hashable {
   public var reason: String
   public var text: String
   public var keys: [Fixed32]
-  /// How many of them are enough.
+  /// How many of ``keys`` are enough to end the wait.
   public var needed: Int?
 
   public init(_ reason: String, _ text: String, from keys: [Fixed32] = [], needed: Int? = nil) {
@@ -35,7 +35,7 @@ extension NodeWait {
     self.init(reason.rawValue, text, from: keys, needed: needed)
   }
 
-  /// Nil for a reason of another program or a later version.
+  /// ``reason`` as a known case; nil if it comes from another program or a later release.
   package var knownReason: NodeStatus.Reason? { NodeStatus.Reason(rawValue: reason) }
 
   package var gravity: NodeStatus.Reason.Gravity { knownReason?.gravity ?? .harmless }
@@ -80,7 +80,7 @@ extension NodeWait {
 }
 
 extension NodeWait {
-  /// What the folder of a store tells: that its node was refused, that its disk is short of space, and that the upstream has failed.
+  /// The problems that show in the folder of a store: a refused clone, low disk space, and trouble with mirrors.
   package static func ofStore(in directory: String) -> [NodeWait] {
     let clone = RefusedClone(directory: directory)
     return [

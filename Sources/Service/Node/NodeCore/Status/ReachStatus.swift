@@ -1,8 +1,8 @@
 package import JSON
 
-/// Whether strangers can reach a node through its DHT.
+/// Whether other hosts can reach a node through its DHT.
 package struct ReachStatus: Sendable {
-  /// One word for programs; registry-admin(1) lists them.
+  /// The reachability as one word for programs; registry-admin(1) lists the words.
   package var kind: String
   /// The UDP port that a firewall has to admit.
   package var port: Int

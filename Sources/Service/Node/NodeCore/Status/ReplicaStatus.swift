@@ -2,12 +2,12 @@ import ByteCoding
 package import JSON
 import Registry
 
-/// What a running node knows of the copies of versions.
+/// What a running node knows of the replicas of model versions.
 package struct ReplicaStatus: Sendable {
   package var versionCount = 0
-  /// The versions of which this node has all files.
+  /// The number of versions of which this node has all files.
   package var keptCount = 0
-  /// The finished versions that fewer members have than a majority.
+  /// The number of finished versions that fewer than a majority of the members have.
   package var shortCount = 0
   package var waits: [NodeWait] = []
 

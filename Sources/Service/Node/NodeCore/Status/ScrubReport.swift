@@ -3,16 +3,17 @@ import Corestore
 import HypercoreCrypto
 package import JSON
 
-/// What a node has found by reading its logs and views again.
+/// The results of scrubbing, in which a node rereads its logs and views to find damage.
 package struct ScrubReport: Sendable, Equatable {
   /// Blocks that were damaged, and that no peer has sent again yet.
   package struct Loss: Sendable, Equatable {
     package let log: Fixed32
-    /// Empty for a log whose head is damaged, which the node cannot mend.
+    /// The damaged blocks; empty if the log's head is damaged, which the node cannot repair.
     package let blocks: Range<UInt64>
-    /// When it was found, in milliseconds since 1970.
+    /// When the damage was found, in milliseconds since 1970.
     package let time: UInt64
-    /// Where the log was cut then. A later compaction shows whether the blocks are still needed.
+    /// Where the log's history started when the damage was found. A later compaction shows whether the blocks are still
+    /// needed.
     package let cut: UInt64
 
     package init(_ log: Fixed32, blocks: Range<UInt64>, time: UInt64, cut: UInt64) {
@@ -20,14 +21,14 @@ package struct ScrubReport: Sendable, Equatable {
     }
   }
 
-  /// Peers that are up have sent a block by then.
-  private static let patienceMilliseconds: UInt64 = 10_000
+  /// How long a loss goes unreported. Peers that are up resend a block within this time.
+  private static let graceMilliseconds: UInt64 = 10_000
 
-  /// When the last round ended, in milliseconds since 1970; nil before the first.
+  /// When the last scrub ended, in milliseconds since 1970; nil before the first.
   package var time: UInt64?
-  /// The length of the logs that it read.
+  /// The total length of the logs that the last scrub read.
   package var blockCount: UInt64 = 0
-  /// The damaged blocks and hashes in all rounds, and those that readers have met.
+  /// The number of damaged blocks and hashes that all scrubs, and readers, have found.
   package var damageCount: UInt64 = 0
   package var losses: [Loss] = []
 
@@ -40,7 +41,7 @@ package struct ScrubReport: Sendable, Equatable {
   }
 
   func waits(_ name: (Fixed32) -> String) -> [NodeWait] {
-    guard let loss = losses.first(where: { $0.time + Self.patienceMilliseconds <= SystemClock.milliseconds() }) else {
+    guard let loss = losses.first(where: { $0.time + Self.graceMilliseconds <= SystemClock.milliseconds() }) else {
       return []
     }
     let text =

@@ -1,17 +1,18 @@
 import Corestore
 import Glibc
 
-/// How the hub tells `status`, which may run in another process, what is wrong with its mirrors.
+/// A file in the store by which the hub tells `status`, which may run in another process, what is wrong with its
+/// mirrors.
 package enum UpstreamNote: String {
-  /// It serves old commits.
+  /// The upstream fails, so the hub serves stale commits.
   case stale = "/upstream.note"
-  /// It keeps no more files.
+  /// The mirrors have reached `--upstream-keep`, and the hub cannot evict enough of them.
   case full = "/upstream.full"
 
-  /// Only a client's request finds out that the upstream is back.
+  /// How long a note is valid. It must expire, since only a client's request finds out that the upstream is back.
   private static let lifetimeSeconds = 3_600
 
-  /// - Parameter text: nil when that is over.
+  /// Writes the note, or removes it if `text` is nil.
   package func leave(_ text: String?, in store: String) {
     unlink(store + rawValue)
     guard let text, case let file = open(store + rawValue, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600),

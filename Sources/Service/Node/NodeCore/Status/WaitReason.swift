@@ -28,7 +28,7 @@ extension NodeStatus {
 
     /// What a reason means for the operator and for callers.
     package enum Gravity: Comparable, Sendable {
-      /// It ends by itself, or the operator wants it so.
+      /// The wait ends by itself, or the operator intends it.
       case harmless
       /// An operator must act, but the node still answers calls.
       case needsOperator
@@ -36,7 +36,7 @@ extension NodeStatus {
       case stopsService
     }
 
-    /// The one rule behind `status --check`, `doctor`, `/health`, `/ready`, `/metrics` and the page.
+    /// The one rule behind `status --check`, `doctor`, `/health`, `/ready`, `/metrics` and the web UI.
     ///
     /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
     package var gravity: Gravity {

@@ -4,9 +4,9 @@ import Corestore
 import HypercoreCrypto
 import RegistryCalls
 
-/// Decides who is let in to a node (docs/access.md): everybody, or in a private registry the members and those that the
-/// operator has named. A stranger gets neither logs nor cards. A connection ends when the decision about its key changes, so
-/// each has the right parts for all its life.
+/// Decides which peers and callers a node admits (docs/access.md): everybody, or in a private registry the members and
+/// the keys that the operator has named. Others get neither logs nor cards. A connection is closed when the decision
+/// about its key changes, so its channels never have to change while it is open.
 package final class ConnectionGate {
   /// The decision about one connection. The gate watches it for as long as the connection keeps it.
   package final class Pass {
@@ -23,11 +23,11 @@ package final class ConnectionGate {
 
   package private(set) var roster = Roster()
   private var privacy: Privacy
-  /// The nodes that count as members before their cards or the list of members have arrived.
+  /// The server keys that count as members before their cards or the list of members have arrived.
   package var vouched: Set<Fixed32> = []
   /// What the node knew of its registry before it may have lost its database.
   private var remembered: ClusterIdentity
-  /// What ``followCards()`` has seen last.
+  /// The privacy setting and member count for which ``followCards()`` last reviewed the connections.
   private var heard = (privacy: Privacy(), memberCount: UInt64(0))
   private let driver: NodeDriver
   private let rights: Rights
@@ -40,10 +40,10 @@ package final class ConnectionGate {
     update()
   }
 
-  /// In doubt, the node lets no stranger in.
+  /// Whether only known keys are admitted: the registry is private, or the node cannot tell.
   private var isClosed: Bool { privacy.isPrivate || remembered.privacy == nil }
 
-  /// Whether a caller may use a method. For each call, and so without a look at the files.
+  /// Whether a caller may use a method. This runs for each call, so it does not reload the permissions files.
   package func admits(_ key: Fixed32, calling method: NodeMethod?) -> Bool {
     !isClosed || method?.isOpenToStrangers == true || admits(key, rights.last.rights)
   }
@@ -59,14 +59,14 @@ package final class ConnectionGate {
   /// - Parameter close: ends the connection.
   package func open(to key: Fixed32, close: @escaping () -> Void) -> Pass {
     followStore()
-    // The roster of the last round may lack a new member, or have one that was removed since.
+    // The roster of the last review may lack a new member, or have one that was removed since.
     if isClosed { update() }
     let pass = Pass(key, isAdmitted: admits(key, isClosed ? rights.current.rights : rights.last.rights), close: close)
     watches.append(Watch(pass: pass))
     return pass
   }
 
-  /// Follows the store, the cards and the rights.
+  /// Rereads the store, the cards and the permissions, and closes the connections whose admission has changed.
   package func review() {
     update()
     watches.removeAll { $0.pass == nil }
@@ -74,10 +74,11 @@ package final class ConnectionGate {
     for pass in watches.compactMap(\.pass) where pass.isAdmitted != admits(pass.key, rights) { pass.close() }
   }
 
-  /// The same, if another process has changed whether the registry is private.
+  /// Calls ``review()`` if another process has changed whether the registry is private.
   package func followStore() { if (try? driver.node.privacy()) ?? privacy > privacy { review() } }
 
-  /// The same, if a card says so and may be a member's by now. A new node must be private before it has anything to show.
+  /// Calls ``review()`` if a card has a newer privacy setting, and may be a member's by now. A new node must turn
+  /// private before it has any data to serve.
   package func followCards() {
     let highest = driver.cards.table.entries.values.lazy.compactMap(\.card.contact?.privacy).max() ?? privacy
     guard highest > privacy, case let new = (highest, driver.node.base.info.members), exchange(&heard, with: new) != new
@@ -85,12 +86,12 @@ package final class ConnectionGate {
     review()
   }
 
-  /// While the store fails, the last decisions hold.
+  /// Updates the roster and the privacy setting, and saves them. While the store fails, the last values apply.
   private func update() {
     let node = driver.node
     try? roster.update(driver)
     privacy = max(privacy, roster.privacy, (try? node.privacy()) ?? privacy)
-    // No member can tell such a node, and the doubt alone would not reach its backups.
+    // No member can tell such a node the setting. Store it as private, since backups do not record that it is unknown.
     if node.isMistakenForFounder { privacy = privacy.turned(private: true) }
     if remembered.privacy == nil { remembered = node.identity }
     // The list of members is whole only in a node that has its log, and has read the cards.

@@ -4,12 +4,12 @@ package import ByteCoding
 /// The other members of a registry as their cards describe them.
 package struct Roster: Sendable {
   package private(set) var cards: [NodeCard] = []
-  /// The servers of those that were removed.
+  /// The server keys of removed members.
   package private(set) var removed: Set<Fixed32> = []
 
   package init() {}
 
-  /// While the list of members is on its way, the indexers and those that were members before count.
+  /// Rereads the members. Until their list has arrived, the indexers and the previously known members count.
   package mutating func update(_ driver: NodeDriver) throws {
     let node = driver.node
     let (present, former) = try node.base.reading {
@@ -26,7 +26,7 @@ package struct Roster: Sendable {
     }
   }
 
-  /// Whether it is the key of a member's node, or of the tools on its store.
+  /// Whether a key belongs to a member's server, or to the tools on a member's store.
   package func has(_ key: Fixed32) -> Bool { cards.contains { $0.server == key || $0.contact?.tools == key } }
 
   package var privacy: Privacy { cards.compactMap(\.contact?.privacy).max() ?? Privacy() }

@@ -4,15 +4,17 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// Notices that a node computes another view than the other members, and brings it back (docs/adr/0041-views-that-differ.md).
+/// Detects that a node's view has diverged from the other members', and repairs it
+/// (docs/adr/0041-views-that-differ.md).
 ///
-/// * A node whose view no quorum can sign moves to a state that one has signed. If there is none, it computes the unsigned
-///   part again once its programs have changed.
-/// * After a move it applies the operations that it has skipped, for a check. If a block differs, the ``DivergenceRecord`` says so
-///   until the programs change.
+/// * A node whose view no quorum can sign fast-forwards to a state that a quorum has signed. If there is none, it
+///   recomputes the unsigned part once its programs have changed.
+/// * After a fast-forward the node replays the operations that it skipped. If a block differs, the ``DivergenceRecord``
+///   says so until the programs change.
 final class DivergenceDetector {
   var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
-  /// The last card of a member. Those in the store lag by seconds, in which a new node would take all others for strangers.
+  /// Returns the latest card of a member. Stored cards lag by seconds, during which a new node would assume that the
+  /// others send none.
   var card: (Fixed32) -> NodeCard? = { _ in nil }
   private(set) var nextDeadline: UInt64? = 0
   /// The log entries that the check waits for.
@@ -21,17 +23,17 @@ final class DivergenceDetector {
   private let node: RegistryNode
   /// The base when ``follow(at:)`` last saw it.
   private var seen: (changes: UInt64, moves: UInt64, signed: Checkout)
-  /// When the node last set out for the state of the others; nil once it has arrived.
-  private var departure: UInt64?
+  /// When the node last began a fast-forward to the majority's state; nil once it has completed.
+  private var repairStart: UInt64?
   /// Since when the check has lacked blocks.
-  private var lackTime: UInt64?
+  private var missingSince: UInt64?
   private var replacementCount = 0
   private var awaitsViews = false
 
-  private static let lookMilliseconds: UInt64 = 1_000
-  /// Peers may have cleared the blocks that the node asks for.
-  private static let patienceMilliseconds: UInt64 = 15_000
-  /// How far back a node checks that has no reason for doubt. A batch of log entries is two blocks.
+  private static let pollMilliseconds: UInt64 = 1_000
+  /// How long to wait for blocks before retrying a fast-forward or giving up a check: peers may have cleared them.
+  private static let timeoutMilliseconds: UInt64 = 15_000
+  /// How many blocks of the system view a node checks when it suspects no divergence. A batch of entries is two blocks.
   private static let sampleLength: UInt64 = 2_000
   private static let entriesPerStep = 128
 
@@ -45,14 +47,14 @@ final class DivergenceDetector {
 
   private var base: Autobase { node.base }
 
-  /// Call it after each change of the base, before the node votes.
+  /// Schedules the next check. Call it after each change of the base, before the node votes.
   func follow(at now: UInt64) throws {
     if seen.moves != base.fastForwardCount {
       try planCheck()
-      // Not at once: a new node between two lines of cores may move with each step.
-      (departure, nextDeadline, awaitsViews) = (nil, now + 100, base.awaitsViews)
+      // Delay the check: a new node between two chains of system cores may fast-forward at every step.
+      (repairStart, nextDeadline, awaitsViews) = (nil, now + 100, base.awaitsViews)
     } else if seen.changes != base.changeCount || seen.signed.length != base.signedLength {
-      nextDeadline = nextDeadline ?? now + Self.lookMilliseconds
+      nextDeadline = nextDeadline ?? now + Self.pollMilliseconds
     }
     seen = (base.changeCount, base.fastForwardCount, Checkout(key: base.systemKey, length: base.signedLength))
   }
@@ -62,30 +64,32 @@ final class DivergenceDetector {
     guard record.state == .sound else { return }
     let (end, old) = (base.signedLength, seen.signed)
     let sample = end - min(end, Self.sampleLength)
-    // A twin core differs before its beginning.
-    let start = departure == nil ? max(sample, old.length) : old.key == base.systemKey ? old.length : sample
-    guard start < end, departure != nil || base.awaitsViews || mayDiffer() else { return }
+    // After a divergence, a different system core may differ before its own start, so the old length is no guide.
+    let start = repairStart == nil ? max(sample, old.length) : old.key == base.systemKey ? old.length : sample
+    guard start < end, repairStart != nil || base.awaitsViews || mayDiffer() else { return }
     record.state = .unchecked(start..<end)
-    // In this order, the next attempt does both if the store fails one.
+    // Abstain before saving, so that the next attempt repeats both if the store fails in either.
     if !base.isIndexer { try base.setAbstains(true) }
     try node.save(record)
   }
 
-  /// Nodes of this program compute the same, unless the database leaves operations to others.
+  /// Whether views can diverge at all: only if an indexer runs other software, or the database uses programs.
   private func mayDiffer() -> Bool {
-    strangerCount() > 0 || (try? node.records.definition().programs.isEmpty) != true
+    cardlessIndexerCount() > 0 || (try? node.records.definition().programs.isEmpty) != true
   }
 
-  /// The indexers that send no cards.
-  private func strangerCount() -> Int {
+  /// The number of other indexers that send no cards, such as JavaScript nodes.
+  private func cardlessIndexerCount() -> Int {
     base.activeIndexers.count { $0 != node.localKey && card($0) == nil }
   }
 
+  /// Continues the check or the repair, if a step is due.
+  ///
   /// - Parameter claim: the longest head of the system view that a peer has announced.
   func step(at now: UInt64, claim: () -> Checkout?) throws {
     guard nextDeadline ?? .max <= now || awaitsViews && !base.awaitsViews else { return }
-    (nextDeadline, wantedBlocks) = (now + Self.lookMilliseconds, [])
-    // A block that it read now would be fetched alone, and the download would stand back for it.
+    (nextDeadline, wantedBlocks) = (now + Self.pollMilliseconds, [])
+    // Wait for the views to download: a block read now would be fetched on its own, and delay the download.
     awaitsViews = base.awaitsViews
     guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else {
       return
@@ -94,11 +98,11 @@ final class DivergenceDetector {
     let stored = try node.viewRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true
-    // A program may have been replaced, used and put back between two looks.
+    // A program may have been replaced, used and put back between two steps.
     let count = node.application.programs?.replacementCount ?? 0
     if exchange(&replacementCount, with: count) != count { record.fingerprint = Fixed32() }
     let isChanged = fingerprint != record.fingerprint
-    // Nothing tells the node that a file has arrived, so it keeps looking.
+    // Nothing tells the node that a program file has arrived, so it polls.
     let awaitsPrograms = base.isPendingIndexer && !base.canApplyAll()
     switch record.state {
     case .unchecked where awaitsPrograms: break
@@ -107,8 +111,8 @@ final class DivergenceDetector {
     case .differs, .sound: break
     }
     if isOutnumbered, let state = try base.prevailingState(claim: claim()) {
-      if departure.map({ now >= $0 + Self.patienceMilliseconds }) ?? true {
-        departure = now
+      if repairStart.map({ now >= $0 + Self.timeoutMilliseconds }) ?? true {
+        repairStart = now
         base.giveWay(to: state, now: now)
       }
     } else if isOutnumbered, isChanged {
@@ -120,7 +124,7 @@ final class DivergenceDetector {
     if record.parting != nil || view.signedLength == view.length {
       record.fingerprint = fingerprint
     } else if record.fingerprint != fingerprint {
-      // The unsigned part is now the work of two programs, also if the first one comes back.
+      // Two sets of programs have now computed the unsigned part, so no fingerprint may match, not even the first.
       record.fingerprint = Fixed32()
     }
     if record != stored { try node.save(record) }
@@ -131,13 +135,14 @@ final class DivergenceDetector {
     if !isOutnumbered, record.state == .sound, !awaitsPrograms { nextDeadline = nil }
   }
 
-  /// JavaScript indexers choose a quorum before they check its signatures, so a wrong one stops them. Ours need to see it.
+  /// Whether the node should abstain. JavaScript indexers choose a quorum before they check its signatures, so a wrong
+  /// signature stops them. Indexers of this program need to see it, to detect the divergence.
   private func abstains(_ record: DivergenceRecord, isOutnumbered: Bool) -> Bool {
     guard base.isIndexer else { return isOutnumbered || record.state != .sound }
-    return isOutnumbered && strangerCount() > base.activeIndexerCount / 2
+    return isOutnumbered && cardlessIndexerCount() > base.activeIndexerCount / 2
   }
 
-  /// Zeros for a database without programs, so that its nodes need no record.
+  /// A hash of the database's programs. All zeros if it has none, so that its nodes need not store a record.
   private func fingerprint() throws -> Fixed32 {
     let all = try node.definition().programs + node.records.definition().programs
     let marks = Set(all.compactMap { node.application.programs?.fingerprint(of: $0) })
@@ -157,19 +162,19 @@ final class DivergenceDetector {
         if let entry = try replay.parting(in: batch) { return .differs(at: entry) }
         (done, count) = (batch.systemLength, count + batch.values.count)
       }
-      if done == range.lowerBound, now >= (lackTime ?? now) + Self.patienceMilliseconds { return giveUp() }
+      if done == range.lowerBound, now >= (missingSince ?? now) + Self.timeoutMilliseconds { return giveUp() }
     } catch is CannotApply {
-      // The node says which program it lacks when it needs it.
+      // A missing program is reported when the node needs it to apply a new entry.
       return giveUp()
     } catch LogError.blockNotAvailable {
-      if now >= (lackTime ?? now) + Self.patienceMilliseconds { return giveUp() }
+      if now >= (missingSince ?? now) + Self.timeoutMilliseconds { return giveUp() }
     }
-    (lackTime, nextDeadline) = done > range.lowerBound ? (nil, now + 20) : (lackTime ?? now, now + 50)
+    (missingSince, nextDeadline) = done > range.lowerBound ? (nil, now + 20) : (missingSince ?? now, now + 50)
     return .unchecked(done..<range.upperBound)
   }
 
   private func giveUp() -> DivergenceRecord.State {
-    (lackTime, wantedBlocks) = (nil, [])
+    (missingSince, wantedBlocks) = (nil, [])
     onNotice("I lack blocks or a program to check that I compute the view that I have taken over", "unchecked")
     return .sound
   }

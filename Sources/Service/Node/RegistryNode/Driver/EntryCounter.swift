@@ -57,7 +57,7 @@ struct EntryCounter {
         let count = try EntryCount.count(name, in: database, from: known)
         try EntryCount(count: count, at: length, of: log).store(of: name, with: log)
       } else {
-        // The signed log, since a reorder truncates the view under a reader.
+        // Read the signed log, since a reorder truncates the view under a reader.
         large.append((name, try HyperDB(Hyperbee(log).at(length), definition.database).find(name), 0))
       }
     }

@@ -1,25 +1,25 @@
-/// Keeps a node from reporting failure and recovery in turn, as on a disk that has room only for small commits: a store that
-/// fails again soon after it has recovered must work for a while before it counts as sound.
+/// Keeps a node from flapping between failure and recovery, as on a disk that has room only for small commits. A store
+/// that fails again soon after a recovery must work for a while before it counts as healthy.
 struct FlapDamper {
-  private static let calmMilliseconds: UInt64 = 3_000
+  private static let dampingMilliseconds: UInt64 = 3_000
 
   var now: UInt64 = 0
-  /// Until when no recovery counts.
-  private(set) var calmTime: UInt64?
-  /// Until when a failure is a relapse.
-  private var probationTime: UInt64 = 0
+  /// Until when recoveries are ignored; nil unless the store is flapping.
+  private(set) var dampingEnd: UInt64?
+  /// Until when a new failure counts as flapping.
+  private var flapWindowEnd: UInt64 = 0
 
-  mutating func failed() { if calmTime != nil || now < probationTime { calmTime = now + Self.calmMilliseconds } }
+  mutating func failed() { if dampingEnd != nil || now < flapWindowEnd { dampingEnd = now + Self.dampingMilliseconds } }
 
   /// - Returns: whether a step that has worked ends the failure.
   mutating func recover() -> Bool {
-    if calmTime == nil { probationTime = now + Self.calmMilliseconds }
-    return calmTime == nil
+    if dampingEnd == nil { flapWindowEnd = now + Self.dampingMilliseconds }
+    return dampingEnd == nil
   }
 
-  /// - Returns: whether the wait has just ended.
+  /// - Returns: whether the period in which recoveries are ignored has just ended.
   mutating func expire(at now: UInt64) -> Bool {
     self.now = now
-    return calmTime ?? .max <= now && calmTime.take() != nil
+    return dampingEnd ?? .max <= now && dampingEnd.take() != nil
   }
 }

@@ -4,7 +4,7 @@ import Replication
 ///
 /// Rejected logs are offered again now and then, so the open channels alone do not tell.
 struct ForeignPeers {
-  /// By connection; nothing while the answers are outstanding.
+  /// Whether each connection's peer is foreign; no entry until it has opened one log or rejected all.
   private var isForeign: [ObjectIdentifier: Bool] = [:]
 
   mutating func opened(on stream: ReplicationStream) { isForeign[ObjectIdentifier(stream)] = false }

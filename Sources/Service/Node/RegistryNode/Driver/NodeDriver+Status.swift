@@ -24,11 +24,11 @@ extension NodeDriver {
     return try status(at: now, live: live, others: others)
   }
 
-  /// The same with what the stage for peers has answered, if it did.
+  /// The state of the node, given the live status. In a node of stages, that is the `peers` stage's reply, if any.
   package func status(at now: UInt64, live: LiveStatus?, others: [NodeWait]) throws -> NodeStatus {
     func status() throws -> NodeStatus {
       var live = live
-      // The stage for peers follows the view only when it is asked.
+      // The `peers` stage refreshes the view only on request.
       if notes != nil { noteView(at: now) }
       let waited = signing.standstill(at: now)
       if waited >= settings.cards.voteMilliseconds { live?.standstill = waited }
@@ -39,7 +39,7 @@ extension NodeDriver {
     do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }
   }
 
-  /// What keeps a stage from its work, for its note.
+  /// The problems that stop this stage, for its ``StageNote``.
   func stageWaits(at now: UInt64) -> [NodeWait] {
     var live = LiveStatus()
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
@@ -59,14 +59,15 @@ extension NodeDriver {
     return nil
   }
 
-  /// As long as calls wait for another process.
+  /// How long another process may hold the write lock before that is reported. Calls wait for the lock equally long.
   private static let lockMilliseconds: UInt64 = 10_000
 
-  /// Tries a write, once a second at most. No call would show that the store works again while a load balancer sends none.
+  /// Probes the store with a write, at most once a second. While a load balancer sends no calls, nothing else would
+  /// show that the store works again.
   private func canWrite(at now: UInt64) -> Bool {
     if let storeTrial, storeTrial.hasPassed || now < storeTrial.time + 1_000 { return storeTrial.hasPassed }
     guard !node.store.context.isInTransaction else { return false }
-    // About as much as a put changes.
+    // Write about as many bytes as a put changes, then delete them.
     let values: [[UInt8]?] = [[UInt8](repeating: 0, count: 64 << 10), nil]
     let hasPassed = isOurTurn && values.allSatisfy { (try? node.viewLog().setUserData("registry/trial", $0)) != nil }
     storeTrial = (now, hasPassed)

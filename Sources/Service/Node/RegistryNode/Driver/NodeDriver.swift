@@ -30,7 +30,7 @@ public final class NodeDriver {
   public struct Settings: Sendable {
     /// When an indexer acknowledges entries of other writers.
     public var acknowledging = AckTimer.Settings()
-    /// The longest time for which writes wait for the node's turn; 0 lets the node take no turns.
+    /// The longest time that writes wait for the node's turn in the `Lockstep`; with 0 the node does not take part.
     package var writeDelayMilliseconds: UInt64 = 1_000
     /// How long to wait after a failure of the store before the next attempt, in milliseconds.
     public var retryMilliseconds: UInt64 = 1_000
@@ -38,7 +38,7 @@ public final class NodeDriver {
     public var turnMilliseconds: UInt64 = 10
     /// The logs of the store that peers may read besides those of the registry.
     public var sharedLogs = SharedLogs.some([])
-    /// Whether peers may read the drives that entries of the registry name. The node then keeps copies of them.
+    /// Whether peers may read the drives that entries of the registry name. The node then keeps replicas of them.
     public var sharesDrives = false
     /// How long the trash keeps what callers of this node delete.
     package var trashMilliseconds: UInt64 = 7 * 86_400_000
@@ -58,24 +58,24 @@ public final class NodeDriver {
   /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
   package var listening: [String] = []
   package var dht = ""
-  /// The same for ``LiveStatus/reach``.
+  /// The value for ``LiveStatus/reach``, which the owner of the sockets sets.
   package var reach: ReachStatus?
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
-  /// The same for those that have only a text, and a word for programs.
+  /// Called for events that have no ``NodeEvent``, with a text for the operator and a word for programs.
   package var onNotice: (_ text: String, _ event: String) -> Void = { _, _ in }
   /// Called with the server key of a peer that has rejected all logs, as callers do, too. See ``isForeign(_:)``.
   package var onRejection: ((Fixed32) -> Void)?
   /// Called when ``received(at:)`` has work to do.
   public var onStored: (() -> Void)?
-  /// Runs each step that may apply log entries, as often as it needs to: a program answers between the attempts.
+  /// Wraps each step that may apply log entries. It may repeat the step: an apply program answers between attempts.
   package var perform: ((() throws -> Void) throws -> Void)?
   /// Why the node cannot continue, or why calls could not write; nil when all is well.
   public private(set) var problem: RegistryFailure?
   /// Whether the last calls could not write. Reading may still work, so only another write shows that the problem is
   /// over.
   private(set) var haveCallsFailed = false
-  /// When a trial write last showed whether that problem is over, and whether it was.
+  /// When the store was last probed after calls failed to write, and whether the probe succeeded.
   var storeTrial: (time: UInt64, hasPassed: Bool)?
   /// Since when another process has kept the node from writing.
   private(set) var lockedOutTime: UInt64?
@@ -86,11 +86,11 @@ public final class NodeDriver {
   let peers: PeerPart?
   let notes: StageNotes?
   package private(set) var signing = SigningClock()
-  /// The last needs that the stage for peers has heard of.
-  private var needs: ReplicationDemand?
-  /// The newest ``QuorumRead`` of the calls.
+  /// The last demand that the `peers` stage has read, which applies while the `order` stage is down.
+  private var demand: ReplicationDemand?
+  /// The number of the newest ``QuorumRead``.
   private var question: UInt64 = 0
-  /// Called when ``answers`` has changed, in a whole node.
+  /// Called when ``answers`` has changed, unless the node runs as stages.
   var onAnswer: () -> Void = {}
   /// Since when writes have waited for the node's turn.
   private var holdTime: UInt64?
@@ -113,14 +113,14 @@ public final class NodeDriver {
     generator: any RandomNumberGenerator
   ) {
     (self.node, self.replicator, self.settings, notes) = (node, replicator, settings, nil)
-    let keeper = HeartbeatService(
+    let heartbeats = HeartbeatService(
       node, name: settings.name, software: settings.software, takesTurns: settings.writeDelayMilliseconds > 0,
       settings.cards)
-    (cards, order) = (keeper.exchange, OrderPart(node, settings: settings, generator: generator))
-    peers = PeerPart(node, replicator: replicator, cards: keeper, settings: settings)
+    (cards, order) = (heartbeats.exchange, OrderPart(node, settings: settings, generator: generator))
+    peers = PeerPart(node, replicator: replicator, cards: heartbeats, settings: settings)
   }
 
-  /// - Parameter notes: those of the stage to run; nil for the whole node.
+  /// - Parameter notes: the notes of the stage to run; nil for the whole node.
   package init(
     _ node: RegistryNode, replicator: StoreReplicator, settings: Settings, generator: any RandomNumberGenerator,
     notes: StageNotes?
@@ -129,30 +129,31 @@ public final class NodeDriver {
     self.replicator = replicator
     self.settings = settings
     self.notes = notes
-    let keeper = HeartbeatService(
+    let heartbeats = HeartbeatService(
       node, name: settings.name, software: settings.software, takesTurns: settings.writeDelayMilliseconds > 0,
       settings.cards)
-    cards = keeper.exchange
+    cards = heartbeats.exchange
     let stages = notes.map { [$0.stage] } ?? NodeStage.allCases
     order = stages.contains(.order) ? OrderPart(node, settings: settings, generator: generator) : nil
-    peers = stages.contains(.peers) ? PeerPart(node, replicator: replicator, cards: keeper, settings: settings) : nil
+    peers =
+      stages.contains(.peers) ? PeerPart(node, replicator: replicator, cards: heartbeats, settings: settings) : nil
   }
 
-  // MARK: What happens
+  // MARK: Events
 
   /// Settings for the replicator of a node: peers send new log entries at once.
   public static var replicationSettings: StoreReplicationSettings {
     var settings = StoreReplicationSettings()
     (settings.core.pushesNewBlocks, settings.core.asksForSections) = (true, true)
-    // Votes wait in the same queue.
+    // Keep the queue of requested blocks short, since votes wait in it, too.
     settings.core.queueMilliseconds = 25
     return settings
   }
 
   public func start(at now: UInt64) {
     order?.onEvent = { [unowned self] in onEvent?($0) }
-    order?.watch.onNotice = { [unowned self] in onNotice($0, $1) }
-    order?.watch.card = { [unowned self] in card(of: $0) }
+    order?.divergence.onNotice = { [unowned self] in onNotice($0, $1) }
+    order?.divergence.card = { [unowned self] in card(of: $0) }
     order?.voter.card = { [unowned self] in card(of: $0) }
     startTime = now
     replicator.withholds = { [unowned self] in
@@ -162,19 +163,20 @@ public final class NodeDriver {
     cards.onNotice = { [unowned self] in onNotice($0, $1) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
-    order?.news = { [unowned self] in
-      peers?.news(withOwnLog: node.base.isRecovering || voteHold?.isOn == true) ?? notes?.read(.peers)?.news
+    order?.peerState = { [unowned self] in
+      peers?.peerState(withOwnLog: node.base.isRecovering || voteHold?.isOn == true) ?? notes?.read(.peers)?.peerState
         ?? ReplicationState()
     }
     peers?.onEvent = { [unowned self] in onEvent?($0) }
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
     peers?.onRejection = { [unowned self] in onRejection?($0) }
-    peers?.onNews = { [unowned self] in didStore() }
+    peers?.onChange = { [unowned self] in didStore() }
     cards.onAnswer = { [unowned self] in notes == nil ? onAnswer() : tell(at: $0) }
     // A stage stores what arrives at once, since nothing follows from it in the same process.
     if notes == nil { replicator.onArrival = { [unowned self] in didStore() } }
     if let peers { peers.start() } else { for card in cards.introduce() { onEvent?(.introduced(card)) } }
-    // The first mark waits for the votes that are in the log by then, and only those of an earlier process matter.
+    // Answer a quorum read now: the first answer waits for the votes that are then in the log, and only the votes of an
+    // earlier process matter.
     _ = node.answer(to: 0)
     advance(at: now)
   }
@@ -203,8 +205,8 @@ public final class NodeDriver {
   /// Whether calls that write must wait, because the indexers take turns (`Lockstep`). Ask only when there are such calls,
   /// and again after each step and some milliseconds. Answer all that have waited in one batch: a turn is one append.
   package func holdsWrites(at now: UInt64) -> Bool {
-    let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.needs?.permit
-    // The stage for calls orders, too, when it appends.
+    let permit = order.map(\.voter.permit) ?? notes?.read(.order)?.demand?.permit
+    // The `calls` stage also orders entries when it appends, so it must follow the same writers.
     node.base.followed = permit?.followed
     guard let permit, node.base.local?.length ?? 0 >= permit.length, now < (holdTime ?? now) + permit.delayMilliseconds
     else { return false }
@@ -221,7 +223,7 @@ public final class NodeDriver {
     if let displacement { return note(displacement) }
     let context = node.store.context
     let isKnown = context.isCurrent && context.generation == followedGeneration && !hasStoreFailed
-    // A stage is also woken for the notes of the others.
+    // A stage goes on even without a new commit, since it is also woken when another stage's note changes.
     if isKnown, notes == nil { return }
     // Note the generation before advancing, so that a commit made meanwhile is left for the next call.
     try? context.read {}
@@ -246,9 +248,9 @@ public final class NodeDriver {
   public var nextDeadline: UInt64? {
     // After a failure, the base does nothing before the retry.
     let own = [order?.voter.nextDeadline, order?.advanceTime].compactMap { $0 }.min()
-    // While the store fails, the keeper of copies takes its turns with the retries.
+    // While the store fails, the replica manager runs only at the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
-    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, flapDamper.calmTime].compactMap {
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, flapDamper.dampingEnd].compactMap {
       $0
     }
     .min()
@@ -263,14 +265,14 @@ public final class NodeDriver {
       if notes != nil { tell(at: now) }
     }
     if copies?.expire(at: now) == true { committed(at: now) }
-    // The store may have failed those above. In an idle cluster, no other step would follow.
+    // The store may have failed in the work above. In an idle cluster, no other step would follow.
     if node.base.hasStoreFailed { retryTime = retryTime ?? now + settings.turnMilliseconds }
     if flapDamper.expire(at: now) || retryTime ?? .max <= now { return advance(at: now) }
     guard retryTime == nil, let order else { return }
     if order.advanceTime ?? .max <= now { advance(at: now) }
     guard retryTime == nil, order.voter.isDue(now) else { return }
     attempt(at: now) {
-      try awaitTurn()
+      try requireFreeWriteLock()
       try order.vote(at: now)
     }
   }
@@ -286,7 +288,7 @@ public final class NodeDriver {
   package func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) {
     attempt(at: now) {
       if let order {
-        try awaitTurn()
+        try requireFreeWriteLock()
         try order.advance(at: now, together: together)
         peers?.dropHints()
       } else if peers == nil {
@@ -297,7 +299,7 @@ public final class NodeDriver {
   }
 
   /// Another process is writing to the store.
-  private struct NotOurTurn: Error {}
+  private struct WriteLockBusy: Error {}
 
   /// Whether no other process is writing to the store, and no other thread is about to.
   package var isOurTurn: Bool {
@@ -305,7 +307,7 @@ public final class NodeDriver {
   }
 
   /// Fails, instead of blocking, while another process is writing to the store.
-  private func awaitTurn() throws(NotOurTurn) { if !isOurTurn { throw NotOurTurn() } }
+  private func requireFreeWriteLock() throws(WriteLockBusy) { if !isOurTurn { throw WriteLockBusy() } }
 
   /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
   private func attempt(at now: UInt64, _ body: () throws -> Void) {
@@ -327,10 +329,10 @@ public final class NodeDriver {
       note(nil)
       lockedOutTime = nil
       retryTime = now + settings.retryMilliseconds
-    } catch  where error is NotOurTurn || error is LongWork {
+    } catch  where error is WriteLockBusy || error is LongWork {
       let since = lockedOutTime ?? now
       lockedOutTime = since
-      // The stages take turns all the time, each for about a millisecond.
+      // Stages hold the write lock often, but only for about a millisecond, so retry sooner at first.
       retryTime = now + (notes != nil && now < since + settings.turnMilliseconds ? 1 : settings.turnMilliseconds)
     } catch let slow as SlowProgram {
       retryTime = now + 100
@@ -363,7 +365,7 @@ public final class NodeDriver {
 
   // MARK: Between the parts
 
-  /// Passes the needs of the base to the part for peers, in this process or in another.
+  /// Passes the ``ReplicationDemand`` to the ``PeerPart``, in this process or another. A stage also writes its note.
   private func tell(at now: UInt64) {
     noteView(at: now)
     let (own, calls) = (order?.report(), peers == nil ? nil : notes?.read(.calls))
@@ -371,23 +373,25 @@ public final class NodeDriver {
       peers.cards.noteWrites(at: now)
       peers.copies.look(at: now)
       do {
-        if try !peers.serve(own ?? notedNeeds(with: calls)) { retryTime = retryTime ?? now + settings.turnMilliseconds }
+        if try !peers.serve(own ?? notedDemand(with: calls)) {
+          retryTime = retryTime ?? now + settings.turnMilliseconds
+        }
       } catch {
         retryTime = now + settings.retryMilliseconds
         note(RegistryFailure(error))
       }
     }
     guard let notes else { return }
-    var mine = StageNote(needs: own)
+    var mine = StageNote(demand: own)
     if let peers {
       if let asked = calls?.question, asked > question { ask(asked, at: now) }
       (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
-      mine.news = peers.news(
+      mine.peerState = peers.peerState(
         withOwnLog: voteHold?.isOn == true || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)
-      mine.needs =
+      mine.demand =
         own ?? ReplicationDemand(blocks: node.base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) })
     }
     notes.write(mine)
@@ -398,24 +402,25 @@ public final class NodeDriver {
     signing.note(length: view.length, signedLength: view.signedLength, now: now)
   }
 
-  /// What the other stages need. Until the one that orders has said so, the logs of the stored state.
-  private func notedNeeds(with calls: StageNote?) -> ReplicationDemand {
+  /// The demand in the notes of the other stages. Until the `order` stage has written one, the logs that the stored
+  /// state needs.
+  private func notedDemand(with calls: StageNote?) -> ReplicationDemand {
     let base = node.base
     var all =
-      notes?.read(.order)?.needs ?? needs ?? ReplicationDemand(cores: (try? base.reading { base.wantedCores }) ?? [])
-    needs = all
-    all.blocks += calls?.needs?.blocks ?? []
+      notes?.read(.order)?.demand ?? demand ?? ReplicationDemand(cores: (try? base.reading { base.wantedCores }) ?? [])
+    demand = all
+    all.blocks += calls?.demand?.blocks ?? []
     return all
   }
 
-  /// Sends a ``QuorumRead`` to the peers, or to the stage that has them.
+  /// Sends a ``QuorumRead`` to the peers, directly or through the `peers` stage.
   func ask(_ question: UInt64, at now: UInt64) {
     self.question = question
     guard peers != nil else { return tell(at: now) }
     cards.ask(question, of: (try? node.base.reading { node.base.activeIndexers }) ?? [], now: now)
   }
 
-  // MARK: What peers have told
+  // MARK: State of peers
 
   var answers: [Fixed32: Freshness.Answer] { peers == nil ? notes?.read(.peers)?.answers ?? [:] : cards.answers }
 
@@ -451,19 +456,19 @@ public final class NodeDriver {
   /// The key of the view that peers are offered.
   package var offeredViewKey: Fixed32? { peers?.key(ofView: RegistryView.name) }
 
-  /// How many connections the stage for peers has, if this is another stage.
+  /// How many connections the `peers` stage has; 0 if this process talks to peers itself.
   package var otherConnectionCount: Int { peers == nil ? notes?.read(.peers)?.connectionCount ?? 0 : 0 }
 
-  /// Takes what the scrubber of the logs has found, and asks peers for the blocks that it has removed.
+  /// Records a scrub report, and asks peers for the damaged blocks that the scrubber has removed.
   package func hear(_ report: ScrubReport, at now: UInt64) {
     peers?.scrub = report
     tell(at: now)
   }
 
-  /// Nil in a stage that has no peers.
+  /// The manager of model replicas; nil in the `order` and `calls` stages.
   package var copies: ReplicaManager? { peers?.copies }
 
-  /// The drives of the store that an entry of the registry names, and those of the versions that it has.
+  /// The drives of the store that an entry of the registry names, and the drives of the versions that the node has.
   package func servedDrives() throws -> Set<Fixed32> {
     try SharingPolicy(node, sharesDrives: settings.sharesDrives, settings.copies).drivesOfEntries().union(
       copies?.drivesOfVersions ?? [])

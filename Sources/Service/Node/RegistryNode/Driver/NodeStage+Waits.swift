@@ -1,15 +1,15 @@
 import Basics
 
 extension NodeStage {
-  /// The stages that are missing or hang, and what keeps the others from their work. Nothing unless one of them runs.
+  /// Reports the stages that are missing or hang, and the problems of the others. Empty if no stage runs.
   package static func waits(directory: String) -> [NodeWait] {
     let notes = allCases.map { StageNotes.read($0, in: directory) }
     guard notes.contains(where: { $0 != nil }) else { return [] }
     return zip(allCases, notes).flatMap { stage, note in
       guard let note else { return [NodeWait(.stage, stage.absence)] }
-      let rest = StageNotes.uptime - min(note.pulse, StageNotes.uptime)
-      // The stage for peers is asked for each status, which shows its silence sooner.
-      guard stage != .peers, note.pulse > 0, rest > patienceSeconds else { return note.waits }
+      let rest = StageNotes.uptime - min(note.lastStepTime, StageNotes.uptime)
+      // Each status request goes to the `peers` stage, which reveals sooner that it hangs.
+      guard stage != .peers, note.lastStepTime > 0, rest > hangSeconds else { return note.waits }
       let process = stage.holder(directory: directory).map { " (process \($0))" } ?? ""
       let text =
         "the stage \(stage.rawValue)\(process), which has made no progress for \(rest) s: kill it, and start it again"
@@ -17,6 +17,6 @@ extension NodeStage {
     }
   }
 
-  /// A stage takes a step each second, also when it has nothing to do.
-  private static let patienceSeconds: UInt64 = max(5, TimeScale.scaled(15))
+  /// How long a stage may take no step before it counts as hung. Even an idle stage takes a step each second.
+  private static let hangSeconds: UInt64 = max(5, TimeScale.scaled(15))
 }

@@ -8,11 +8,11 @@ import Registry
 /// Its steps throw what the store and the base throw; ``NodeDriver`` decides when to take them again.
 final class OrderPart {
   var onEvent: (NodeEvent) -> Void = { _ in }
-  /// The latest news of peers.
-  var news: () -> ReplicationState = { ReplicationState() }
+  /// Returns the latest state from the ``PeerPart``.
+  var peerState: () -> ReplicationState = { ReplicationState() }
   var counter = EntryCounter()
   let voter: Voter
-  let watch: DivergenceDetector
+  let divergence: DivergenceDetector
 
   private let node: RegistryNode
   private let settings: NodeDriver.Settings
@@ -23,7 +23,7 @@ final class OrderPart {
   private var countTime: UInt64?
   /// When to review the ``VoteHold`` again. A peer that has no new block causes no step.
   private var reviewTime: UInt64?
-  /// Whether the last ordering has left out logs, and since when it may take them in: see ``Lockstep/followed``.
+  /// Whether the last ordering skipped logs (see ``Lockstep/followed``), and since when they may be ordered.
   private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
   private var adoption = CutAdoption()
   private var seen: SeenMembers
@@ -52,7 +52,7 @@ final class OrderPart {
     self.node = node
     self.settings = settings
     voter = Voter(node.base, settings: settings, generator: generator)
-    watch = DivergenceDetector(node)
+    divergence = DivergenceDetector(node)
     moves = (node.base.fastForwardCount, node.base.length)
     progress = (node.base.indexedLength, 0)
     seen = SeenMembers(node)
@@ -61,11 +61,11 @@ final class OrderPart {
 
   // MARK: Time
 
-  /// When ``advance(at:)`` has work to do even if nothing happens.
+  /// When ``advance(at:together:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
     [
       node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, reviewTime, deferral.end,
-      watch.nextDeadline,
+      divergence.nextDeadline,
     ]
     .compactMap(\.self).min()
   }
@@ -78,41 +78,41 @@ final class OrderPart {
   ///   It fails for example when a block of a view is missing. The work is then done in separate steps.
   func advance(at now: UInt64, together: (() throws -> Void) -> Bool = { _ in false }) throws {
     let before = hinted
-    node.base.hear(news().company)
+    node.base.hear(peerState().company)
     let isDone = together {
-      try take()
+      try orderAndApply()
       try voter.update(at: now)
       if voter.isDue(now) { try voter.vote(at: now) }
     }
     do {
       if !isDone {
         hinted = before
-        try take()
+        try orderAndApply()
       }
     } catch  where error is LogError || error is AutobaseError {
-      // What ordering lacks may be nowhere any more. A signed state needs none of it.
+      // No peer may still have the blocks that ordering lacks. A fast-forward to a signed state needs none of them.
       guard try fastForward(now) else { throw error }
     }
-    try watch.step(at: now) { news().system }
+    try divergence.step(at: now) { peerState().system }
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
     if node.base.isRecovering {
       let mayEnd = !node.isMistakenForFounder && !node.isUnprovenFounder
-      try node.base.confirmLocalLength(mayEnd ? news().ownLog : [], now: now)
+      try node.base.confirmLocalLength(mayEnd ? peerState().ownLog : [], now: now)
     }
   }
 
   func vote(at now: UInt64) throws {
-    try take()
+    try orderAndApply()
     try voter.update(at: now)
     try voter.vote(at: now)
   }
 
-  /// Draws the consequences of a step, or of a commit that calls have made.
+  /// Updates voting, the divergence check, compaction and record counts after a step, or after a commit by calls.
   func settle(at now: UInt64) throws {
-    if let hold = voter.hold, hold.isOn { try hold.review(news(), at: now) }
+    if let hold = voter.hold, hold.isOn { try hold.review(peerState(), at: now) }
     reviewTime = voter.hold?.isOn == true ? now + 250 : nil
-    try watch.follow(at: now)
+    try divergence.follow(at: now)
     try voter.update(at: now)
     let isDeferring = node.base.followed != nil
     deferral = (deferral.isOn || isDeferring, deferral.isOn && !isDeferring ? now : nil)
@@ -122,14 +122,16 @@ final class OrderPart {
   }
 
   /// Orders and applies new log entries. The commit waits for the disk only if it contains entries of this node.
-  private func take() throws {
-    let news = news()
-    let hints = news.announcementCount == hinted.count ? news.hints.filter { !hinted.hints.contains($0) } : news.hints
+  private func orderAndApply() throws {
+    let peerState = peerState()
+    let hints =
+      peerState.announcementCount == hinted.count
+      ? peerState.hints.filter { !hinted.hints.contains($0) } : peerState.hints
     if !hints.isEmpty { try node.base.hint(hints) }
-    for (writer, message) in news.signatures { node.base.hear(signatures: message, from: writer) }
+    for (writer, message) in peerState.signatures { node.base.hear(signatures: message, from: writer) }
     deferral = (node.base.followed != nil, nil)
     try node.base.advance()
-    if !hints.isEmpty { hinted = (Set(news.hints), news.announcementCount) }
+    if !hints.isEmpty { hinted = (Set(peerState.hints), peerState.announcementCount) }
   }
 
   /// Jumps to a state that a quorum has signed, when it is far ahead of what is applied here.
@@ -138,7 +140,9 @@ final class OrderPart {
   @discardableResult
   private func fastForward(_ now: UInt64) throws -> Bool {
     let base = node.base
-    if let system = news().system, system.length > base.length { base.noteRemoteLength(of: system.key, system.length) }
+    if let system = peerState().system, system.length > base.length {
+      base.noteRemoteLength(of: system.key, system.length)
+    }
     if progress.length != base.indexedLength { progress = (base.indexedLength, now + 3_000) }
     base.isInStep = now < progress.end && base.local?.length ?? 0 > 0 && base.missingNodeCount <= CatchingUp.usualCount
     return try base.fastForward(now: now)
@@ -146,7 +150,7 @@ final class OrderPart {
 
   // MARK: Results
 
-  /// Reports what has changed about the node's standing.
+  /// Reports fast-forwards, and changes of the node's role and view key, as events.
   ///
   /// - Returns: what the base needs of peers now.
   func report() -> ReplicationDemand {
@@ -160,7 +164,7 @@ final class OrderPart {
     if seen.isIndexer != before.isIndexer { onEvent(seen.isIndexer ? .becameIndexer : .ceasedToBeIndexer) }
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
-    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) } + watch.wantedBlocks
+    let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) } + divergence.wantedBlocks
     return ReplicationDemand(
       cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
       signatures: base.toldSignatures, permit: voter.permit)

@@ -11,8 +11,8 @@ import Replication
 final class PeerPart {
   var onEvent: (NodeEvent) -> Void = { _ in }
   var onFailure: (any Error) -> Void = { _ in }
-  /// Called when blocks have arrived, or ``news`` may have changed.
-  var onNews: () -> Void = {}
+  /// Called when blocks have arrived, or the ``ReplicationState`` may have changed.
+  var onChange: () -> Void = {}
   var onRejection: (Fixed32) -> Void = { _ in }
 
   let cards: HeartbeatService
@@ -37,7 +37,7 @@ final class PeerPart {
   private var announcementCount: UInt64 = 0
   private var hasFirstBlock = false
 
-  /// As many as a base opens for announcements.
+  /// The most announcements to keep: as many as the logs that a base opens for them.
   private static let maximumHintCount = 4_096
 
   init(_ node: RegistryNode, replicator: StoreReplicator, cards: HeartbeatService, settings: NodeDriver.Settings) {
@@ -70,10 +70,10 @@ final class PeerPart {
       if role == .writer { nodes[ObjectIdentifier(stream)] = .some(stream.remotePublicKey) }
       if role == .writer, copies.logs.isNode(at: stream) { copies.membersChanged() }
       // A new peer may know of a longer log, which shows how far behind this node is.
-      onNews()
+      onChange()
     }
     for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
-    cards.exchange.onCompany = { [weak self] in self?.onNews() }
+    cards.exchange.onCompany = { [weak self] in self?.onChange() }
     cards.exchange.makeAnswer = { [unowned node] in node.answer(to: $0) }
     cards.exchange.makeOffer = { [unowned self] in
       do { return try node.base.reading(node.base.offer) } catch {
@@ -87,38 +87,43 @@ final class PeerPart {
     replicator.add(topic)
   }
 
-  // MARK: For the part that orders
+  // MARK: For the OrderPart
 
-  /// - Parameter withOwnLog: whether that part may want to know where the node's own log ends.
-  func news(withOwnLog: Bool) -> ReplicationState {
-    var news = ReplicationState(hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
-    news.signatures = cards.exchange.signatures
-    news.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
+  /// The current state of replication, for the ``OrderPart``.
+  ///
+  /// - Parameter withOwnLog: whether to include how much of the node's own log the peers have.
+  func peerState(withOwnLog: Bool) -> ReplicationState {
+    var peerState = ReplicationState(
+      hints: hints, announcementCount: announcementCount, company: cards.exchange.company)
+    peerState.signatures = cards.exchange.signatures
+    peerState.company.hasPlainPeer = nodes.values.contains { !cards.exchange.makesOffers($0) }
     if let key = key(ofView: "_system"), let length = replicator.core(discoveryKey(of: key))?.claimedLength {
-      news.system = Checkout(key: key, length: length)
+      peerState.system = Checkout(key: key, length: length)
     }
     if withOwnLog, let key = node.localKey, let core = replicator.core(discoveryKey(of: key)) {
-      news.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
+      peerState.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
       let holders = core.status.peers.filter { $0.isOpen && $0.length > 0 }.map(\.number)
-      news.ownLogHolders = replicator.streams.filter { ($0.peer(of: core)?.number).map(holders.contains) == true }
+      peerState.ownLogHolders = replicator.streams.filter { ($0.peer(of: core)?.number).map(holders.contains) == true }
         .compactMap(\.remotePublicKey)
     }
-    return news
+    return peerState
   }
 
-  /// Answering came with the operation `once`. A card that is missing may just not have arrived, unless a node that sends none is
-  /// connected.
+  /// Whether a quorum read can succeed. Nodes that know the operation `once` answer such reads, since both came in one
+  /// release. An indexer without a card is assumed to answer, as its card may be on the way, unless a node that sends
+  /// no cards is connected.
   func prospect(at now: UInt64) -> QuorumRead.Prospect {
-    // A node that has nothing yet takes the founder for the only indexer, and one that catches up may not read them.
+    // A node that has nothing yet takes the founder for the only indexer, and one that catches up may be unable to read
+    // the indexers.
     guard node.base.info.members > 0, let indexers = try? node.base.reading({ node.base.activeIndexers }),
       !indexers.isEmpty
     else { return .good }
     let (exchange, once) = (cards.exchange, DatabaseOperation.Common.once.rawValue)
-    // Only nodes ask for announcements, but those of the workshop do not.
+    // Only nodes subscribe to announcements. The workshop's nodes do not, so `hasPlainSource` looks for them.
     let hasPlainNode = topic.peers.count(where: \.isOpen) > exchange.peerCount
     let unknown = indexers.filter { $0 != node.localKey && exchange.table[$0] == nil }
     let connected = unknown.filter { hasPlainNode || hasPlainSource(of: $0) }
-    // A vote may have come by way of another node. It says nothing to a node that has lost all of those since.
+    // A vote may have been relayed by another node. It proves nothing once this node has lost all peers with cards.
     let voting = exchange.listeningSince == nil ? [] : unknown.filter { cards.isUp($0, at: now) }
     func canAnswer(_ key: Fixed32) -> Bool {
       key == node.localKey || exchange.table[key]?.card.operations.contains(once) ?? connected.isEmpty
@@ -127,13 +132,14 @@ final class PeerPart {
       key == node.localKey || connected.contains(key) || voting.contains(key)
         || exchange.presence(of: key, now: now) == .up
     }
-    // Only a node that hears of a majority may go by its own state. Any other one goes on asking.
+    // Only a node that hears of a majority may fall back on its own state. Any other node keeps asking.
     let half = indexers.count / 2
     guard up.count > half, up.count(where: { canAnswer($0) && !voting.contains($0) }) <= half else { return .good }
     return indexers.count(where: canAnswer) > half ? .poor : .hopeless
   }
 
-  /// Whether a peer that sends no cards has a writer's log. Readers open it, too, but get their blocks from this node.
+  /// Whether a peer that sends no cards has a writer's log. Readers open the log, too, but get their blocks from this
+  /// node.
   private func hasPlainSource(of writer: Fixed32) -> Bool {
     guard let core = replicator.core(discoveryKey(of: writer)), case let status = core.status else { return false }
     let sources = status.peers.filter { $0.isOpen && $0.length >= max(1, status.length) && $0.blocksUploaded == 0 }
@@ -151,21 +157,22 @@ final class PeerPart {
   /// Asks peers for what is needed, and tells them about new blocks.
   ///
   /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
-  func serve(_ needs: ReplicationDemand) throws -> Bool {
-    let isDone = replicate(addingFirstBlock(to: needs.cores).preferring(scrub.wanted))
-    fetch(needs.blocks)
-    let before = exchange(&served, with: needs)
-    if needs.lookupCount != before.lookupCount { topic.lookup() }
+  func serve(_ demand: ReplicationDemand) throws -> Bool {
+    let isDone = replicate(addingFirstBlock(to: demand.cores).preferring(scrub.wanted))
+    fetch(demand.blocks)
+    let before = exchange(&served, with: demand)
+    if demand.lookupCount != before.lookupCount { topic.lookup() }
     // Nodes of other programs open the log of a new writer only after it is offered to them.
-    defer { if needs.changeCount != before.changeCount { replicator.offerAgain() } }
+    defer { if demand.changeCount != before.changeCount { replicator.offerAgain() } }
     try replicator.logsChanged()
-    if needs.signatures != before.signatures, !needs.signatures.isEmpty { cards.exchange.tell(needs.signatures) }
+    if demand.signatures != before.signatures, !demand.signatures.isEmpty { cards.exchange.tell(demand.signatures) }
     return isDone
   }
 
   // MARK: Logs
 
-  /// A new JavaScript node begins with the founder's first block. A fast-forward skips that, or the founder's whole log.
+  /// Adds the founder's first block to the wanted logs, since a new JavaScript node starts from it. A fast-forward
+  /// skips that block, or the founder's whole log.
   private func addingFirstBlock(to cores: [WantedCore]) -> [WantedCore] {
     // A node that has no state yet would apply the block, and take the founder for the only member.
     guard !hasFirstBlock, (try? node.base.reading { node.base.info.members > 0 }) == true else { return cores }
@@ -178,7 +185,7 @@ final class PeerPart {
     switch cores.first(where: { $0.key == key })?.download {
     case nil: return cores + [WantedCore(key: key, role: .writer, download: .head(blocks: [0..<1]), isActive: true)]
     case .head?: return cores.preferring([key: [0..<1]])
-    // The log rests during a fast-forward, or comes whole.
+    // The log is paused during a fast-forward, or is downloaded in full anyway.
     case .nothing?, .everything?: return cores
     }
   }
@@ -209,20 +216,20 @@ final class PeerPart {
   }
 
   private func replicate(_ core: WantedCore) throws {
-    // Peers ask back for what this node has only looked at, which is nothing to report.
+    // Peers ask in return for a log that this node only inspected for a fast-forward. Do not report that refusal.
     if core.role == .fastForward { refused.insert(core.key) }
     let known = replicator.core(discoveryKey(of: core.key))
     let log = try known?.log ?? node.store.get(key: core.key)
     let replication = replicator.activate(log, policy: core.download.policy)
     if replication.onChange == nil {
       replication.respectsCut = true
-      replication.onChange = { [unowned self] in onNews() }
+      replication.onChange = { [unowned self] in onChange() }
     }
   }
 
   /// Requests blocks of views before all other blocks.
   private func fetch(_ blocks: [FetchedBlock]) {
-    // No peer may have a block that was given up meanwhile.
+    // Stop waiting for blocks that are no longer wanted: after a compaction, perhaps no peer has them.
     if !fetching.isEmpty { fetching.formIntersection(blocks) }
     for block in blocks {
       guard let core = replicator.core(discoveryKey(of: block.core)), (try? core.log.has(block.index)) == false,
@@ -230,7 +237,7 @@ final class PeerPart {
       else { continue }
       core.get(block.index) { [unowned self] _ in
         fetching.remove(block)
-        onNews()
+        onChange()
       }
       replicator.touch(core.log.discoveryKey)
     }
@@ -273,7 +280,7 @@ final class PeerPart {
       }
       hints = heard.values.sorted { $0.key < $1.key }
       announcementCount += 1
-      onNews()
+      onChange()
     } catch {
       onFailure(error)
     }

@@ -4,7 +4,7 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// Applies operations that a quorum has signed once more, and compares the blocks. It writes nothing.
+/// Replays operations that a quorum has signed, and compares the result with the signed blocks. It writes nothing.
 struct Replay {
   private let log: ComparingLog
   private let records: DatabaseView
@@ -15,14 +15,15 @@ struct Replay {
     (records, rule) = (DatabaseView(log, initial: .registry), DatabaseRule(programs: node.application.programs))
   }
 
-  /// The first log entry of a batch of which this node makes something else. Pass the batches in their order.
+  /// The first log entry of a batch from which this node computes different blocks, if any. Pass the batches in their
+  /// order.
   ///
   /// - Throws: ``CannotApply``, and errors of the view.
   func parting(in batch: AppliedBatch) throws -> Checkout? {
     (log.length, log.end) = (batch.viewStart, batch.viewEnd)
     for (length, value) in batch.values {
       let origin = DatabaseRule.Origin(Ticket(writer: batch.writer, length: length), isFirst: false)
-      do { try rule.apply(value, from: origin, to: records, host: Bystander()) } catch is ComparingLog.Difference {
+      do { try rule.apply(value, from: origin, to: records, host: NoOpHost()) } catch is ComparingLog.Difference {
         return Checkout(key: batch.writer, length: length)
       }
     }
@@ -30,7 +31,7 @@ struct Replay {
   }
 }
 
-/// The beginning of a log, which takes only the blocks that the log has next.
+/// A prefix of a log. Appending stores nothing, and throws unless the blocks equal the next ones of the whole log.
 private final class ComparingLog: AppendableLog {
   struct Difference: Error {}
 
@@ -59,8 +60,8 @@ private final class ComparingLog: AppendableLog {
   func truncate(to length: UInt64) throws { throw Difference() }
 }
 
-/// Changes of the members are not in the view.
-private struct Bystander: RegistryHost {
+/// A host that ignores membership changes, since they are not part of the view.
+private struct NoOpHost: RegistryHost {
   func addIndexer(_ key: Fixed32) {}
   func addPlainWriter(_ key: Fixed32) {}
   func removeWriter(_ key: Fixed32) {}

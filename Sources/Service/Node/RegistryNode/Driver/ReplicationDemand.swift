@@ -1,19 +1,19 @@
 import Autobase
 import ByteCoding
 
-/// What the part that orders needs of the part that talks to peers. It is a state, not a message, so a part that starts
-/// anew has missed nothing.
+/// What the ``OrderPart`` needs from the ``PeerPart``. It is a state, not a message, so a restarted stage misses
+/// nothing.
 struct ReplicationDemand: Equatable {
   var cores: [WantedCore] = []
-  /// The blocks of views that somebody waits for.
+  /// The blocks that a read or a divergence check waits for.
   var blocks: [FetchedBlock] = []
   /// Increases when peers must be asked which writers have new entries.
   var lookupCount: UInt64 = 0
   /// Increases when the members have changed.
   var changeCount: UInt64 = 0
-  /// For the peers: what this node has signed ahead of its log.
+  /// The signatures that this node has made ahead of its log, to be sent to peers.
   var signatures: [UInt8] = []
-  /// For the calls. A ``StageNote`` encodes it.
+  /// When calls may append. Encoded by ``StageNote``, not with the other fields.
   var permit: Voter.Permit?
 }
 

@@ -1,14 +1,14 @@
 import Autobase
 import ByteCoding
 
-/// What the part that talks to peers tells the part that orders, besides the blocks that it stores. Like ``ReplicationDemand``, it
-/// is a state.
+/// What the ``PeerPart`` tells the ``OrderPart``, besides the blocks that it stores. It is a state, not a message, so a
+/// restarted stage misses nothing.
 struct ReplicationState: Equatable {
   /// The greatest length that peers claim for the system view, if that is more than is stored.
   var system: Checkout?
   /// What the peers have of the node's own log, while the node is not sure where it ends.
   var ownLog: [Autobase.LocalPeer] = []
-  /// The server keys of those that have any of it.
+  /// The server keys of the peers that have any of the node's own log.
   var ownLogHolders: [Fixed32] = []
   /// The writers that peers have announced, in the order of their keys.
   var hints: [Autobase.Hint] = []

@@ -1,11 +1,11 @@
 /// Measures how long new parts of the view wait until a majority of the indexers has signed them.
 public struct SigningClock: Sendable {
-  /// Lengths that are measured at a time. While so many are open, further ones are not.
+  /// The most unsigned lengths that are timed at once. Further ones are not measured.
   private static let limit = 1_024
 
   /// How many lengths of the view were signed.
   public private(set) var count: UInt64 = 0
-  /// How long they had waited, all together.
+  /// The total time that the signed lengths had waited.
   public private(set) var milliseconds: UInt64 = 0
   /// Lengths that are not signed yet, ascending, and since when the view has them.
   private var open: [(length: UInt64, time: UInt64)] = []

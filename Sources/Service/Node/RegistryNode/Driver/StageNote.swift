@@ -3,31 +3,31 @@ import ByteCoding
 
 /// What a stage tells the others: the state that the parts of one process share in memory.
 struct StageNote: Equatable {
-  /// Of the stage that orders. The stage for calls names only blocks.
-  var needs: ReplicationDemand?
-  /// Of the stage for peers.
-  var news = ReplicationState()
+  /// What the `order` stage needs replicated. The `calls` stage fills in only the blocks.
+  var demand: ReplicationDemand?
+  /// The state of replication, from the `peers` stage.
+  var peerState = ReplicationState()
   var connectionCount = 0
   /// What keeps the stage from its work.
   var waits: [NodeWait] = []
   var survey = StageNotes.Survey(time: 0, answer: [])
-  /// Of the stage for calls: whether writes wait for the node's turn, which a vote should then not use up.
+  /// From the `calls` stage: whether writes wait for the node's turn, which a vote should then not use up.
   var holdsWrites = false
-  /// Of the same stage: its newest ``QuorumRead``, or 0.
+  /// From the `calls` stage: the number of its newest ``QuorumRead``, or 0.
   var question: UInt64 = 0
-  /// Of the stage for peers, for that for calls.
+  /// The answers to quorum reads, which the `peers` stage passes to the `calls` stage.
   var answers: [Fixed32: Freshness.Answer] = [:]
   var isShutOut = false
   var prospect = QuorumRead.Prospect.good
-  /// When the stage last took a step, in seconds since the machine has started; 0 if it does not say.
-  var pulse: UInt64 = 0
+  /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
+  var lastStepTime: UInt64 = 0
 }
 
 extension StageNote: CompactCodable {
   func encode(into writer: inout Writer) {
-    writer.bool(needs != nil)
-    if let needs { writer.value(needs) }
-    writer.value(news)
+    writer.bool(demand != nil)
+    if let demand { writer.value(demand) }
+    writer.value(peerState)
     writer.uint(UInt64(connectionCount))
     writer.uint(UInt64(waits.count))
     for wait in waits {
@@ -36,10 +36,10 @@ extension StageNote: CompactCodable {
     }
     writer.uint64(survey.time)
     writer.buffer(survey.answer)
-    // At the end, so that stages can be upgraded one by one.
+    // Newer fields come last, so that stages can be upgraded one by one.
     writer.bool(holdsWrites)
-    writer.uint(needs?.permit?.length ?? 0)
-    writer.uint(needs?.permit?.delayMilliseconds ?? 0)
+    writer.uint(demand?.permit?.length ?? 0)
+    writer.uint(demand?.permit?.delayMilliseconds ?? 0)
     writer.uint(question)
     writer.bool(isShutOut)
     writer.uint(prospect.rawValue)
@@ -50,15 +50,15 @@ extension StageNote: CompactCodable {
       writer.value(answer.mark)
     }
     for (_, answer) in answers { writer.uint(answer.logLength) }
-    writer.uint(pulse)
-    let followed = needs?.permit?.followed ?? []
+    writer.uint(lastStepTime)
+    let followed = demand?.permit?.followed ?? []
     writer.uint(UInt64(followed.count))
     for key in followed { writer.fixed32(key) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
-    if try reader.bool() { needs = try reader.value(ReplicationDemand.self) }
-    news = try reader.value()
+    if try reader.bool() { demand = try reader.value(ReplicationDemand.self) }
+    peerState = try reader.value()
     connectionCount = Int(try reader.uint())
     for _ in 0..<(try reader.count()) {
       let (reason, text) = (try reader.string(), try reader.string())
@@ -69,7 +69,7 @@ extension StageNote: CompactCodable {
     guard let holdsWrites = try? reader.bool(), let length = try? reader.uint() else { return }
     self.holdsWrites = holdsWrites
     let permit = Voter.Permit(length: length, delayMilliseconds: try reader.uint())
-    if permit.delayMilliseconds > 0 { needs?.permit = permit }
+    if permit.delayMilliseconds > 0 { demand?.permit = permit }
     guard let question = try? reader.uint() else { return }
     (self.question, isShutOut) = (question, try reader.bool())
     prospect = QuorumRead.Prospect(rawValue: try reader.uint()) ?? .good
@@ -79,9 +79,9 @@ extension StageNote: CompactCodable {
       answers[keys[index]] = Freshness.Answer(question: try reader.uint(), mark: try reader.value())
     }
     for key in keys { answers[key]?.logLength = (try? reader.uint()) ?? 0 }
-    pulse = (try? reader.uint()) ?? 0
+    lastStepTime = (try? reader.uint()) ?? 0
     var followed: Set<Fixed32> = []
     for _ in 0..<((try? reader.count()) ?? 0) { followed.insert(try reader.fixed32()) }
-    if !followed.isEmpty { needs?.permit?.followed = followed }
+    if !followed.isEmpty { demand?.permit?.followed = followed }
   }
 }

@@ -6,8 +6,8 @@ import HypercoreCrypto
 /// Carries ``StageNote``s between the stages of a store.
 ///
 /// A stage keeps its note in the file that it locks, after 16 bytes with its process id: `hash (32) ‖ buffer note`. It
-/// overwrites the note in place, and then wakes the others as a commit does. The notes are no part of the database: they
-/// need no turn to write and no disk, and count only while their writer runs.
+/// overwrites the note in place, and then wakes the others as a commit does. The notes are not part of the database:
+/// they need neither its write lock nor a sync, and are valid only while their writer runs.
 package final class StageNotes {
   /// A question to the peers about what they wait for, or the answer to it.
   package struct Survey: Equatable {
@@ -29,7 +29,7 @@ package final class StageNotes {
 
   private static let offset = 16
 
-  /// In seconds, by a clock that all stages share and that nobody sets.
+  /// Seconds since boot, by the monotonic clock, which all stages share.
   static var uptime: UInt64 {
     var time = timespec()
     clock_gettime(CLOCK_MONOTONIC, &time)
@@ -48,7 +48,7 @@ package final class StageNotes {
   /// Writes the note of this stage. After a failure, the next call tries again.
   func write(_ note: StageNote) {
     var note = note
-    (note.survey, note.pulse) = (survey, Self.uptime)
+    (note.survey, note.lastStepTime) = (survey, Self.uptime)
     guard note != written else { return }
     let body = note.encoded()
     let bytes = Writer.bytes {
@@ -56,12 +56,13 @@ package final class StageNotes {
       $0.buffer(body)
     }
     guard pwrite(lock.descriptor, bytes, bytes.count, off_t(Self.offset)) == bytes.count else { return }
-    // Peers claim a longer system view after most puts, and callers come and go. The others look once a second anyway.
-    var trifle = written
-    trifle?.news.system = note.news.system
-    trifle?.connectionCount = note.connectionCount
-    trifle?.pulse = note.pulse
-    if trifle != note { StoreWatcher.wakeAll(in: directory) }
+    // Do not wake the other stages for frequent, minor changes: peers claim a longer system view after most puts, and
+    // callers come and go. The stages read the notes once a second anyway.
+    var withMinorChanges = written
+    withMinorChanges?.peerState.system = note.peerState.system
+    withMinorChanges?.connectionCount = note.connectionCount
+    withMinorChanges?.lastStepTime = note.lastStepTime
+    if withMinorChanges != note { StoreWatcher.wakeAll(in: directory) }
     written = note
   }
 

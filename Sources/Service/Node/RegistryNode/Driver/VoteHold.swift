@@ -3,18 +3,18 @@ import ByteCoding
 import Corestore
 import Hypercore
 
-/// Keeps a node from voting in a new ``NodeRun/place`` until its peers have said how long its log is. The disk may be an older copy, and
-/// a vote would then give the log a second history. Without peers, nobody needs the vote.
+/// Keeps a node from voting in a new ``NodeRun/place`` until its peers have said how long its log is. The disk may be
+/// an older copy, and a vote would then fork the log. Without peers, nobody needs the vote.
 final class VoteHold {
   private static let placeKey = "hypertools/last-run"
 
-  /// How long the first answer waits for those of the other indexers: that peer may be behind, too.
-  private static let patienceMilliseconds: UInt64 = 10_000
+  /// How long to wait for the other indexers after the first peer has answered, since that peer may be behind, too.
+  private static let graceMilliseconds: UInt64 = 10_000
 
   private let node: RegistryNode
   private let run: NodeRun
   private var isOver = false
-  /// The blocks in the logs of the indexers at the first look.
+  /// The total length of the indexers' logs at the first review.
   private var blockCount: UInt64?
   private var end: UInt64?
 
@@ -22,24 +22,24 @@ final class VoteHold {
 
   private var lastRun: NodeRun? { try? node.kept(Self.placeKey) }
 
-  /// From the store, since another stage may end it.
+  /// Whether votes are still held. Read from the store, since another stage may end the hold.
   var isOn: Bool {
     isOver = isOver || lastRun?.place == run.place
     return !isOver
   }
 
   /// Ends the hold if that is safe.
-  func review(_ news: ReplicationState, at now: UInt64) throws {
+  func review(_ peerState: ReplicationState, at now: UInt64) throws {
     let (base, length) = (node.base, node.base.local?.length ?? 0)
-    guard news.ownLog.allSatisfy({ $0.length <= length }) else { return }
+    guard peerState.ownLog.allSatisfy({ $0.length <= length }) else { return }
     let count = try base.activeIndexers.reduce(0) { try $0 + node.store.get(key: $1, isReadOnly: true).length }
     blockCount = blockCount ?? count
     let haveAllAnswered = try base.activeIndexers.allSatisfy {
-      try $0 == node.localKey || node.card(of: $0).map { news.ownLogHolders.contains($0.server) } == true
+      try $0 == node.localKey || node.card(of: $0).map { peerState.ownLogHolders.contains($0.server) } == true
     }
-    // Logs can also travel by other programs.
-    if !news.ownLogHolders.isEmpty || count != blockCount { end = end ?? now + Self.patienceMilliseconds }
-    // A node writes its first card when it meets a peer.
+    // Growth of the logs counts as an answer, since other programs can also deliver blocks.
+    if !peerState.ownLogHolders.isEmpty || count != blockCount { end = end ?? now + Self.graceMilliseconds }
+    // A node without a card of its own has never met a peer, so no peer has more of its log.
     let isNew = try lastRun == nil || length == 0 || node.localKey.flatMap(node.card) == nil
     guard isNew || haveAllAnswered || now >= end ?? .max else {
       return
@@ -51,14 +51,14 @@ final class VoteHold {
 }
 
 extension NodeDriver {
-  /// Makes the node name its run to peers, and check theirs. Call it before the first connection.
+  /// Turns on clone detection: the node sends its run to peers, and checks theirs. Call it before the first connection.
   ///
   /// - Parameter onRefusal: called when the node must stop, since another one runs with its keys.
   package func begin(_ run: NodeRun, at now: UInt64, onRefusal: @escaping () -> Void) {
     cards.clones = node.serverKeyPair.map { CloneCheck(run, $0, node, cards, now: now, onRefusal: onRefusal) }
   }
 
-  /// Call it before the start.
+  /// Installs a ``VoteHold`` for this run. Call it before ``start(at:)``.
   package func holdVotes(of run: NodeRun) {
     voteHold = VoteHold(run, node)
     order?.voter.hold = voteHold

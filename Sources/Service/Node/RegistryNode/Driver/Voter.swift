@@ -15,7 +15,7 @@ final class Voter {
   var areWritesHeld: () -> Bool = { false }
   var card: (Fixed32) -> NodeCard? = { _ in nil }
   var hold: VoteHold?
-  /// Nil while calls may append at any time.
+  /// When calls may append; nil while they may do so at any time.
   private(set) var permit: Permit?
 
   private let base: Autobase
@@ -23,9 +23,10 @@ final class Voter {
   private let acknowledger: Acknowledger
   private var lockstep: Lockstep
   private var catchingUp = CatchingUp()
-  /// Until when the node's turn is left to the calls that have waited for it. They may all be refused.
+  /// Until when the node's turn is reserved for the waiting writes. The reservation expires, since all may be refused.
   private var reservedTime: UInt64 = 0
-  /// Whether each indexer takes no turns, and until when that holds. A stage reads cards from the store, which takes a while.
+  /// A cache of whether each indexer stays out of the lockstep, with expiry times. A stage reads cards from the store,
+  /// which is slow.
   private var strangers: [Fixed32: (isStranger: Bool, end: UInt64)] = [:]
 
   private static let reservedMilliseconds: UInt64 = 50
@@ -59,7 +60,7 @@ final class Voter {
   /// Postpones the next vote, since more blocks will probably follow those that have just arrived.
   func bump(at now: UInt64) { acknowledger.bump(now: now) }
 
-  /// Call it after each change of the base.
+  /// Updates the time of the next vote, and ``permit``. Call it after each change of the base.
   func update(at now: UInt64) throws {
     try acknowledger.update(now: now)
     lockstep.note(base.sightings, now: now) { isStranger($0, now) }

@@ -7,21 +7,22 @@ import Registry
 
 /// Reads the changes of a view in portions, for one follower: by HTTP, by calls, or in `hdb-view watch`.
 ///
-/// A follower whose position the view does not have is sent back to one that it has, at worst to the beginning. Of a
-/// compacted history it then gets the records that still held after the compaction.
+/// A follower whose position the view does not have is sent back to one that it has, at worst to the beginning. If the
+/// history was compacted, it then gets the records that were current at the compaction.
 package struct ChangeCursor {
   package struct Event {
-    /// Nil for `truncate`: the changes after the position are no longer valid.
+    /// The change; nil for a `truncate` event, which says that the changes after ``position`` are no longer valid.
     package var change: ChangeIterator.Change?
     /// Whether the follower has this record already, with this value.
     package var isUnchanged = false
-    /// Where to go on after this event.
+    /// Where to resume after this event.
     package let position: ChangePosition
   }
 
   package struct Portion {
     package var events: [Event] = []
-    /// Where to go on, if no event says so. Without it, a compaction would overtake a follower that gets few changes.
+    /// Where to resume, if no event has that position. Without it, a compaction would overtake a follower that gets few
+    /// changes.
     package var progress: ChangePosition?
     /// Whether the next portion can be read at once.
     package var hasMore = false
@@ -29,12 +30,12 @@ package struct ChangeCursor {
     package var isAhead = false
   }
 
-  /// Where to go on; nil for the current end.
+  /// Where to resume; nil for the current end of the view.
   package private(set) var position: ChangePosition?
   private let filter: ChangeFilter
-  /// Such a follower keeps nothing to undo changes with, so it is only ever sent back to the beginning.
+  /// Whether the follower gets only signed changes. It cannot undo changes, so it is only ever reset to the beginning.
   private let isOnlySigned: Bool
-  /// Where the last portions began, so that a change of the order takes back few changes.
+  /// Where the last portions began, so that a reorder undoes few changes.
   private var earlier: [ChangePosition] = []
 
   private static let maximumEarlierCount = 256
@@ -47,11 +48,12 @@ package struct ChangeCursor {
     )
   }
 
-  /// If it throws, the cursor stays where it was.
+  /// Reads the next portion. After an error, the cursor stays where it was.
   ///
   /// - Parameters:
   ///   - limit: the most changes to return.
-  ///   - isCurrent: whether the source has all that any node had signed before. Is asked only for a position beyond it.
+  ///   - isCurrent: whether the source has all that any node had signed before. Called only for a position beyond the
+  ///     source.
   package mutating func read(_ source: ChangeSource, limit: Int = .max, isCurrent: () throws -> Bool) throws -> Portion
   {
     let length = isOnlySigned ? source.signedLength : source.log.length
@@ -94,7 +96,7 @@ package struct ChangeCursor {
     return portion
   }
 
-  /// The latest place before a lost position that the source has.
+  /// The latest position before `lost` that the source still has.
   private func fallback(from lost: ChangePosition, in source: ChangeSource) throws -> ChangePosition {
     let signed = lost.unsignedHash == nil ? nil : lost.signed.map { ChangePosition($0, key: lost.key) }
     return try (earlier + [signed].compactMap(\.self)).sorted { $0.length > $1.length }

@@ -11,8 +11,8 @@ package struct ChangeFilter: Sendable {
   private let prefix: String
 
   /// - Parameters:
-  ///   - collection: nil for all.
-  ///   - prefix: what the first field of the collection's key begins with, and the name of a model whose versions change.
+  ///   - collection: the collection to follow; nil for all collections.
+  ///   - prefix: what the first field of a record's key must begin with; for a change of versions, the model's name.
   package init(_ collection: RecordCollection?, prefix: String?, withVersions: Bool = false) throws(FormError) {
     (self.collection, self.prefix, self.withVersions) = (collection, prefix ?? "", withVersions)
     guard !self.prefix.isEmpty else { return }

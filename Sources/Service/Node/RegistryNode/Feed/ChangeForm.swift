@@ -22,7 +22,7 @@ extension ChangeCursor.Event {
     json(change: try change?.json(in: definition).object)
   }
 
-  /// - Parameter change: the members that describe the change, if the event has one.
+  /// - Parameter change: the JSON fields that describe the change, if the event has one.
   package func json(change: JSONObject?) -> JSONObject {
     var object = change ?? JSONObject([("op", "truncate"), ("length", .integer(Int64(position.length)))])
     if isUnchanged { object["unchanged"] = .bool(true) }

@@ -4,26 +4,27 @@ package import SchemaJSON
 ///
 /// The forms are in docs/formats/databases.md §10.7. Nodes of 0.3.0 can read each one, and at worst repeat changes.
 package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
-  /// The first blocks of a view.
+  /// A prefix of a view, identified by its length and hash.
   struct State: Equatable {
     var length: UInt64
-    /// The start of their tree hash. Positions of 0.3.0 have none for a signed state.
+    /// The first hex digits of the tree hash. Positions from release 0.3.0 have none for a signed state.
     var hash: String?
   }
 
   static let (hashDigits, keyDigits) = (16, 8)
-  /// Stands in the text for a key that is not known.
+  /// The placeholder for an unknown key in a position's text.
   private static let noKey = "0"
 
-  /// The follower has the changes of the blocks before this one.
+  /// The number of blocks whose changes the follower has.
   package let length: UInt64
-  /// The start of the database's key.
+  /// The first digits of the database's key.
   var key: String?
   /// The signed state that the follower's records depend on; nil when the follower has named only a length.
   var signed: State?
-  /// The hash at ``length``, if that was not signed yet.
+  /// The tree hash at ``length``, if that length was not signed yet.
   var unsignedHash: String?
-  /// For a follower that is starting over: of the blocks before this one, it gets only the records that ``signed`` has.
+  /// Where the snapshot ends for a follower that is starting over; otherwise 0. From earlier blocks, the follower gets
+  /// only the records that ``signed`` has.
   var snapshotEnd: UInt64 = 0
 
   package init(length: UInt64) { self.length = length }
@@ -71,10 +72,10 @@ package struct ChangePosition: Equatable, Sendable, CustomStringConvertible {
     return hashes.isEmpty ? head : "\(head)-\(hashes)-\(signed.length)"
   }
 
-  /// The start of the tree hash at ``length``, if the position has it.
+  /// The first hex digits of the tree hash at ``length``, if the position has it.
   package var hash: String? { snapshotEnd == 0 ? asSigned.signed?.hash : nil }
 
-  /// The same place for a follower that cannot undo changes, and so depends on all of them.
+  /// This position for a follower that cannot undo changes, and so depends on all of them.
   var asSigned: ChangePosition {
     unsignedHash == nil ? self : ChangePosition(State(length: length, hash: unsignedHash), key: key)
   }

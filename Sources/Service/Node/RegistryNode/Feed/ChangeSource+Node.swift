@@ -39,13 +39,13 @@ extension RegistryNode {
 private final class Repeats {
   private let node: RegistryNode
   private lazy var search = BatchSearch(node.base)
-  /// Most databases have neither operation after this block, which saves the search.
+  /// The block from which on neither operation occurs. In most databases this saves the search.
   private lazy var end = (try? node.records.endOfRepeats()) ?? .max
   private var last: (blocks: Range<UInt64>, repeats: Bool)?
 
   init(_ node: RegistryNode) { self.node = node }
 
-  /// False also when the log entry is not stored: an unmarked record does no harm.
+  /// Whether `reindex` or `rewrite` made a block. False if its log entry is not stored: an unmarked record is harmless.
   func contains(_ block: UInt64) -> Bool {
     if let last, last.blocks.contains(block) { return last.repeats }
     guard block < end, let batch = try? search.batch(ofBlock: block) else { return false }

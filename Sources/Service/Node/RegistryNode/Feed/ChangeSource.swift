@@ -9,7 +9,7 @@ package struct ChangeSource {
     case found
     /// The view has the position's blocks, but not their signatures yet.
     case unsigned
-    /// Either the view lags, or it has another history.
+    /// The position is beyond the signed view: either the view lags, or it has another history.
     case ahead
     /// The position is of another history, or the changes after it were compacted.
     case lost
@@ -20,9 +20,9 @@ package struct ChangeSource {
   let past: HistoryIterator.Past?
   let database: () throws -> HyperDB
   private let treeHash: (UInt64) throws -> Fixed32
-  /// The start of the database's key, if that is known.
+  /// The first digits of the database's key, if that is known.
   var key: String?
-  /// Whether a signed length is known to have had only one content.
+  /// Whether a signed length alone identifies a state, as in a cluster that was never restored from a backup.
   var hasOneHistory: () throws -> Bool = { false }
   /// Whether a block is known to put a record again, unchanged.
   var isRepeat: (UInt64) -> Bool = { _ in false }
@@ -57,7 +57,7 @@ package struct ChangeSource {
   }
 
   func match(_ position: ChangePosition) throws -> Match {
-    // The first block has no record, so such a follower has nothing that could be wrong.
+    // The first block has no record, so a follower at length 0 or 1 has nothing that could be wrong.
     guard position.length > 1 else { return .found }
     if max(position.length, position.snapshotEnd) < cut.start { return .lost }
     if let key, position.key ?? key != key { return .lost }
@@ -73,9 +73,11 @@ package struct ChangeSource {
     return isReadable ? .found : .lost
   }
 
-  /// What a follower at a position that was found skips: before `start`, the changes that do not hold at `state`.
+  /// The changes that a follower at a valid position skips: those before the cut's `start` that are no longer current
+  /// at its `state`.
   func snapshot(for position: ChangePosition) -> Cut {
-    // 0.3.0 did not note that a follower was still starting over, once it had reached the start of the cut.
+    // Positions from release 0.3.0 do not say that a follower is still starting over, once it has reached the start of
+    // the cut.
     let mayStartOver = position.key != nil && position.signed?.hash == nil && position.length < cut.state
     if position.length <= 1 || mayStartOver && position.snapshotEnd == 0 { return cut }
     guard position.snapshotEnd > 0, let signed = position.signed else { return .none }

@@ -2,19 +2,19 @@ import Hypercore
 import JSON
 import Registry
 
-/// What a node answers to followers.
+/// The change feed, and reads at its positions.
 extension RegistryService {
   /// The next portion for a follower. For a position beyond the view, the call first waits for a majority to confirm the view.
   package func read(_ cursor: inout ChangeCursor, for progress: CallState?) throws -> ChangeCursor.Portion {
     try cursor.read(ChangeSource(node)) {
-      // A node that is cut off has no changes, which is no failure.
+      // A node without a majority reports no changes, instead of failing.
       progress?.outlastsNoMajority = true
       return try isConfirmed(progress)
     }
   }
 
-  /// Answers `list-C` with `since` (docs/formats/databases.md §10.7). If there are no changes, a call that can be made again
-  /// waits for them once.
+  /// Answers `list-C` with `since` (docs/formats/databases.md §10.7). If there are no changes, a call that can be
+  /// suspended waits for them once.
   func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
     guard let since = try request.members(Query.feedMembers)["since"], since.string != nil || since.unsigned != nil
     else { throw FormError("expected a position, or now").inside("since") }
