@@ -7,7 +7,7 @@ import Replication
 import ReplicationToolKit
 import ToolKit
 
-/// The logs that `serve` lets peers read. Once the server runs, it belongs to the event loop.
+/// The logs that `serve` lets peers read. Once the server runs, only its ``ReplicationJob`` uses this object.
 final class ServedDrives {
   private let store: Corestore
   /// Whether every drive of the store is served, including those that come later.

@@ -9,7 +9,9 @@ import RegistryClient
 package import RegistryNode
 package import Transport
 
-/// Presents an invitation to the node that has made it, which adds this one when it runs. A service does this at each start, so it does nothing the second time.
+/// Presents an invitation to the node that issued it. That node adds this one as a member once this one runs.
+///
+/// A service joins at each start, so an invitation that the store has already used is ignored.
 package struct Joining {
   package enum Failure: Error, CustomStringConvertible {
     case ownInvitation
@@ -27,11 +29,11 @@ package struct Joining {
 
   private let invitation: Invitation
 
-  private static let patienceMilliseconds: UInt64 = TimeScale.scaled(30_000)
+  private static let timeoutMilliseconds: UInt64 = TimeScale.scaled(30_000)
 
   package init(_ invitation: Invitation) { self.invitation = invitation }
 
-  /// - Parameter findDHT: gives the loop the DHT in which to look for the other node, if there is one.
+  /// - Parameter findDHT: attaches a DHT to the loop, if there is one in which to look for the inviting node.
   package func perform(for node: RegistryNode, findDHT: (TransportLoop) throws -> Void = { _ in }) throws {
     guard try !node.hasUsed(invitation), let local = node.localKey, let keyPair = node.serverKeyPair else { return }
     guard keyPair.publicKey != invitation.server else { throw Failure.ownInvitation }
@@ -45,11 +47,11 @@ package struct Joining {
     }
   }
 
-  /// Tries all addresses at once, since most machines have some that lead nowhere from here.
+  /// Sends the request to the inviting node. Dials all its addresses at once, since some are usually unreachable.
   private func call(_ request: [UInt8], on loop: TransportLoop) throws {
     let addresses = invitation.addresses.compactMap { TransportAddress($0) } + (loop.dht == nil ? [] : [.dht])
     guard !addresses.isEmpty else { throw Failure.unreachable(reasons: ["it can be found only in a DHT"]) }
-    let nodes = ConnectionPool(as: .random(), timeoutMilliseconds: Self.patienceMilliseconds, on: loop)
+    let nodes = ConnectionPool(as: .random(), timeoutMilliseconds: Self.timeoutMilliseconds, on: loop)
     defer { nodes.close() }
     let lines = nodes.perform {
       addresses.map { nodes.line(to: PeerAddress(publicKey: invitation.server, address: $0)) }

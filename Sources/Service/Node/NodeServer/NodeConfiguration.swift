@@ -8,25 +8,25 @@ package import Transport
 
 /// All that is decided about a node before it starts, whether a tool or another program runs it.
 package struct NodeConfiguration {
-  /// Nil for the whole node.
+  /// The stage that this process runs; nil to run the whole node.
   package var stage: NodeStage?
   package var driver = NodeDriver.Settings()
   package var rights = Rights()
   package var cacheByteCount = DatabaseView.standardCacheByteCount
-  /// Carries out the operations that a description leaves to programs. Each thread asks for its own.
+  /// Makes the runner for the operations that a schema leaves to programs. Each thread makes its own runner.
   package var programs: @Sendable (Corestore) -> (any OperationPrograms)? = { _ in nil }
   /// Applies log entries in place of the database's rule.
   package var application: (any Application)?
 
-  /// Where to listen; nil for the standard address, which gives way to another one. One that the user named never does.
+  /// Where to listen. Nil means the default address, or a free port if that is taken; named addresses have no fallback.
   package var addresses: [TransportAddress]? = []
-  /// What to tell other members instead of these addresses.
+  /// The addresses to advertise to other members in place of ``addresses``.
   package var advertised: [String] = []
   package var peers: [PeerAddress] = []
-  /// The `--dht` that invitations name; empty for none. The DHT itself is that of the event loop.
+  /// The `--dht` value to put into invitations; empty without a DHT. The node itself uses `TransportLoop.dht`.
   package var dht = ""
   package var maximumConnectionCount = 1_024
-  /// How long open calls may take at the end.
+  /// How long a shutdown waits for calls in progress.
   package var drainMilliseconds: Int64 = 30_000
 
   package init(stage: NodeStage? = nil) {

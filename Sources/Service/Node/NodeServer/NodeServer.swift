@@ -11,15 +11,15 @@ package import Transport
 /// Runs a node, or one of its stages, on sockets: for `rpc-serve`, `hc-log replicate --base`, `ab-linearize follow`, and for
 /// other programs. It catches no signal and prints nothing.
 ///
-/// The thread that calls ``serve(until:statusRequests:ready:ending:)`` only waits, for the end and for commits of other processes.
-/// Connections, calls and the store belong to the thread of the event loop, where ``NodeHost`` has them.
+/// The thread that calls ``serve(until:statusRequests:ready:ending:)`` only waits: for shutdown, status requests and
+/// commits of other processes. ``NodeHost`` does the work, on the event loop.
 package final class NodeServer: @unchecked Sendable {
   /// A server of another protocol on the same event loop.
   package struct SideServer: Sendable {
     let address: String
-    /// Ends the connections that have lost their rights. Called on the event loop.
+    /// Closes the connections that have lost their permissions. ``MaintenanceTimer`` calls it.
     let review: @Sendable () -> Void
-    /// Does what still needs the node, before that stops.
+    /// Finishes the work that needs a running node, before the shutdown begins.
     let finish: @Sendable () -> Void
     let drain: @Sendable (_ timeoutMilliseconds: Int64) async -> Void
 
@@ -41,22 +41,26 @@ package final class NodeServer: @unchecked Sendable {
   private let watcher: StoreWatcher?
   private var side: SideServer?
   private var servers: (open: RPCServer, tools: RPCServer?)?
-  /// Whether another process has the standard address, and this node knows no other way to its peers.
-  private var looksForNeighbour = false
-  // These belong to the event loop.
-  private var connectionCount = 0 { didSet { host?.connectionCount = connectionCount } }
-  private var rounds: MaintenanceTimer?
-  private var neighbour: LocalPeerDiscovery?
+  /// Whether another process has the default address, and this node knows no other way to its peers.
+  private var looksForLocalPeer = false
+  private var connectionCount = 0 {
+    didSet {
+      loop.assertOnThread()
+      host?.connectionCount = connectionCount
+    }
+  }
+  private var maintenance: MaintenanceTimer?
+  private var localDiscovery: LocalPeerDiscovery?
 
-  /// A whole node handles the commits of others within this time together. They are rare, and its own wake it, too: after one of
-  /// those, it pauses longer.
+  /// How long a whole node ignores the store's watcher after a commit, so that it handles a burst of commits together.
+  /// Most commits are its own and need no handling, so the pause after an own commit is longer.
   private static let pauseMilliseconds: (others: Int32, own: Int32) = (5, 50)
 
-  /// Starts the node and opens its sockets. The server ends the loop, also if it fails.
+  /// Starts the node and opens its sockets. The server takes over `loop`, and shuts it down even if the start fails.
   ///
   /// - Parameters:
   ///   - host: nil for a server without a store.
-  ///   - makeSide: called once the node has started.
+  ///   - makeSide: starts the side server, if any; called after the node's start has been queued on the loop.
   package init(
     _ host: NodeHost?, extra: (any ExtraMethods)? = nil, keyPair: KeyPair, _ configuration: NodeConfiguration,
     _ reporter: Reporter, on loop: TransportLoop, makeSide: () throws -> SideServer? = { nil }
@@ -88,7 +92,7 @@ package final class NodeServer: @unchecked Sendable {
     }
   }
 
-  /// Where the stage for peers passes calls to this one.
+  /// The socket at which the calls stage receives calls from the peers stage; nil in any other process.
   private var relayAddress: TransportAddress? {
     host?.stage == .calls ? host?.relay.map { .unix(path: $0.path) } : nil
   }
@@ -99,8 +103,8 @@ package final class NodeServer: @unchecked Sendable {
     if configuration.addresses == nil, case .failure(.listenFailed(.tcp(let name, _), let reason)) = started {
       started = start(at: [.tcp(host: name, port: 0)], isOfStore: false)
       if case .success(let server) = started {
-        reporter.gaveWay(standardAddress, because: reason, to: server.addresses[0])
-        looksForNeighbour = configuration.peers.isEmpty && loop.dht == nil && host?.joined == nil
+        reporter.fellBack(standardAddress, because: reason, to: server.addresses[0])
+        looksForLocalPeer = configuration.peers.isEmpty && loop.dht == nil && host?.joined == nil
       }
     }
     let server = try started.get()
@@ -117,7 +121,8 @@ package final class NodeServer: @unchecked Sendable {
     StoreOwner.handOver(host.tools.path)
   }
 
-  /// A node that was invited from another machine must be reachable, or it would meet only the one that has invited it.
+  /// The default address. A node that was invited from another machine listens on all interfaces, or it would connect
+  /// only with the node that invited it.
   private var standardAddress: TransportAddress {
     guard case .tcp(_, let port) = TransportAddress.standard,
       host?.joined?.addresses.contains(where: { TransportAddress($0)?.isLocal == false }) == true
@@ -143,7 +148,7 @@ package final class NodeServer: @unchecked Sendable {
         to: PeerAddress(publicKey: keyPair.publicKey, address: .unix(path: socket.path)), as: socket.keyPair, on: loop,
         onMiss: { [reporter] in reporter.refused("callers are sent away: they need \(NodeStage.calls.absence)") })
     }
-    let router = CallRouter(host, extra, relay, isOfStore: isOfStore)
+    let router = CallRouter(host, extra, relay, isOfStore: isOfStore, on: loop)
     return waiting { [self, settings, host = isOfStore ? nil : host] in
       do throws(TransportError) {
         return .success(
@@ -164,9 +169,9 @@ package final class NodeServer: @unchecked Sendable {
   ///
   /// - Parameters:
   ///   - termination: a descriptor that becomes readable when the server is to end.
-  ///   - statusRequests: one that does not block, and gets a byte when the status is to be reported.
-  ///   - ending: called while the event loop still runs. The server also ends for a ``NodeHost/refusal``.
-  /// - Returns: how many calls were not finished at the end.
+  ///   - statusRequests: a non-blocking descriptor that gets a byte when the status is to be reported.
+  ///   - ending: called first in a shutdown, while the loop still runs. A ``NodeHost/refusal`` also causes a shutdown.
+  /// - Returns: how many calls of ``ExtraMethods`` were still unfinished after the shutdown's time limit.
   package func serve(
     until termination: Int32, statusRequests: Int32 = -1, ready: () -> Void, ending: () -> Void = {}
   ) -> Int {
@@ -197,7 +202,7 @@ package final class NodeServer: @unchecked Sendable {
     extra?.stop()
     loop.execute { [host] in host?.stop() }
     waiting { [loop] in await loop.shutdown() }
-    (rounds, neighbour, servers, side) = (nil, nil, nil, nil)
+    (maintenance, localDiscovery, servers, side) = (nil, nil, nil, nil)
     host?.release()
   }
 
@@ -206,10 +211,10 @@ package final class NodeServer: @unchecked Sendable {
     if let host {
       let own = OwnAddresses(advertised: configuration.advertised, listening: server.addresses)
       loop.execute { [self, side, standard = standardAddress] in
-        rounds = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
-        guard looksForNeighbour else { return }
-        neighbour = LocalPeerDiscovery(
-          at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.isAlone)
+        maintenance = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
+        guard looksForLocalPeer else { return }
+        localDiscovery = LocalPeerDiscovery(
+          at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.foundNoPeers)
       }
     }
     // Before the node's own addresses: scripts take the last line for the newest address of the node.
@@ -221,7 +226,7 @@ package final class NodeServer: @unchecked Sendable {
     loop.execute { [host, keeper] in host?.join(dht, keeper) }
   }
 
-  /// Waits for the end. Meanwhile, reports the status on request, and lets the base take in commits of other processes.
+  /// Blocks until shutdown. Meanwhile reports the status on request, and tells the node of other processes' commits.
   private func wait(_ termination: Int32, _ statusRequests: Int32, ready: () -> Void) {
     let socket = host.flatMap { $0.hasPeers ? StatusSocket(directory: $0.directory) : nil }
     ready()
@@ -235,24 +240,26 @@ package final class NodeServer: @unchecked Sendable {
         pollfd(fd: isFull ? -1 : socket?.descriptor ?? -1, events: Int16(POLLIN), revents: 0),
       ]
       let pause = host?.hasFollowedOthers == true ? Self.pauseMilliseconds.others : Self.pauseMilliseconds.own
-      let patience = watcher == nil ? -1 : isPaused ? pause : Int32(StoreWatcher.pollMilliseconds)
-      poll(&items, nfds_t(items.count), patience)
+      let timeout = watcher == nil ? -1 : isPaused ? pause : Int32(StoreWatcher.pollMilliseconds)
+      poll(&items, nfds_t(items.count), timeout)
       if items[0].revents != 0 || host?.refusal != nil { return }
       if items[1].revents != 0 {
         var byte: UInt8 = 0
         while read(statusRequests, &byte, 1) > 0 {}
-        tellStatus()
+        reportStatus()
       }
       isFull = false
       if items[3].revents != 0, let socket {
-        while let client = socket.accept() { loop.execute { [self] in StatusSocket.answer(client, report().object) } }
+        while let client = socket.accept() {
+          loop.execute { [self] in StatusSocket.answer(client, currentStatus().object) }
+        }
         // A connection that cannot be accepted makes `poll` return at once, so ignore the socket until the next
         // event, or for a second.
         isFull = socket.isFull
       }
       let wasPaused = isPaused
       isPaused = false
-      // A stage also looks when nothing has woken it, since another one may have ended.
+      // A stage also checks the store when `poll` has timed out, since another stage may have exited.
       guard let host, let watcher, host.stage != nil || items[2].revents != 0 || !wasPaused && watcher.filesChanged()
       else { continue }
       watcher.drain()
@@ -261,8 +268,8 @@ package final class NodeServer: @unchecked Sendable {
     }
   }
 
-  /// This thread can report at once that the event loop is waiting for the store.
-  private func tellStatus() {
+  /// Reports the status. A slow batch is reported first, from the calling thread, since it blocks the loop's report.
+  private func reportStatus() {
     if let (count, start) = host?.calls.batch, case let time = Duration.milliseconds(TransportLoop.now - start),
       time > .milliseconds(100)
     {
@@ -270,12 +277,13 @@ package final class NodeServer: @unchecked Sendable {
       reporter.status(text, JSONObject([("calls", .integer(Int64(count))), ("waits", .string(text))]))
     }
     loop.execute { [self] in
-      let (text, object) = report()
+      let (text, object) = currentStatus()
       reporter.status(text, object)
     }
   }
 
-  private func report() -> (text: String, object: JSONObject) {
+  private func currentStatus() -> (text: String, object: JSONObject) {
+    loop.assertOnThread()
     let callCount = (extra?.unfinishedCount ?? 0) + (host?.calls.waitingCount ?? 0)
     var object = JSONObject([
       ("connections", .integer(Int64(connectionCount))), ("calls", .integer(Int64(callCount))),

@@ -1,12 +1,12 @@
 package import Registry
 package import RegistryNode
 
-/// What a node is started with, beyond its keys: the database that its store must hold, and whether that is private.
+/// What a starting node requires of its store: which database it holds, and whether the database is private.
 package struct NodeSetup: Sendable {
-  /// The store holds something else than the description says.
+  /// The store's database does not match the schema that the node was started with.
   package struct Mismatch: Error {
     package let found: Definition
-    /// Otherwise only the schema differs.
+    /// True for a different database; false if only the schema differs.
     package let isOtherDatabase: Bool
   }
 
@@ -19,7 +19,7 @@ package struct NodeSetup: Sendable {
     (self.description, self.isPrivate, founding) = (description, isPrivate, try description.map(Definition.first))
   }
 
-  /// Nil without a description.
+  /// Checks that ``description`` is the store's schema, or an earlier version of it. Returns nil without a description.
   @discardableResult
   package func compare(with found: Definition) throws(Mismatch) -> Definition.Fit? {
     guard let description, let founding else { return nil }
@@ -28,7 +28,8 @@ package struct NodeSetup: Sendable {
     return fit
   }
 
-  /// Compares first: privacy spreads to all members, so a start that is refused must not change it.
+  /// Checks the schema, then makes the database private if that was asked for. The check comes first: privacy spreads
+  /// to all members, so a refused start must not change it.
   ///
   /// - Parameter found: the schema of the store, if it has one yet.
   @discardableResult

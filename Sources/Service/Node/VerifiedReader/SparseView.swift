@@ -13,11 +13,10 @@ import Transport
 /// A view that is read from other nodes. Its head is fetched when it is opened, and the blocks of a read together, when
 /// the read begins. Each block is checked against that head.
 ///
-/// The store and the connections belong to the event loop. Readers on other threads block until the loop has fetched
-/// the data.
+/// Reads block the calling thread until the connections' event loop has fetched the data.
 package final class SparseView: @unchecked Sendable {
   package let key: Fixed32
-  /// Set when no peer confirms that the view is the present one: its manifest, and what they say instead.
+  /// Set if no peer confirms that the view is current: the view's manifest, and which view keys the peers name instead.
   package private(set) var doubt: (manifest: Manifest, hints: [String])?
   private let connections: ConnectionPool
   private let environment: any ReaderEnvironment
@@ -26,14 +25,14 @@ package final class SparseView: @unchecked Sendable {
   /// The peers that were last asked for the view.
   private var peers: [PeerAddress] = []
 
-  // The following properties belong to the event loop.
+  // The following properties are used only in closures that `connections` runs on its loop.
   private let store: StoreReplicator
   private let core: CoreReplicator
-  /// The last one that had the view.
+  /// The last connection whose peer had the view.
   private var line: NodeConnection?
-  /// Reads what is stored, to find out what is not.
+  /// A B-tree over the stored blocks alone, to find out which blocks a read lacks.
   private lazy var stored = Hyperbee(core.log)
-  /// What came in excerpts, and so is not in the traffic of ``core``.
+  /// The blocks that came from ``Provers``, which the traffic counters of ``core`` do not include.
   private var excerpted = (blockCount: UInt64(0), byteCount: UInt64(0))
 
   /// - Parameter directory: the store that keeps the fetched blocks; nil to keep them only in memory.
@@ -51,25 +50,27 @@ package final class SparseView: @unchecked Sendable {
     }
   }
 
-  /// See ``RemoteNodes/view(_:at:mayHaveEnded:)``. After the first time, the head follows the peers by itself.
+  /// Connects to the peers and checks the view; see ``RemoteNodes/view(_:at:mayHaveEnded:)``. Only the first call
+  /// fetches the head, which replication then keeps up to date.
   func open(at peers: [PeerAddress], mayHaveEnded: Bool, announcers: (Fixed32) throws -> [PeerAddress]) throws {
     let answers = try peers.isEmpty ? search(announcers) : survey(peers)
-    guard answers.contains(where: { $0.holding != .lacks }) else { throw absence(answers) }
+    guard answers.contains(where: { $0.holding != .lacks }) else { throw missingViewError(answers) }
     if !hasHead { try fetch(nil) { [core] done in core.update { _ in done() } } }
     let length = log().length
-    guard length > 0 else { throw absence(answers) }
-    if !mayHaveEnded { try checkPresence(answers, length) }
+    guard length > 0 else { throw missingViewError(answers) }
+    if !mayHaveEnded { try requireCurrent(answers, length) }
     if !exchange(&hasHead, with: true) { environment.report(.opened(length: length)) }
   }
 
-  private func absence(_ answers: [PeerAnswer]) -> any Error {
+  private func missingViewError(_ answers: [PeerAnswer]) -> any Error {
     let answers = withStatus(answers)
     for answer in answers { if let refusal = answer.refusal { return refusal } }
     return ReadFailure.noBlocks(key, claims: answers.compactMap { $0.hint(key) })
   }
 
-  /// Refuses a view that has ended or is older than it was, and notes when it may have ended.
-  private func checkPresence(_ answers: [PeerAnswer], _ length: UInt64) throws {
+  /// Throws if the view was replaced, or is shorter than in an earlier read. Sets ``doubt`` if it may have been
+  /// replaced.
+  private func requireCurrent(_ answers: [PeerAnswer], _ length: UInt64) throws {
     guard let manifest = manifest(), ViewIdentity.isOfView(manifest) else { return }
     let seen = try environment.seenState(of: key)
     func leave(for successor: Fixed32, teller: String?) throws {
@@ -99,7 +100,8 @@ package final class SparseView: @unchecked Sendable {
 
   // MARK: Peers
 
-  /// Asks the nodes that announce the view in the DHT, or else those that announce to know what became of it.
+  /// Asks the nodes that announce the view in the DHT. If none has it, asks the nodes that announce it as a former
+  /// view.
   private func search(_ announcers: (Fixed32) throws -> [PeerAddress]) throws -> [PeerAnswer] {
     let peers = try announcers(key)
     let direct = peers.isEmpty ? nil : Result { try survey(peers) }
@@ -110,7 +112,8 @@ package final class SparseView: @unchecked Sendable {
     throw ReadFailure.notAnnounced(key)
   }
 
-  /// The answers of the peers that were reached, which is at least one. All are dialled at once, so each can have the whole time.
+  /// Asks the peers whether they have the view, all at once so that each gets the whole timeout. Throws if none
+  /// answers.
   private func survey(_ peers: [PeerAddress]) throws -> [PeerAnswer] {
     self.peers = peers
     let results = connections.survey(isUseful: { (try? $0.get()) ?? .lacks != .lacks }) { [self] in
@@ -133,8 +136,10 @@ package final class SparseView: @unchecked Sendable {
     connections.perform { [self] in for peer in peers { _ = offer(on: connections.line(to: peer, persists: true)) } }
   }
 
-  /// Opens the view on a line, and returns a function that says what the peer does with it once that is known.
+  /// Offers the view on a connection. The returned function tells whether the peer has the view, or nil until it
+  /// answers.
   private func offer(on line: NodeConnection) -> () -> Result<PeerAnswer.Holding, TransportError>? {
+    connections.loop.assertOnThread()
     var stream: ReplicationStream?
     line.whenDialled { [self] in
       let count = store.streams.count
@@ -147,15 +152,15 @@ package final class SparseView: @unchecked Sendable {
       if case .unreachable(let reason) = line.state { return .failure(reason) }
       guard let peer = stream?.peer(of: core) else { return .success(.lacks) }
       self.line = line
-      // Other programs than our nodes may wait for blocks of a view long after it has ended.
+      // Only a hypertools node shows by downloading that a view is current: other programs also wait on replaced views.
       let isNode = line.offeredProtocols.contains(CardExchange.protocolName)
       if isNode, peer.isDownloading != nil { provers.add(line) }
       return peer.isDownloading.map { .success(isNode && $0 ? .follows : .keeps) }
     }
   }
 
-  /// Adds the status of its registry to the answer of each peer that does not follow the view. Nodes of other programs do
-  /// not tell.
+  /// Adds the registry's status to the answer of each peer that does not follow the view. Other programs give no
+  /// status.
   private func withStatus(_ answers: [PeerAnswer]) -> [PeerAnswer] {
     var answers = answers
     let asked = answers.indices.filter { answers[$0].holding != .follows }
@@ -212,7 +217,7 @@ package final class SparseView: @unchecked Sendable {
   /// Fetches blocks that are not stored, all at once.
   private func fetch(_ indexes: [UInt64]) throws {
     var (open, failure) = (Set(indexes), ReadFailure?.none)
-    // Some progress is enough for the time limit, as it is for one block after the other.
+    // The timeout restarts with each block that arrives, as if the blocks were fetched one by one.
     var onArrival: () -> Void = {}
     connections.perform { [self] in
       for index in indexes {
@@ -231,6 +236,7 @@ package final class SparseView: @unchecked Sendable {
 
   @discardableResult
   private func report(_ index: UInt64) -> Int {
+    connections.loop.assertOnThread()
     let count = (try? core.log.block(at: index).count) ?? 0
     environment.report(.fetched(block: index, byteCount: count))
     return count
@@ -240,10 +246,11 @@ package final class SparseView: @unchecked Sendable {
     connections.perform { [core] in Int(clamping: core.log.byteLength / max(1, core.log.length)) }
   }
 
-  /// Lets a node run the reads, and send the blocks. What that leaves is fetched level by level of the tree.
+  /// Prefetches the blocks for `reads`: in one reply from ``Provers``, then any still missing, one tree level at a
+  /// time.
   func prepare(_ reads: [TreeRead], version: UInt64) throws {
     func unanswered() -> [TreeRead] { reads.filter { (try? $0.run(in: stored.at(version))) == nil } }
-    // Both ways bring some blocks that are stored or not needed. Large ones would cost more than the round trips.
+    // Prefetching also brings blocks that are stored or not needed. Large blocks would cost more than the round trips.
     guard blockByteCount < 16 << 10, case let open = connections.perform(unanswered), !open.isEmpty else { return }
     nonisolated(unsafe) let excerpt = provers.ask(ProvenReadRequest(open, of: key, at: version))
     connections.perform { [self] in
@@ -271,18 +278,21 @@ package final class SparseView: @unchecked Sendable {
     return try connections.perform { [core] in try core.log.treeHash(at: length) }
   }
 
-  /// The head with blocks that were read.
+  /// The signed head and the given stored blocks, with their proofs.
   func excerpt(_ indexes: Set<UInt64>) throws -> Excerpt {
     try Excerpt(decoding: connections.perform { [core] in try Excerpt(of: core.log, blocks: indexes).encoded() })
   }
 
   package func manifest() -> Manifest? { connections.perform { [core] in core.log.manifest } }
 
-  /// - Parameter length: an earlier one. All blocks are signed.
+  /// The view as a log of fixed length.
+  ///
+  /// - Parameter length: an earlier length, or nil for the current one. All blocks are signed, so any length is valid.
   package func log(at length: UInt64? = nil) -> SparseLog {
     SparseLog(self, length: length ?? connections.perform { [core] in core.log.length })
   }
 
+  /// Reports the view's length and how much was downloaded.
   package func tell() {
     connections.perform { [self] in
       environment.report(

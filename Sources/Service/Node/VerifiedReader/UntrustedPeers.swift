@@ -10,8 +10,8 @@ import RegistryNode
 import Replication
 import Transport
 
-/// Nodes that a reader does not trust: it asks them where they are, and reads logs from those that do not say.
-/// The store in memory and its replication belong to the event loop.
+/// The nodes that a reader consults without trusting them. It asks them to prove their signed state, and replicates
+/// logs into an in-memory store when the proofs are missing or not enough.
 final class UntrustedPeers {
   struct Answer: Sendable {
     let server: PeerAddress
@@ -19,8 +19,8 @@ final class UntrustedPeers {
     let reply: StateReply?
   }
 
-  /// How long to wait for blocks that none may have.
-  private static let patienceMilliseconds = TimeScale.scaled(UInt64(2_000))
+  /// How long to wait for blocks, which perhaps no peer has.
+  private static let blockTimeoutMilliseconds = TimeScale.scaled(UInt64(2_000))
 
   private let connections: ConnectionPool
   private let store: Corestore
@@ -40,10 +40,10 @@ final class UntrustedPeers {
     connections.loop.execute { [connections] in connections.leave(replicator) }
   }
 
-  /// The answers of those that can be reached, which is at least one.
+  /// Asks all nodes to prove their state, and returns the answers that arrive. Throws if there are none.
   func ask() throws -> [Answer] {
     let results = connections.survey(isUseful: { (try? $0.get()) != nil }) { [self] in
-      // One that was never reached is not waited for again.
+      // Redial closed connections, but do not wait again for a node that was never reached.
       lines = lines.map { if case .ended = $0.state { connections.line(to: $0.server) } else { $0 } }
       return lines.map(ask)
     }
@@ -54,6 +54,7 @@ final class UntrustedPeers {
   }
 
   private func ask(_ line: NodeConnection) -> () -> Result<Answer, any Error>? {
+    connections.loop.assertOnThread()
     let method = NodeMethod.proveState.rawValue
     let reply = line.call(method, timeoutMilliseconds: connections.timeoutMilliseconds)
     return { [connections] in
@@ -71,12 +72,13 @@ final class UntrustedPeers {
     }
   }
 
-  /// Reads logs, and fetches what was missing for that, until nothing is or nothing more arrives.
+  /// Runs `body` on the logs, fetches the blocks that it lacked, and repeats until it lacks none or no more arrive.
   ///
-  /// - Parameter body: runs on the event loop, and says whether its result is final.
+  /// - Parameter body: returns a result, and whether the result is final even though blocks are missing.
   func read<R>(_ body: @escaping (inout WriterLogs?) throws -> (result: R?, isFinal: Bool)) throws -> R? {
     var (result, last) = (R?.none, [Fixed32: Set<UInt64>]?.none)
-    func look() throws -> [Fixed32: Set<UInt64>]? {
+    func attempt() throws -> [Fixed32: Set<UInt64>]? {
+      connections.loop.assertOnThread()
       for line in lines { line.replicate(replicator) }
       var logs = Optional(WriterLogs(store))
       let outcome = try body(&logs)
@@ -84,13 +86,15 @@ final class UntrustedPeers {
       let missing = try (outcome.isFinal ? [:] : logs?.missing ?? [:]).filter { try fetch($1, of: $0) }
       return missing == last ? nil : missing
     }
-    while let missing = try connections.wait(within: Self.patienceMilliseconds, for: look), !missing.isEmpty {
+    while let missing = try connections.wait(within: Self.blockTimeoutMilliseconds, for: attempt), !missing.isEmpty {
       last = missing
     }
     return result
   }
 
-  /// - Returns: whether a peer may have them. It closes the channel of a log that it lacks.
+  /// Requests blocks of a log, or its head if `blocks` is empty.
+  ///
+  /// - Returns: whether any peer may have the log. A peer that lacks a log closes its channel.
   private func fetch(_ blocks: Set<UInt64>, of key: Fixed32) throws -> Bool {
     let policy: DownloadPolicy = blocks.isEmpty ? .head : .ranges(blocks.sorted(by: >).map { $0..<$0 + 1 })
     let core = try replicator.core(discoveryKey(of: key)) ?? replicator.activate(store.get(key: key), policy: policy)

@@ -6,7 +6,7 @@ import RegistryHTTP
 import RegistryNode
 import Transport
 
-/// Draws the graph of the newest entries on a thread of its own, one at a time. Use it only on the event loop.
+/// Draws the graph of the newest log entries in a background task, one drawing at a time.
 final class GraphRenderer: @unchecked Sendable {
   typealias Reply = (HTTPResponse) -> Void
 
@@ -14,7 +14,7 @@ final class GraphRenderer: @unchecked Sendable {
   private let loop: TransportLoop
   /// The clients that get the drawing that is being made.
   private var current: [Reply] = []
-  /// The clients that came later, and need a newer one.
+  /// The clients that asked after the current drawing began, and so need a newer one.
   private var next: [Reply] = []
 
   init(_ host: NodeHost, on loop: TransportLoop) {
@@ -23,6 +23,7 @@ final class GraphRenderer: @unchecked Sendable {
   }
 
   func draw(_ reply: @escaping Reply) {
+    loop.assertOnThread()
     next.append(reply)
     start()
   }

@@ -8,7 +8,7 @@ import RegistryHTTP
 import RegistryNode
 import Transport
 
-/// The clients that follow the changes. Each has at most one portion of events on its way. Use it only on the event loop.
+/// Streams change feeds to HTTP clients. Each client has at most one batch of events in flight.
 final class HTTPFeeds {
   private final class Client {
     let feed: ChangeFeed
@@ -23,7 +23,7 @@ final class HTTPFeeds {
     }
   }
 
-  /// More would leave no connections for other requests.
+  /// The limit on clients, which leaves connections for other requests.
   private static let maximumCount = 128
   private static let heartbeatMilliseconds: UInt64 = TimeScale.scaled(15_000)
 
@@ -32,7 +32,7 @@ final class HTTPFeeds {
   private let host: NodeHost
   private let turns: Turns
   private var clients: [ObjectIdentifier: Client] = [:]
-  /// The clients that wait for their first portion.
+  /// The number of clients that wait for their first batch.
   private var startingCount = 0
   private var seen: (hash: Fixed32?, signedLength: UInt64) = (nil, 0)
   private var alarm: Alarm?
@@ -40,13 +40,14 @@ final class HTTPFeeds {
   init(_ host: NodeHost, on loop: TransportLoop) {
     self.host = host
     turns = loop.turns
-    alarm = Alarm(on: loop) { [unowned self] now in beat(now) }
+    alarm = Alarm(on: loop) { [unowned self] now in sendHeartbeats(now) }
   }
 
   /// Starts to send changes as the answer of an exchange; false when there are too many clients.
   ///
-  /// The head of the answer waits for the first portion, so that a failure gets its status.
+  /// The response's headers wait for the first batch, so that a failure can set the HTTP status.
   func add(_ feed: ChangeFeed, _ exchange: HTTPExchange) -> Bool {
+    host.assertOnThread()
     guard clients.count + startingCount < Self.maximumCount else { return false }
     startingCount += 1
     ask?(feed.question) { [weak self] result in
@@ -68,7 +69,9 @@ final class HTTPFeeds {
     return true
   }
 
+  /// Sends new changes to the clients if the view has changed.
   func wake() {
+    host.assertOnThread()
     guard !clients.isEmpty, let view = try? host.node.base.view(RegistryView.name) else { return seen = (nil, 0) }
     guard (view.treeHash, view.signedLength) != seen else { return }
     seen = (view.treeHash, view.signedLength)
@@ -86,20 +89,20 @@ final class HTTPFeeds {
   }
 
   private func send(_ result: Result<[UInt8], RegistryFailure>, to client: Client) {
-    // The client comes back with its position, perhaps to another node.
+    // After a failure, the client reconnects with its position, perhaps to another node.
     guard case .success(let events) = result else { return client.stream.end() }
-    // A fast client that begins far back would have the node to itself.
-    let takesTurn = client.feed.hasMore
-    client.isAsking = takesTurn
+    // Yield between batches, or a fast client that starts far back would starve other requests.
+    let yields = client.feed.hasMore
+    client.isAsking = yields
     if !events.isEmpty { client.stream.write(events) }
-    guard takesTurn else { return advance(client) }
+    guard yields else { return advance(client) }
     turns.add { [weak self] in
       (client.isAsking, client.isBehind) = (false, true)
       self?.advance(client)
     }
   }
 
-  private func beat(_ now: UInt64) {
+  private func sendHeartbeats(_ now: UInt64) {
     guard !clients.isEmpty else { return }
     for client in clients.values where client.stream.isWritable {
       client.stream.write(ChangeFeed.heartbeat)

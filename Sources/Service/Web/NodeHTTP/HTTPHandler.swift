@@ -8,9 +8,7 @@ import RegistryHTTP
 import RegistryNode
 import Transport
 
-/// Answers HTTP requests with calls to the registry. Those that arrive at one moment are one batch, like other calls.
-///
-/// Use it only on the event loop.
+/// Answers HTTP requests with calls to the registry. Requests that arrive together run as one batch, like RPC calls.
 final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   private let router: Router
   private let access: Access
@@ -20,7 +18,7 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   private let feeds: HTTPFeeds
   private let renderer: GraphRenderer
   private let extra: (any HTTPMethods)?
-  private let readers = QueryThreadPool()
+  private let queryThreads = QueryThreadPool()
 
   init(_ host: NodeHost, router: Router, access: Access, hub: Hub, extra: (any HTTPMethods)?, on loop: TransportLoop) {
     self.router = router
@@ -35,25 +33,29 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   }
 
   func respond(to exchange: HTTPExchange) {
+    loop.assertOnThread()
     let step = router.step(for: exchange.request)
     if case .answer(let response) = step {
       access.auditLine(refusing: exchange.request, with: response.status)?.leave(in: host.directory)
     }
-    take(step, exchange)
+    perform(step, exchange)
   }
 
   func bodyByteCount(for head: HTTPRequest) -> Int? { router.bodyByteCount(for: head) }
 
-  /// Another database may have collections with the names of the hub's paths.
+  /// The hub's handler for a request, if any. Only a registry has a hub: in another database, the same paths may name
+  /// collections.
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
-    hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
+    loop.assertOnThread()
+    return hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
   }
 
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
     Router.refusal(status, code: code, reason)
   }
 
-  private func take(_ step: Step, _ exchange: HTTPExchange) {
+  private func perform(_ step: Step, _ exchange: HTTPExchange) {
+    loop.assertOnThread()
     // The client has gone.
     guard exchange.isOpen else { return }
     switch step {
@@ -65,21 +67,21 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
       if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
       host.ask(call) { [self] result in
         let step = next(result)
-        guard case .ask = step else { return take(step, exchange) }
-        loop.turns.add { [self] in if !exchange.checkAbandoned() { take(step, exchange) } }
+        guard case .ask = step else { return perform(step, exchange) }
+        loop.turns.add { [self] in if !exchange.checkAbandoned() { perform(step, exchange) } }
       }
     case .run(let method, let value):
       extra?.run(method, value, for: key(of: exchange.request), on: loop, isAbandoned: exchange.hasEnded) { [self] in
-        take(.answer($0), exchange)
+        perform(.answer($0), exchange)
       }
     case .work(let work, let otherwise):
       nonisolated(unsafe) let (exchange, otherwise) = (exchange, otherwise)
-      readers.add { [self, hasEnded = exchange.hasEnded] in
+      queryThreads.add { [self, hasEnded = exchange.hasEnded] in
         let response = hasEnded() ? nil : work()
-        loop.execute { [self] in take(response.map { .answer($0) } ?? otherwise, exchange) }
+        loop.execute { [self] in perform(response.map { .answer($0) } ?? otherwise, exchange) }
       }
-    case .draw: renderer.draw { [self] in take(.answer($0), exchange) }
-    case .askPeers(let answer): host.askPeers { [self] in take(.answer(answer($0)), exchange) }
+    case .draw: renderer.draw { [self] in perform(.answer($0), exchange) }
+    case .askPeers(let answer): host.askPeers { [self] in perform(.answer(answer($0)), exchange) }
     case .follow(let feed):
       if !feeds.add(feed, exchange) {
         exchange.answer(refusal(.unavailable, code: "BUSY", "too many clients follow the changes"))
@@ -87,7 +89,8 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     }
   }
 
-  /// The key that stands for the token of a request; one without rights if that has lost them just now.
+  /// The caller's key for a request's token. If the token has just lost its write permission, a key without
+  /// permissions.
   private func key(of request: HTTPRequest) -> Fixed32 {
     (try? access.caller(of: request, needing: .write))?.keyPair.publicKey ?? Fixed32()
   }

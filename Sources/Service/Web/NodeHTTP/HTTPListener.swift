@@ -7,10 +7,10 @@ package import RegistryHTTP
 package import RegistryNode
 package import Transport
 
-/// Methods beside those of the database, which HTTP clients can call.
+/// Extra methods that HTTP clients can call, too.
 package protocol HTTPMethods: ExtraMethods {
   var methods: [String] { get }
-  /// Calls one of them. Both this and `reply` run on the loop.
+  /// Runs one of ``methods`` for ``HTTPHandler``, which traps unless `reply` is called on `loop`.
   func run(
     _ method: String, _ value: [UInt8], for caller: Fixed32, on loop: TransportLoop,
     isAbandoned: @escaping @Sendable () -> Bool, _ reply: @escaping (HTTPResponse) -> Void)
@@ -18,14 +18,14 @@ package protocol HTTPMethods: ExtraMethods {
 
 /// # NodeHTTP
 ///
-/// The HTTP server of a `NodeServer`: it carries out what `RegistryHTTP` makes of each request, and passes those of the hub's
-/// clients to `ModelHub`.
+/// The HTTP server of a `NodeServer`. It performs the steps that `RegistryHTTP` chooses for each request, and passes
+/// the requests of hub clients to `ModelHub`.
 package final class HTTPListener: NodeObserver, @unchecked Sendable {
   private let host: NodeHost
   private let extra: (any HTTPMethods)?
   private let callCounts: () -> [NodeFigures.CallKind: UInt64]
 
-  /// - Parameter callCounts: for the metrics; called on the event loop.
+  /// - Parameter callCounts: gives the numbers of answered calls for ``figures``.
   package init(
     _ host: NodeHost, extra: (any HTTPMethods)? = nil,
     callCounts: @escaping () -> [NodeFigures.CallKind: UInt64] = { [:] }
@@ -38,9 +38,10 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     if case .unix = address { "\(address)" } else { "http://\(address)" }
   }
 
-  /// Starts to answer requests. Call this after the node has started, and not on its loop.
+  /// Starts to answer requests. Call it after the node has started. It blocks on `loop`, so call it from another
+  /// thread.
   ///
-  /// - Parameter widen: lets others use the Unix socket at a path, or says why it cannot.
+  /// - Parameter widen: sets the permissions of the Unix socket at a path, and returns the reason if that fails.
   package func listen(
     at address: TransportAddress, access: Access, hub: Hub, connectionCount: Int, _ reporter: Reporter,
     on loop: TransportLoop,
@@ -49,9 +50,9 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
     router.index = { [index = host.index] in index.index(at: $0) }
-    let face = HTTPHandler(host, router: router, access: access, hub: hub, extra: extra, on: loop)
+    let handler = HTTPHandler(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in
-      host.onTurn = { face.viewMayHaveChanged() }
+      host.onTurn = { handler.viewMayHaveChanged() }
       host.index.start()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
@@ -60,7 +61,7 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
       do throws(TransportError) {
         return .success(
           try await HTTPServer.start(
-            on: loop, address: address, service: face, settings: settings, logger: reporter.logger))
+            on: loop, address: address, service: handler, settings: settings, logger: reporter.logger))
       } catch {
         return .failure(error)
       }
@@ -78,11 +79,15 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     }
   }
 
-  package var node: RegistryNode { host.node }
+  package var node: RegistryNode {
+    host.assertOnThread()
+    return host.node
+  }
 
   package func status() throws -> NodeStatus { try host.status() }
 
   package var figures: NodeFigures {
+    host.assertOnThread()
     var figures = NodeFigures()
     figures.connectionCount = host.connectionCount
     figures.waitingCallCount = (extra?.unfinishedCount ?? 0) + host.calls.waitingCount

@@ -1,9 +1,9 @@
 import DequeModule
 import Pipelines
 
-/// The threads that answer from the index, so that the event loop does not. Use it only on the event loop.
+/// The threads on which ``HTTPHandler`` runs queries of the index, so that they do not block the event loop.
 final class QueryThreadPool {
-  /// One can answer pages while the other one searches.
+  /// With two threads, one can serve pages while the other runs a long search.
   private static let count = 2
 
   private let jobs = Monitor(Deque<@Sendable () -> Void>())

@@ -9,7 +9,7 @@ public import RegistryNode
 /// A client that comes back with the last `id` misses nothing, since the changes are read from the view. The next events
 /// are read when it has taken in the last ones.
 ///
-/// Use it on the thread of the node.
+/// A feed has no lock: the server uses it only on the node's event loop, and checks that.
 public final class ChangeFeed: @unchecked Sendable {
   static let parameters = ["since", "collection", "prefix", "versions", Resource.consistency]
 

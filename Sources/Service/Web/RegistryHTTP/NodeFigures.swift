@@ -2,7 +2,7 @@ public import RegistryNode
 
 /// What the server tells about itself and its node.
 public protocol NodeObserver: AnyObject, Sendable {
-  /// Is used on the thread of the node.
+  /// The node that the server runs. ``Router`` reads it while it handles a request.
   var node: RegistryNode { get }
   func status() throws -> NodeStatus
   var figures: NodeFigures { get }

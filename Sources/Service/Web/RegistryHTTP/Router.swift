@@ -8,7 +8,7 @@ import RegistryNode
 
 /// Decides what to do for a request. See the module's head comment.
 public struct Router: Sendable {
-  /// Gives the index of the view at a length, if there is one. It is called on the thread of the node.
+  /// Gives the query index of the view at a length, if there is one.
   package typealias IndexSource = @Sendable (UInt64) -> QueryIndex?
 
   package var index: IndexSource?

@@ -4,7 +4,7 @@ import RegistryClient
 import ToolKit
 import Transport
 
-/// Makes the connections and searches that the ``Dials`` of a job ask for. Belongs to the event loop.
+/// Makes the connections and searches that the ``Dials`` of a job ask for.
 final class Dialler: @unchecked Sendable {
   private let job: ReplicationJob
   private let connections: ConnectionPool
@@ -22,6 +22,7 @@ final class Dialler: @unchecked Sendable {
 
   /// Does what is due.
   func advance(to now: UInt64) {
+    connections.loop.assertOnThread()
     guard !job.isOver else { return }
     job.dials.takeDue(at: now).forEach(dial)
     guard now >= nextSearch, job.dials.missed != nil, job.isStalled(at: now), let dht = connections.loop.dht else {

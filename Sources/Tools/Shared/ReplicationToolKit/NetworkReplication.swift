@@ -9,8 +9,8 @@ package import ToolKit
 package import Transport
 package import TransportToolKit
 
-/// Replicates over sockets. Connections, store and job belong to the event loop's thread. The main thread waits for the
-/// end, for signals, and for commits of other processes.
+/// Replicates over sockets, by running a job on an event loop. The main thread only waits: for the job's end, for
+/// signals, and for commits of other processes.
 package struct NetworkReplication {
   package let job: ReplicationJob
   package let keyPair: KeyPair

@@ -1,11 +1,11 @@
+import Synchronization
 import ToolKit
 import Transport
 
-/// Warns of one kind of thing that peers do, so seldom that no stranger can fill the log. Belongs to the event loop.
-package final class PeerWarnings: @unchecked Sendable {
+/// Warns of one kind of thing that peers do, with a rate limit so that no peer can fill the log.
+package final class PeerWarnings: Sendable {
   private let kind: String
-  private var told: Set<String> = []
-  private var periodEnd: UInt64 = 0
+  private let period = Mutex((texts: Set<String>(), end: UInt64(0)))
 
   /// In one period, each text appears once, and only so many texts do.
   private static let limit = 10
@@ -15,10 +15,12 @@ package final class PeerWarnings: @unchecked Sendable {
   package init(of kind: String) { self.kind = kind }
 
   package func warn(_ text: String) {
-    let now = TransportLoop.now
-    if now >= periodEnd { (told, periodEnd) = ([], now + Self.periodMilliseconds) }
-    guard told.count <= Self.limit, told.insert(text).inserted else { return }
-    let seconds = (periodEnd - now) / 1_000 + 1
-    Messages.warning(told.count > Self.limit ? "more \(kind) are not told for the next \(seconds) s" : text)
+    period.withLock { period in
+      let now = TransportLoop.now
+      if now >= period.end { period = ([], now + Self.periodMilliseconds) }
+      guard period.texts.count <= Self.limit, period.texts.insert(text).inserted else { return }
+      let seconds = (period.end - now) / 1_000 + 1
+      Messages.warning(period.texts.count > Self.limit ? "more \(kind) are not told for the next \(seconds) s" : text)
+    }
   }
 }

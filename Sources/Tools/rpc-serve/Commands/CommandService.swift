@@ -4,7 +4,8 @@ import RegistryCalls
 import RegistryNode
 import Transport
 
-/// Answers the methods of `--exec` and `--exec-lines`. Use it only on the event loop, except where a comment says otherwise.
+/// Answers the methods of `--exec` and `--exec-lines`. Calls come from `CallRouter` and `HTTPHandler`, which check the
+/// thread.
 final class CommandService: ExtraMethods, @unchecked Sendable {
   let handlers: [ExactText: any CommandHandler]
   private let rights: Rights

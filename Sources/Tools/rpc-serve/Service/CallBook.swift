@@ -1,7 +1,7 @@
 import RegistryHTTP
 import RegistryNode
 
-/// Takes note of the calls that a node answers, for the audit log and for the metrics. Use it only on the event loop.
+/// Records the calls that `RequestScheduler` answers, for the audit log and the metrics.
 final class CallBook {
   let log: WriteLog?
   /// How many calls were answered, by method and result; nil to count none.

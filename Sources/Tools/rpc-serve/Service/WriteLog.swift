@@ -7,7 +7,10 @@ import RegistryNode
 import SystemPackage
 import ToolKit
 
-/// The file of `--write-log`: a line of JSON for each call that writes, or would have. Use it only on the event loop.
+/// The audit log of `--write-log`: a line of JSON for each call that writes, or would have.
+///
+/// It needs no lock: lines come only through `RequestScheduler`, `CallRouter` and `HTTPHandler`, which check the
+/// thread.
 final class WriteLog {
   private let path: String
   private let reporter: Reporter

@@ -7,16 +7,14 @@ import Synchronization
 import Transport
 
 /// Does the ``LongWork`` of a node on a thread of its own, so that the event loop goes on answering.
-///
-/// Use it only on the event loop.
 final class BackgroundApplier: @unchecked Sendable {
-  /// So many log entries take some tenths of a second.
+  /// Work on more log entries than this moves to the background. Applying this many takes some tenths of a second.
   private static let limit = 2_000
 
   private let driver: NodeDriver
   private let directory: String
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
-  /// Nil once the loop ends.
+  /// Nil after ``stop()``, so that the worker schedules nothing on a loop that has shut down.
   private let loop: Mutex<TransportLoop?>
   private let onEnd: () -> Void
   private var isWorking = false
@@ -30,11 +28,11 @@ final class BackgroundApplier: @unchecked Sendable {
     self.loop = Mutex(loop)
   }
 
-  /// Work that has begun goes on as that of another process would, and nobody hears of its end.
-  func dismiss() { loop.withLock { $0 = nil } }
+  /// Stops reporting results. Work in progress continues, as if another process were doing it.
+  func stop() { loop.withLock { $0 = nil } }
 
-  /// Call it after each step of the node.
-  func look() {
+  /// Starts a worker if the base has long work waiting. ``NodeHost`` calls it in each tick.
+  func startPendingWork() {
     let base = driver.node.base
     switch base.delegation {
     case .never where driver.problem == nil && base.obstacle == nil: base.delegation = .above(Self.limit)
@@ -58,8 +56,8 @@ final class BackgroundApplier: @unchecked Sendable {
   private func resume(after result: LongWork.Result?) {
     isWorking = false
     driver.node.base.resume(after: result)
-    // Otherwise the node takes the step itself, and so learns what is wrong.
-    if result != nil { look() }
+    // After a failure, the node repeats the work itself in its next step, and so gets the error.
+    if result != nil { startPendingWork() }
     onEnd()
   }
 }

@@ -3,6 +3,7 @@ import Protomux
 import RegistryNode
 import Transport
 
+/// Exchanges cards (signed heartbeats) with the peer of one connection.
 final class CardPart: ConnectionPart {
   private let peer: CardPeer
   private let onEvent: () -> Void
@@ -11,7 +12,7 @@ final class CardPart: ConnectionPart {
   var onRejection: (() -> Void)?
   /// Called once the other side has answered, unless it may be a clone.
   var onConfirmation: ((Connection) -> Void)?
-  /// Ends when the other side is isolated.
+  /// The replication on the same connection, which is stopped if the peer is isolated.
   var replication: ReplicationPart?
   private(set) var nextDeadline: UInt64?
 
@@ -20,7 +21,7 @@ final class CardPart: ConnectionPart {
   /// Opens the channel; nil when the connection has no room for another channel.
   ///
   /// - Parameters:
-  ///   - isStranger: whether only to take cards.
+  ///   - isStranger: whether the peer is unauthorized, so that this node receives cards but sends none.
   ///   - now: the clock for the exchange.
   ///   - onEvent: called when the deadline of the exchange may have changed.
   init?(

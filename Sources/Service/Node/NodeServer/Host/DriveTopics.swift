@@ -3,7 +3,7 @@ import HypercoreCrypto
 import RegistryNode
 import Transport
 
-/// Announces the drives that a node serves, so that a reader needs only a drive's key. Use it only on the event loop.
+/// Announces the drives that a node serves in a DHT, so that a reader needs only a drive's key.
 final class DriveTopics {
   private let dht: DHTEndpoint
   private let keyPair: KeyPair

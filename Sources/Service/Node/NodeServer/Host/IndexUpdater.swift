@@ -9,10 +9,11 @@ package import QueryIndex
 import Registry
 import RegistryNode
 import Synchronization
+import Transport
 
-/// Lets a thread keep the index of a node's view, and gives that to lists. No write waits for it. Use it only on the event loop.
+/// Keeps the query index of a node's view up to date on a background thread, so that no write waits for indexing.
 package final class IndexUpdater: @unchecked Sendable {
-  /// The signed part of the view.
+  /// What to index: the signed part of the view.
   private struct Goal: Equatable {
     let key: Fixed32
     let length: UInt64
@@ -24,18 +25,20 @@ package final class IndexUpdater: @unchecked Sendable {
     }
   }
 
-  /// The bee of a smaller view answers as soon, and the node needs no thread and no memory for an index.
+  /// A shorter view gets no index: its B-tree answers as fast, without the extra thread and memory.
   private static let minimumLength: UInt64 = 4_096
-  /// Calls begin an index only for a view whose tree is too large for the cache, since it takes room.
+  /// The view length from which a query starts indexing. An index takes space, so the B-tree must outgrow its cache.
   private static let minimumLengthForCalls: UInt64 = 100_000
   private static let pauseMicroseconds: UInt32 = 100_000
   private static let retryMicroseconds = UInt32(TimeScale.scaled(UInt64(5_000))) * 1_000
 
+  /// The node's event loop, while the node runs.
+  var loop: TransportLoop?
   /// Nil once the node has stopped.
   private var node: RegistryNode?
   private let directory: String
   private let reporter: Reporter
-  /// What the thread has not taken yet.
+  /// The newest goal, until the indexing thread takes it.
   private let goal = Monitor(Goal?.none)
   private let stored = Mutex(QueryIndex())
   private let wasAsked = Atomic(false)
@@ -48,33 +51,37 @@ package final class IndexUpdater: @unchecked Sendable {
     (self.node, self.directory, self.reporter) = (node, directory, reporter)
   }
 
-  /// Keeps the index from now on.
+  /// Turns indexing on.
   package func start() {
+    loop?.assertOnThread()
     isWanted = true
     follow()
   }
 
   func stop() {
-    node = nil
+    loop?.assertOnThread()
+    (node, loop) = (nil, nil)
     hasStopped.store(true, ordering: .relaxed)
     goal.change { [lastGoal] in $0 = lastGoal }
   }
 
-  /// Call it whenever the view may have changed.
+  /// Passes the signed state of the view to the indexing thread. Call it whenever the view may have changed.
   func follow() {
+    loop?.assertOnThread()
     guard isWanted, let view = try? node?.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
       let definition = try? node?.records.definition(),
       case let new = Goal(
         key: view.key, length: min(view.signedLength, view.length), definition: definition, cut: view.cut),
       new != lastGoal
     else { return }
-    // Without a thread, the bee answers.
-    if exchange(&lastGoal, with: new) == nil { try? WorkerThread.detach { [self] in fill() } }
+    // If the thread cannot start, queries read the B-tree.
+    if exchange(&lastGoal, with: new) == nil { try? WorkerThread.detach { [self] in runIndexing() } }
     goal.change { $0 = new }
   }
 
-  /// The index of the view at a length; nil when the bee must answer.
+  /// The index of the view at a length; nil if the query must read the B-tree.
   package func index(at length: UInt64) -> QueryIndex? {
+    loop?.assertOnThread()
     if !isWanted, length >= Self.minimumLengthForCalls { start() }
     guard isWanted, let node, let view = try? node.base.view(RegistryView.name) else { return nil }
     let index = stored.withLock { $0 }
@@ -83,10 +90,11 @@ package final class IndexUpdater: @unchecked Sendable {
     return try? tip.complete(index, to: length, of: node.records, treeHash: view.treeHash)
   }
 
-  // MARK: On its thread
+  // MARK: Indexing thread
 
-  /// While writes go on and nobody reads, it rests longer: larger runs need fewer merges.
-  private func rest() {
+  /// Pauses between updates: for up to two seconds while writes go on and nobody reads, as larger runs need fewer
+  /// merges.
+  private func pause() {
     for _ in 0..<20 {
       let before = goal.change { $0 }
       usleep(Self.pauseMicroseconds)
@@ -94,11 +102,11 @@ package final class IndexUpdater: @unchecked Sendable {
     }
   }
 
-  private func fill() {
-    // On Linux this concerns the calling thread alone. At a lower priority, a busy machine would keep it waiting while it holds
-    // a lock of the allocator or of SQLite, and with it the event loop.
+  private func runIndexing() {
+    // On Linux this affects only the calling thread. At an even lower priority, a busy machine would starve the thread
+    // while it holds a lock of the allocator or of SQLite, and so block the event loop.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
-    let indexer = IndexBuilder(folder: directory + "/index")
+    let builder = IndexBuilder(folder: directory + "/index")
     var (store, hasFailed) = (Corestore?.none, false)
     while let goal = goal.change(when: { $0 != nil }, { $0.take() }), !hasStopped.load(ordering: .relaxed) {
       do {
@@ -108,17 +116,17 @@ package final class IndexUpdater: @unchecked Sendable {
         let log = try open.get(key: goal.key, isReadOnly: true)
         defer { log.close() }
         // An index is of no use before it reaches the end, and would slow the download.
-        if indexer.index.length == 1, log.wholeLength < goal.length {
+        if builder.index.length == 1, log.wholeLength < goal.length {
           throw LogError.blockNotAvailable(index: log.wholeLength, length: goal.length)
         }
         repeat {
-          stored.withLock { [index = indexer.index] in $0 = index }
+          stored.withLock { [index = builder.index] in $0 = index }
         } while try !hasStopped.load(ordering: .relaxed)
-          && indexer.step(
+          && builder.step(
             log, to: goal.length, goal.definition, cut: goal.cut, treeHash: { try log.treeHash(at: $0) })
         StoreOwner.handOver(directory + "/index")
         hasFailed = false
-        rest()
+        pause()
       } catch {
         // A new node has the head of the view before its blocks.
         let isWaiting = error is LogError || error is MerkleError

@@ -11,11 +11,13 @@ import RegistryNode
 import Synchronization
 import SystemPackage
 
-/// Reads the logs and views of a node again and again, and so finds damage while peers still have the blocks. It mends at once
-/// what readers have met (``DamagedBlock``), and passes on the blocks of other logs, which may be copies of models.
+/// Verifies the logs and views of a node periodically, to find damage while peers still have the blocks. Damage that
+/// readers have reported (``DamagedBlock``) is repaired at once. Reports about other logs, which may be replicas of
+/// models, go to `onOtherBlock`.
 ///
-/// It has a thread and a connection to the store of its own, so the node takes its repairs like those of `hc-log clear`. It reads
-/// about 10,000 blocks a second, and rests ten times as long as a round took. The file `scrub` keeps its report over restarts.
+/// The scrubber has its own thread and store connection, so the node sees its repairs like those of `hc-log clear`. It
+/// reads about 10,000 blocks a second. After a round it pauses for a minute plus ten times the round's duration. The
+/// file `scrub` keeps the report across restarts.
 final class LogScrubber: @unchecked Sendable {
   private static let stepCount: UInt64 = 256
   private static let stepMicroseconds: UInt32 = 20_000
@@ -27,10 +29,10 @@ final class LogScrubber: @unchecked Sendable {
   private let reporter: Reporter
   private let onReport: @Sendable (ScrubReport) -> Void
   private let onOtherBlock: @Sendable (DamagedBlock) -> Void
-  private let uncounted = Atomic<UInt64>(0)
+  private let pendingDamageCount = Atomic<UInt64>(0)
   /// Held during each step, so that none outlasts ``stop()``.
   private let isRunning = Mutex(true)
-  // These belong to whoever holds that.
+  // The lock of `isRunning` guards the following properties.
   private var store: Corestore?
   private var report = ScrubReport() { didSet { if report != oldValue { onReport(report) } } }
   private var round: (start: UInt64, logs: [(record: CoreRecord, blocks: Range<UInt64>)], blockCount: UInt64)?
@@ -53,8 +55,8 @@ final class LogScrubber: @unchecked Sendable {
 
   func stop() { isRunning.withLock { ($0, store) = (false, nil) } }
 
-  /// Adds a damaged block of a copy to the report. From any thread.
-  func countDamage() { uncounted.add(1, ordering: .relaxed) }
+  /// Counts a damaged block of a model's replica in the report. Can be called from any thread.
+  func countDamage() { pendingDamageCount.add(1, ordering: .relaxed) }
 
   private func run() {
     let file = try? FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking])
@@ -63,9 +65,11 @@ final class LogScrubber: @unchecked Sendable {
     while let pause = isRunning.withLock({ $0 ? step() : nil }) { usleep(pause) }
   }
 
-  /// - Returns: the pause after it.
+  /// Repairs reported damage, and verifies the next blocks if a round is due.
+  ///
+  /// - Returns: the pause before the next step, in microseconds.
   private func step() -> UInt32 {
-    if case let count = uncounted.exchange(0, ordering: .relaxed), count > 0 {
+    if case let count = pendingDamageCount.exchange(0, ordering: .relaxed), count > 0 {
       report.damageCount += count
       save(report)
     }
@@ -79,13 +83,13 @@ final class LogScrubber: @unchecked Sendable {
       self.store = store
       for block in noted {
         if let record = try logs(store).first(where: { $0.key == block.log }) {
-          try mend(record, block.index..<block.index + 1, in: store)
+          try repair(record, block.index..<block.index + 1, in: store)
         } else {
           onOtherBlock(block)
         }
         block.forget(in: directory)
       }
-      try forgetArrivals(in: store)
+      try removeRecoveredLosses(in: store)
       if round != nil || now >= roundTime { try advance(store, now) }
       hasFailed = false
       return round == nil ? Self.idleMicroseconds : Self.stepMicroseconds
@@ -97,7 +101,7 @@ final class LogScrubber: @unchecked Sendable {
     }
   }
 
-  /// Without opening them, which fails for some damage.
+  /// The records of the registry's logs and views. The logs are not opened, since some damage makes that fail.
   private func logs(_ store: Corestore) throws -> [CoreRecord] {
     try store.read {
       try store.cores().filter {
@@ -109,7 +113,7 @@ final class LogScrubber: @unchecked Sendable {
   private func advance(_ store: Corestore, _ now: UInt64) throws {
     if round == nil {
       let all = try logs(store).map { (record: $0, blocks: 0..<(try store.length(of: $0))) }
-      // A node that is restarted often should not read the same ones each time.
+      // Shuffled, so that a node that restarts often does not verify the same logs each time.
       round = (now, all.shuffled(), all.reduce(0) { $0 + $1.blocks.upperBound })
     }
     guard let (start, logs, blockCount) = round else { return }
@@ -119,14 +123,14 @@ final class LogScrubber: @unchecked Sendable {
       (done.time, done.blockCount) = (now, blockCount)
       return save(done)
     }
-    // Also after a failure, or one bad page would keep all other blocks from their turn.
+    // Advance before the repair can throw, or one bad page would keep all later blocks from being verified.
     let end = min(blocks.lowerBound + Self.stepCount, blocks.upperBound)
     round?.logs.replaceSubrange(
       (logs.count - 1)..., with: end < blocks.upperBound ? [(record, end..<blocks.upperBound)] : [])
-    try mend(record, blocks.lowerBound..<end, in: store)
+    try repair(record, blocks.lowerBound..<end, in: store)
   }
 
-  private func mend(_ known: CoreRecord, _ blocks: Range<UInt64>, in store: Corestore) throws {
+  private func repair(_ known: CoreRecord, _ blocks: Range<UInt64>, in store: Corestore) throws {
     // A manifest can arrive during a round.
     guard let record = try store.read({ try store.context.storage.core(known.id) }),
       case let found = try store.repair(record, blocks: blocks, isDryRun: true), found.isNeeded
@@ -136,7 +140,7 @@ final class LogScrubber: @unchecked Sendable {
     let (cut, name) = ((try? store.get(key: record.key).cut().start) ?? 0, KeyIdentifier.encode(record.key))
     var next = report
     next.losses += new.map { .init(record.key, blocks: $0, time: SystemClock.milliseconds(), cut: cut) }
-    // Before the blocks are removed: nothing else would tell that they were here.
+    // Save the losses before the repair removes the blocks: nothing else records that the node had them.
     if found.isHeadSigned {
       save(next)
       _ = try store.repair(record, blocks: blocks, isDryRun: false)
@@ -152,7 +156,7 @@ final class LogScrubber: @unchecked Sendable {
     reporter.notice(text ?? "I have mended damage in \(name)", event: "log-damaged")
   }
 
-  private func forgetArrivals(in store: Corestore) throws {
+  private func removeRecoveredLosses(in store: Corestore) throws {
     var next = report
     next.losses = try report.losses.filter { loss in
       guard let record = try store.cores().first(where: { $0.key == loss.log }) else { return false }
@@ -164,7 +168,7 @@ final class LogScrubber: @unchecked Sendable {
     if next != report { save(next) }
   }
 
-  /// A full disk only makes the next start forget it.
+  /// Sets the report and writes it to its file. If writing fails, as on a full disk, the update is lost at a restart.
   private func save(_ new: ScrubReport) {
     report = new
     unlink(path + ".new")

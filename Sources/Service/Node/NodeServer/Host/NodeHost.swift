@@ -13,8 +13,7 @@ import Replication
 import Synchronization
 import Transport
 
-/// Runs the node of a store, or one of its stages: its calls, the replication of its logs, and its timers. Use it only
-/// on the event loop, except for its constants.
+/// Runs the node of a store, or one of its stages: its calls, the replication of its logs, and its timers.
 package final class NodeHost: @unchecked Sendable {
   package let node: RegistryNode
   package let driver: NodeDriver
@@ -26,13 +25,13 @@ package final class NodeHost: @unchecked Sendable {
   package let keyPair: KeyPair
   /// The invitation with which the node has joined.
   package let joined: Invitation?
-  /// Called when the state of the node may have changed.
+  /// Called in each tick, when the state of the node may have changed.
   package var onTurn: (() -> Void)?
   /// How many callers and peers are connected to this process.
   package internal(set) var connectionCount = 0 {
     didSet { service.peerCount = UInt64(max(connectionCount, driver.otherConnectionCount)) }
   }
-  /// Nil for the whole node.
+  /// The stage that this process runs; nil if it runs the whole node.
   let stage: NodeStage?
   let registryKey: Fixed32
   let relay: StoreSocket?
@@ -53,20 +52,20 @@ package final class NodeHost: @unchecked Sendable {
   private var scrubber: LogScrubber?
   private var alarm: Alarm?
   private var callAlarm: Alarm?
-  /// The calls of ``ask(_:_:)`` that have arrived at this moment.
-  private var asked: [RequestScheduler.Request] = []
-  private var isTurnScheduled = false
+  /// The requests that ``ask(_:_:)`` has collected for the next batch.
+  private var nextBatch: [RequestScheduler.Request] = []
+  private var isTickScheduled = false
   private let isFollowScheduled = Atomic(false)
   private let wasLastCommitOwn = Atomic(false)
   private let isRefused = Atomic(false)
-  /// Whether the stage for peers has left the last question unanswered.
-  private var arePeersSilent = false
+  /// Whether the last status request to the peers stage timed out.
+  private var isPeerStageSilent = false
   /// When to store the length of the node's log again.
   private var noteTime: UInt64 = 0
 
   /// Makes this process the node of the store, or a stage of it.
   ///
-  /// - Throws: when another process is that already, or when the store holds no registry.
+  /// - Throws: if another process already runs that node or stage, or if the store holds no registry.
   package init(_ store: Corestore, directory: String, _ configuration: NodeConfiguration, _ reporter: Reporter) throws {
     guard let key = try RegistryNode.baseKey(in: store) else { throw RegistryNodeError.notInitialized }
     if case let clone = RefusedClone(directory: directory), clone.isNoted { throw clone }
@@ -91,7 +90,7 @@ package final class NodeHost: @unchecked Sendable {
     tools = try StoreSocket(.tools, of: store, directory: directory)
     rights.add(Grant(.write, name: "store"), for: tools.keyPair.publicKey)
     var replication = NodeDriver.replicationSettings
-    // The stages take turns all the time, each for about a millisecond.
+    // The stages pass the store's write lock around all the time, and each holds it for about a millisecond.
     if stage != nil { replication.core.turnMilliseconds = 1 }
     // Longer than it takes to store the sections that are in flight.
     replication.core.yieldMilliseconds = 250
@@ -124,22 +123,26 @@ package final class NodeHost: @unchecked Sendable {
   /// Whether this process talks to the peers.
   var hasPeers: Bool { stage == nil || stage == .peers }
 
+  /// Traps if the node is running and the caller is not on its event loop. The node's state has no locks.
+  package func assertOnThread() { loop?.assertOnThread() }
+
   /// Starts the node. Call this before the first connection.
   func start(on loop: TransportLoop) {
-    self.loop = loop
+    loop.assertOnThread()
+    (self.loop, index.loop) = (loop, loop)
     // From now on, all connections depend on this thread, so it must not block for long. Writers check first whether
     // another process is writing, so they rarely have to wait.
-    node.store.patienceMilliseconds = Self.loopPatienceMilliseconds
-    alarm = Alarm(on: loop) { [unowned self] now in turn { driver.expire(at: now) } }
+    node.store.patienceMilliseconds = Self.lockTimeoutMilliseconds
+    alarm = Alarm(on: loop) { [unowned self] now in tick { driver.expire(at: now) } }
     callAlarm = Alarm(on: loop) { [unowned self] _ in calls.expire() }
     calls.onDeadline = { [unowned self] in callAlarm?.set(calls.nextDeadline) }
     calls.assertOnThread = { [unowned loop] in loop.assertOnThread() }
-    calls.runStep = { [unowned self] in turn($0) }
+    calls.runStep = { [unowned self] in tick($0) }
     calls.writeAhead { loop.execute($0) }
     if stage == nil {
       backgroundApplier = BackgroundApplier(driver, directory: directory, programs: programs, on: loop) {
         [unowned self] in
-        turn { driver.advance(at: loop.now) }
+        tick { driver.advance(at: loop.now) }
       }
     }
     service.describe = { [unowned self] in
@@ -168,20 +171,20 @@ package final class NodeHost: @unchecked Sendable {
     driver.onNotice = { [unowned self] in reporter.notice($0, event: $1) }
     driver.copies?.onWake = { [unowned self] in alarm?.set(driver.nextDeadline) }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
-    driver.onStored = { [unowned self] in setNeedsTurn() }
+    driver.onStored = { [unowned self] in setNeedsTick() }
     let run = NodeRun(directory: directory)
     driver.holdVotes(of: run)
-    turn { driver.start(at: loop.now) }
+    tick { driver.start(at: loop.now) }
     guard hasPeers else { return }
     driver.begin(run, at: loop.now) { [unowned self] in
       node.isRefusedClone = true
       RefusedClone(directory: directory).note()
       isRefused.store(true, ordering: .relaxed)
     }
-    // A clone must not take the connection away from the run that has it.
+    // A clone of a peer must not displace the connection to the peer's running process.
     peers?.needsConfirmation = { [weak self] in self?.driver.cards.hasRun(of: $0) == true }
     scrubber = LogScrubber(directory: directory, registry: registryKey, reporter) { [weak self] report in
-      loop.execute { [self] in if self?.scrubber != nil { self?.turn { self?.driver.hear(report, at: loop.now) } } }
+      loop.execute { [self] in if self?.scrubber != nil { self?.tick { self?.driver.hear(report, at: loop.now) } } }
     } onOtherBlock: { [weak self] block in
       loop.execute { [self] in if self?.scrubber != nil { self?.driver.copies?.suspect(block) } }
     }
@@ -189,17 +192,18 @@ package final class NodeHost: @unchecked Sendable {
     scrubber?.start()
   }
 
-  /// Why the node must stop. From any thread.
+  /// Set if the node must stop because its store is a clone. Can be read from any thread.
   package var refusal: RefusedClone? {
     let clone = RefusedClone(directory: directory)
     return isRefused.load(ordering: .relaxed) || !hasPeers && clone.isNoted ? clone : nil
   }
 
-  /// Call this as the last thing on the event loop.
+  /// Stops background work, and fails the requests that still wait. Call it after the connections have drained.
   func stop() {
+    assertOnThread()
     scrubber.take()?.stop()
     index.stop()
-    backgroundApplier?.dismiss()
+    backgroundApplier?.stop()
     calls.close()
     driver.copies?.stop(at: TransportLoop.now)
   }
@@ -212,18 +216,18 @@ package final class NodeHost: @unchecked Sendable {
 
   private func reportIfForeign(_ server: Fixed32) {
     guard peers?.isNamed(server) == true else { return }
-    // The peer's answer about cards arrives together with those about logs, but after them.
+    // The peer's reply on the heartbeat channel arrives in the same read as its replies about logs, but after them.
     loop?.execute { [self] in
       guard driver.isForeign(server) else { return }
       reporter.notice("peer \(KeyIdentifier.encode(server)): \(NodeWait.foreignAdvice)", event: "foreign-peer")
     }
   }
 
-  private static let loopPatienceMilliseconds = 50
+  private static let lockTimeoutMilliseconds = 50
 
-  /// Runs `body`, then sets the alarm for the next deadline.
-  private func turn(_ body: () -> Void) {
-    loop?.assertOnThread()
+  /// Runs `body`, a step of the driver. Then wakes all that depends on the node's state, and sets the next alarm.
+  private func tick(_ body: () -> Void) {
+    assertOnThread()
     if driver.problem != nil { node.store.tendReserve() }
     node.store.context.turn {
       body()
@@ -232,7 +236,7 @@ package final class NodeHost: @unchecked Sendable {
       index.follow()
     }
     gate.followCards()
-    backgroundApplier?.look()
+    backgroundApplier?.startPendingWork()
     alarm?.set(driver.nextDeadline)
     topics?.follow(view: driver.offeredViewKey, of: node)
     driveTopics?.setNeedsUpdate()
@@ -248,19 +252,20 @@ package final class NodeHost: @unchecked Sendable {
   }
 
   /// Handles newly stored blocks of other writers after all sockets that are ready have been read.
-  private func setNeedsTurn() {
-    guard !isTurnScheduled, let loop else { return }
-    isTurnScheduled = true
+  private func setNeedsTick() {
+    guard !isTickScheduled, let loop else { return }
+    isTickScheduled = true
     loop.execute { [self] in
-      isTurnScheduled = false
-      turn { driver.received(at: loop.now) }
+      isTickScheduled = false
+      tick { driver.received(at: loop.now) }
     }
   }
 
-  /// Replicates the node's logs over a connection, and exchanges cards.
+  /// The protocols to run on a new connection: replication and heartbeats, if the peer is admitted.
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
+    assertOnThread()
     let pass = gate.open(to: peer.publicKey) { [weak connection] in connection?.close() }
-    let watch = PassHolder(pass)
+    let passHolder = PassHolder(pass)
     guard pass.isAdmitted else {
       reporter.refused(
         "\(KeyIdentifier.encode(peer.publicKey)) at \(peer.address) is not a member, and has no permissions")
@@ -268,19 +273,19 @@ package final class NodeHost: @unchecked Sendable {
         [unowned self, unowned connection] in
         hasPeers ? self.cards(with: peer, on: connection, isStranger: true) : nil
       }
-      return [handler, watch]
+      return [handler, passHolder]
     }
-    guard hasPeers else { return [watch] }
-    // The cards go first, so that the peer can isolate this node before it opens a log.
+    guard hasPeers else { return [passHolder] }
+    // The heartbeat channel opens first, so that the peer can isolate this node before it opens a log.
     let cards = self.cards(with: peer, on: connection, isStranger: false)
     let replication = ReplicationPart(driver.replicator, on: connection, with: peer)
-    guard let cards else { return [replication, watch] }
+    guard let cards else { return [replication, passHolder] }
     cards.replication = replication
     cards.onConfirmation = { [weak self] in self?.peers?.confirm($0) }
-    let question = PeerCall(peer, on: connection)
-    survey.add(question)
-    if isBelieved(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(question) } }
-    return [replication, cards, question, watch]
+    let peerCall = PeerCall(peer, on: connection)
+    survey.add(peerCall)
+    if isTrusted(peer, on: connection) { cards.onRejection = { [weak self] in self?.askForWriter(peerCall) } }
+    return [replication, cards, peerCall, passHolder]
   }
 
   private func cards(with peer: Peer, on connection: Connection, isStranger: Bool) -> CardPart? {
@@ -291,28 +296,31 @@ package final class NodeHost: @unchecked Sendable {
     }
   }
 
-  /// Asks a peer that sends no cards which log it writes. Versions of this program from before cards say so in their
+  /// Asks a peer that sends no heartbeats which log it writes. Releases from before heartbeats name the log in their
   /// status. Other programs do not have this method.
-  private func askForWriter(_ question: PeerCall) {
-    question.ask("status", timeoutMilliseconds: 10_000) { [weak self] answer in
+  private func askForWriter(_ peerCall: PeerCall) {
+    peerCall.ask("status", timeoutMilliseconds: 10_000) { [weak self] answer in
       if let answer, let status = try? Status(decoding: answer) { self?.driver.answered(status.localKey) }
     }
   }
 
+  /// Asks the connected nodes what they wait for; see ``PeerSurvey``.
   package func askPeers(completion: @escaping ([JSON]) -> Void) {
+    assertOnThread()
     if !hasPeers, let stageSurvey { return stageSurvey.ask(at: TransportLoop.now, completion: completion) }
     survey.ask(Set(driver.nodes(at: TransportLoop.now).compactMap(\.server)), completion: completion)
   }
 
   /// Whether to trust what a peer says about itself without proof: the operator has listed the peer, or allows it to
   /// write.
-  private func isBelieved(_ peer: Peer, on connection: Connection) -> Bool {
+  private func isTrusted(_ peer: Peer, on connection: Connection) -> Bool {
     rights.last.rights.grant(of: peer.publicKey, isLocal: connection.comesFromThisMachine).prefixes == nil
       || peers?.isNamed(peer.publicKey) == true
   }
 
   /// Finds the other nodes of the registry in a DHT, and lets them and readers of the view find this one.
   func join(_ dht: DHTEndpoint, _ peers: PeerKeeper) {
+    assertOnThread()
     topics = NodeTopics(dht, keyPair, peers, registry: node.base.key)
     topics?.follow(view: driver.offeredViewKey, of: node)
     if sharesDrives, let loop { driveTopics = DriveTopics(dht, keyPair, driver, on: loop) }
@@ -329,6 +337,7 @@ package final class NodeHost: @unchecked Sendable {
   package var freeByteCount: UInt64? { Room.free(directory) }
 
   package func status() throws -> NodeStatus {
+    assertOnThread()
     let now = loop?.now ?? 0
     var others = NodeWait.ofStore(in: directory)
     if stage != nil { others += NodeStage.waits(directory: directory) }
@@ -352,43 +361,44 @@ package final class NodeHost: @unchecked Sendable {
       at: now, peers: peers, others: others, search: topics?.wait, turnedAwayCount: loop?.dht?.turnedAwayCount ?? 0)
   }
 
-  /// All callers wait meanwhile, so a stage that hangs gets little time until it has answered again.
+  /// Asks the peers stage for its status. This blocks all callers, so after one timeout the limit is short until the
+  /// stage answers again.
   private func askPeerStage() -> LiveStatus.Answer {
-    // That stage may be waiting for the readers of the store, as after it has deleted the files of a model.
+    // The peers stage may be waiting for the store's readers, for example after deleting the files of a model.
     node.store.context.storage.keepsReadLock = false
-    let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: arePeersSilent ? 100 : 2_000)
-    if case .silence = answer { arePeersSilent = true } else { arePeersSilent = false }
+    let answer = LiveStatus.ask(directory: directory, timeoutMilliseconds: isPeerStageSilent ? 100 : 2_000)
+    if case .silence = answer { isPeerStageSilent = true } else { isPeerStageSilent = false }
     return answer
   }
 
-  /// Makes a call that came over another protocol, together with all others that arrive at this moment.
+  /// Submits a call that came by HTTP or from Swift. Calls that arrive in one pass of the loop run as one batch.
   package func ask(_ call: RegistryService.Call, _ reply: @escaping (RequestScheduler.Answer) -> Void) {
     guard let loop else { return reply(.failure(.stopping)) }
     loop.assertOnThread()
-    if asked.isEmpty { loop.execute { [self] in calls.answer(exchange(&asked, with: [])) } }
-    asked.append(
+    if nextBatch.isEmpty { loop.execute { [self] in calls.answer(exchange(&nextBatch, with: [])) } }
+    nextBatch.append(
       calls.request(call, reply: reply) { [self] in
         loop.turns.add { [self] in call.isAbandoned() ? reply(.failure(.abandoned)) : ask(call, reply) }
       })
   }
 
-  /// Takes in commits of other processes, and all that follow until the event loop has time. From any thread.
+  /// Schedules a tick that reads the commits of other processes, unless one is pending. Can be called from any thread.
   func followSoon(on loop: TransportLoop) {
     guard !isFollowScheduled.exchange(true, ordering: .sequentiallyConsistent) else { return }
     loop.execute { [self] in
       isFollowScheduled.store(false, ordering: .sequentiallyConsistent)
       let generation = node.store.context.generation
-      turn { driver.follow(at: loop.now) }
+      tick { driver.follow(at: loop.now) }
       wasLastCommitOwn.store(generation == node.store.context.generation, ordering: .relaxed)
       if stage == nil, generation != node.store.context.generation { gate.followStore() }
     }
   }
 
-  /// Whether the last of those calls has found such a commit. From any thread.
+  /// Whether the last ``followSoon(on:)`` found a commit of another process. Can be read from any thread.
   var hasFollowedOthers: Bool { !wasLastCommitOwn.load(ordering: .relaxed) }
 }
 
-/// SplitMix64, for delays, which need no secret. The system's generator makes a call for each number.
+/// SplitMix64, for random delays, which may be predictable. The system's generator makes a system call for each number.
 private struct DelayGenerator: RandomNumberGenerator {
   private var state = UInt64.random(in: 0...UInt64.max)
 

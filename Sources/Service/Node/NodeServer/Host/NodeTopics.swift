@@ -4,13 +4,12 @@ import HypercoreCrypto
 import RegistryNode
 import Transport
 
-/// Lets the nodes of a registry find each other in a DHT, and readers find the view. JavaScript nodes use the same topics.
-///
-/// Use it only on the event loop.
+/// Lets the nodes of a registry find each other in a DHT, and readers find the view. JavaScript nodes use the same
+/// topics.
 final class NodeTopics {
   private let dht: DHTEndpoint
   private let keyPair: KeyPair
-  private var present: Fixed32?
+  private var currentView: Fixed32?
   private var views: Set<Fixed32> = []
   /// The result of the last search for other nodes.
   private var search: Result<Int, DHTFailure>?
@@ -22,11 +21,11 @@ final class NodeTopics {
     dht.join(discoveryKey(of: registry), as: keyPair, onPeer: { peers.found($0) }) { [weak self] in self?.search = $0 }
   }
 
-  /// Announces the node's view, and that it knows what became of the former ones. Readers connect to this node, not the
-  /// other way round.
+  /// Announces the current view, and for each former view a topic under which readers can ask for its successor.
+  /// Readers connect to this node, not the other way round.
   func follow(view key: Fixed32?, of node: RegistryNode) {
-    guard let key, key != present else { return }
-    present = key
+    guard let key, key != currentView else { return }
+    currentView = key
     let former = (try? node.base.reading { try FormerViews.keys(of: node) }) ?? []
     let topics = Set((former.map { FormerViews.signpost(of: $0) } + [key]).map { discoveryKey(of: $0) })
     for topic in views.subtracting(topics) { dht.leave(topic) }

@@ -9,7 +9,7 @@ package struct OwnAddresses {
 
   package static func isAny(_ host: String) -> Bool { host == "0.0.0.0" || host == "::" }
 
-  /// Those that only this machine can use count only when there are no others.
+  /// The addresses to advertise now. Loopback addresses are included only if there are no others.
   var current: [String] {
     guard advertised.isEmpty else { return advertised == ["none"] ? [] : advertised }
     let all = listening.flatMap { address -> [TransportAddress] in

@@ -17,7 +17,7 @@ final class PeerCall: ConnectionPart {
 
   var isConnected: Bool { connection != nil }
 
-  /// Sends the question. The channel closes after the answer.
+  /// Calls `method` with an empty request, on a channel that closes after the answer.
   ///
   /// - Parameter onAnswer: called once; with nil when the peer refuses, or does not answer in time.
   func ask(_ method: String, timeoutMilliseconds: UInt64, onAnswer: @escaping ([UInt8]?) -> Void) {

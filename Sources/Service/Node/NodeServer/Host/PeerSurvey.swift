@@ -2,9 +2,7 @@ import ByteCoding
 import HypercoreCrypto
 import JSON
 
-/// Asks the connected nodes what they wait for. Callers that come during a round share its result.
-///
-/// Use it only on the event loop.
+/// Asks the connected nodes what they wait for. Callers that arrive during a survey share its result.
 final class PeerSurvey {
   private var connections: [PeerCall] = []
   private var callers: [([JSON]) -> Void] = []
@@ -12,9 +10,9 @@ final class PeerSurvey {
   private static let timeoutMilliseconds: UInt64 = 1_000
   private static let maximumAnswerByteCount = 1 << 20
 
-  func add(_ question: PeerCall) {
+  func add(_ peerCall: PeerCall) {
     connections.removeAll { !$0.isConnected }
-    connections.append(question)
+    connections.append(peerCall)
   }
 
   /// - Parameters:
@@ -27,9 +25,9 @@ final class PeerSurvey {
     guard callers.count == 1 else { return }
     var answers = [JSON?](repeating: nil, count: asked.count)
     var openCount = asked.count
-    for (index, question) in asked.enumerated() {
-      question.ask("node-status", timeoutMilliseconds: Self.timeoutMilliseconds) {
-        [self, key = question.serverKey] answer in
+    for (index, peerCall) in asked.enumerated() {
+      peerCall.ask("node-status", timeoutMilliseconds: Self.timeoutMilliseconds) {
+        [self, key = peerCall.serverKey] answer in
         answers[index] = answer.flatMap { Self.waits(in: $0, of: key) }
         openCount -= 1
         if openCount == 0 { for caller in exchange(&callers, with: []) { caller(answers.compactMap(\.self)) } }

@@ -1,20 +1,21 @@
 import JSON
 import RegistryNode
 
-/// Lets the stage for calls, which has no peers, get a ``PeerSurvey`` from the stage that has.
+/// Lets the calls stage, which has no peers, get a ``PeerSurvey`` from the peers stage.
 ///
-/// One notes the time of its question, and the other notes the answer with that time. Use it only on the event loop.
+/// The calls stage writes the time of its request to its ``StageNotes``. The peers stage writes the result to its own
+/// notes, with the same time.
 final class StageSurvey {
   private let notes: StageNotes
   private var callers: [([JSON]) -> Void] = []
-  /// The time of the last question that was asked or taken up.
+  /// The time that identifies the last request that this stage made or accepted.
   private var time: UInt64 = 0
 
-  private static let patienceMilliseconds: UInt64 = 10_000
+  private static let timeoutMilliseconds: UInt64 = 10_000
 
   init(_ notes: StageNotes) { self.notes = notes }
 
-  /// In the stage for calls. Callers that come during a round share its result.
+  /// Requests a survey, in the calls stage. Callers that arrive during a survey share its result.
   func ask(at now: UInt64, completion: @escaping ([JSON]) -> Void) {
     callers.append(completion)
     guard callers.count == 1 else { return }
@@ -23,16 +24,16 @@ final class StageSurvey {
     collect(at: now)
   }
 
-  /// In the stage for calls, after each turn.
+  /// Delivers the result once it is there, or an empty one after a timeout. The calls stage runs this in each tick.
   func collect(at now: UInt64) {
     guard !callers.isEmpty else { return }
     let survey = notes.survey(of: .peers)
-    guard survey == nil || survey?.time == time || now > time + Self.patienceMilliseconds else { return }
+    guard survey == nil || survey?.time == time || now > time + Self.timeoutMilliseconds else { return }
     let answer = survey.flatMap { $0.time == time ? try? JSON(parsing: $0.answer) : nil }
     for caller in exchange(&callers, with: []) { caller(answer?.array ?? []) }
   }
 
-  /// In the stage for peers, after each turn.
+  /// Starts a survey if a new one was requested. The peers stage runs this in each tick.
   func answer(by ask: (@escaping ([JSON]) -> Void) -> Void) {
     guard let asked = notes.survey(of: .calls)?.time, asked > time else { return }
     time = asked

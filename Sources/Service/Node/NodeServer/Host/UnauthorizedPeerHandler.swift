@@ -2,26 +2,27 @@ import Protomux
 import RegistryNode
 import Transport
 
-/// All that a private node has for a stranger, besides the refusal of its calls. A node that knows the registry's key may
-/// show its card and wait, since only that tells which member it is. For anybody else who wants logs the connection ends:
-/// a rejected channel would say that the log is not here.
+/// Handles the channels of a peer that a private node has not admitted. ``CallRouter`` refuses the peer's calls.
+///
+/// A peer that knows the registry's key may send its heartbeat and wait, since only a heartbeat shows which member it
+/// is. Any other peer that asks for logs is disconnected: rejecting the channel would mean that the log is not here.
 final class UnauthorizedPeerHandler: ConnectionPart {
-  private static let patienceMilliseconds: UInt64 = 10_000
+  private static let timeoutMilliseconds: UInt64 = 10_000
 
   private let cardKey: PairKey
-  private let takeCards: () -> CardPart?
+  private let openCards: () -> CardPart?
   private var cards: CardPart?
   private var wantsLogs = false
   private let deadline: UInt64
 
-  /// - Parameter takeCards: opens the channel of cards.
-  init(on connection: Connection, cardKey: PairKey, takeCards: @escaping () -> CardPart?) {
-    (self.cardKey, self.takeCards, deadline) = (cardKey, takeCards, connection.now + Self.patienceMilliseconds)
+  /// - Parameter openCards: opens the heartbeat channel.
+  init(on connection: Connection, cardKey: PairKey, openCards: @escaping () -> CardPart?) {
+    (self.cardKey, self.openCards, deadline) = (cardKey, openCards, connection.now + Self.timeoutMilliseconds)
   }
 
-  /// Other channels stay without an answer.
+  /// Accepts the heartbeat channel, and leaves requests for other channels unanswered.
   func answer(_ key: PairKey, on connection: Connection) -> Bool {
-    if key == cardKey, cards == nil { cards = takeCards() } else { wantsLogs = true }
+    if key == cardKey, cards == nil { cards = openCards() } else { wantsLogs = true }
     return true
   }
 
@@ -33,7 +34,7 @@ final class UnauthorizedPeerHandler: ConnectionPart {
 
   private var isWaiting: Bool { cards?.isOpen == true }
 
-  /// Not before the calls of the same read have their refusals.
+  /// Disconnects a peer that asked for logs, but only after the calls in the same read have been refused.
   func readCompleted(on connection: Connection) { if wantsLogs, !isWaiting { connection.closeSoon() } }
 
   var nextDeadline: UInt64? { isWaiting ? nil : deadline }
@@ -41,7 +42,7 @@ final class UnauthorizedPeerHandler: ConnectionPart {
   func closed(_ reason: TransportError) { cards?.closed(reason) }
 }
 
-/// Keeps the gate's decision about a connection until that ends.
+/// Keeps a connection's ``ConnectionGate/Pass`` alive until the connection closes.
 final class PassHolder: ConnectionPart {
   private var pass: ConnectionGate.Pass?
 

@@ -4,9 +4,9 @@ import RegistryCalls
 package import RegistryNode
 package import Transport
 
-/// Methods that a server has beside those of its node, or without one.
+/// Methods that a server offers in addition to its node's. A server without a node has only these.
 package protocol ExtraMethods: AnyObject, Sendable {
-  /// Nil for another method. Called on the event loop.
+  /// Answers a call from ``CallRouter``; nil if the method is not one of the extra methods.
   func answer(_ call: RPCCall) -> RPCOutcome?
   /// The calls that must be finished even if their callers have gone. Can be read from any thread.
   var unfinishedCount: Int { get }
@@ -14,20 +14,24 @@ package protocol ExtraMethods: AnyObject, Sendable {
   func stop()
 }
 
-/// Takes the calls where they arrive, refuses those of strangers, and hands each other one to whoever answers it.
+/// Refuses the RPC calls of unauthorized peers, and routes the others: to the replica manager, the extra methods, the
+/// calls stage or the node's scheduler.
 final class CallRouter: RPCService, @unchecked Sendable {
   private let host: NodeHost?
   private let extra: (any ExtraMethods)?
-  /// To the stage for calls, so that a node has one key and one address for peers and callers, however it runs.
+  /// Forwards calls from the peers stage to the calls stage, so that a node in stages still has one key and one
+  /// address.
   private let relay: RPCRelay?
   /// Whether the callers have come through the socket in the store's folder.
   private let isOfStore: Bool
+  private let loop: TransportLoop
 
-  init(_ host: NodeHost?, _ extra: (any ExtraMethods)?, _ relay: RPCRelay?, isOfStore: Bool) {
-    (self.host, self.extra, self.relay, self.isOfStore) = (host, extra, relay, isOfStore)
+  init(_ host: NodeHost?, _ extra: (any ExtraMethods)?, _ relay: RPCRelay?, isOfStore: Bool, on loop: TransportLoop) {
+    (self.host, self.extra, self.relay, self.isOfStore, self.loop) = (host, extra, relay, isOfStore, loop)
   }
 
   func respond(to calls: [RPCCall]) -> [RPCOutcome] {
+    loop.assertOnThread()
     let own = calls.map(answer)
     guard own.contains(where: { $0 != nil }) else { return askNode(calls) }
     var others = askNode(zip(calls, own).filter { $1 == nil }.map(\.0))[...]

@@ -5,19 +5,19 @@ import Transport
 
 /// Keeps a node connected to whichever node of its registry has the default address on this machine.
 ///
-/// That can be another one after each restart. Use it only on the event loop.
+/// A different node may have that address after each restart.
 final class LocalPeerDiscovery: @unchecked Sendable {
   private let address: TransportAddress
   private let registry: Fixed32
   private let keeper: PeerKeeper
   private let loop: TransportLoop
   private var alarm: Alarm?
-  /// Called the first time that no such node is found.
+  /// Called the first time that no node of the registry is found at the address.
   private var onMiss: (() -> Void)?
 
   private static let intervalMilliseconds: UInt64 = 1_000
-  /// Any program may have the address, and should not be bothered.
-  private static let strangerIntervalMilliseconds: UInt64 = 30_000
+  /// The longer interval after an unrelated program has answered at the address, so as not to disturb it.
+  private static let foreignIntervalMilliseconds: UInt64 = 30_000
 
   init(
     at address: TransportAddress, of registry: Fixed32, for keeper: PeerKeeper, on loop: TransportLoop,
@@ -25,31 +25,32 @@ final class LocalPeerDiscovery: @unchecked Sendable {
   ) {
     (self.address, self.registry, self.keeper, self.loop) = (address, registry, keeper, loop)
     self.onMiss = onMiss
-    alarm = Alarm(on: loop) { [weak self] _ in self?.look() }
-    look()
+    alarm = Alarm(on: loop) { [weak self] _ in self?.probe() }
+    probe()
   }
 
-  private func look() {
+  private func probe() {
+    loop.assertOnThread()
     for case .connected in keeper.currentStatus.map(\.state) { return wait(Self.intervalMilliseconds) }
-    // The refusal of a wrong key names the right one.
+    // Dial with a wrong key: the handshake's error reveals the server's key.
     dial(Fixed32()) {
       $0.close()
     } onEnd: { [self] reason in
       switch reason {
-      case .secureStream(.unexpectedRemoteKey(_, let key)): ask(PeerAddress(publicKey: key, address: address))
+      case .secureStream(.unexpectedRemoteKey(_, let key)): checkRegistry(PeerAddress(publicKey: key, address: address))
       case .connectFailed: miss(Self.intervalMilliseconds)
-      default: miss(Self.strangerIntervalMilliseconds)
+      default: miss(Self.foreignIntervalMilliseconds)
       }
     }
   }
 
-  private func ask(_ peer: PeerAddress) {
+  private func checkRegistry(_ peer: PeerAddress) {
     dial(peer.publicKey) { [self] client in
       client.call("status", []) { [self] result in
         let isOurs = (try? Status(decoding: result.get()))?.baseKey == registry
         if isOurs { keeper.found(peer.publicKey, at: [address]) }
         client.close()
-        if !isOurs { miss(Self.strangerIntervalMilliseconds) }
+        if !isOurs { miss(Self.foreignIntervalMilliseconds) }
       }
     } onEnd: { [self] _ in
       wait(Self.intervalMilliseconds)

@@ -40,14 +40,14 @@ package final class Reporter: Sendable {
   }
 
   /// Reports that the default address cannot be used.
-  func gaveWay(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
+  func fellBack(_ standard: TransportAddress, because reason: String, to address: TransportAddress) {
     notice(
       "cannot listen on \(standard): \(reason); using \(address) this time, --listen names an address that stays",
       event: "other-address")
   }
 
   /// Reports that the node has no way to find others.
-  func isAlone() {
+  func foundNoPeers() {
     guard !isJSON else { return }
     write(
       .hint("to connect to another node, give --peer KEY@ADDRESS as that node prints it, or give both the same --dht"))
@@ -67,7 +67,7 @@ package final class Reporter: Sendable {
     problem("others cannot find this server by its key yet: \(failure)", hint: failure.nextStep)
   }
 
-  /// Reports the UDP port, and whether strangers get there.
+  /// Reports the UDP port, and whether new peers can reach it.
   func reachable(_ reach: DHTReach) {
     say(reach.line, ["event": "reachable", "kind": .string(reach.kind.rawValue), "port": .integer(Int64(reach.port))])
   }
@@ -92,7 +92,7 @@ package final class Reporter: Sendable {
     switch event {
     case .becameIndexer:
       notice("I have become an indexer to the autobase", event: "indexer", isBare: true)
-      tellKeys(node)
+      reportKeys(node)
     case .ceasedToBeIndexer: notice("I am no longer an indexer of the autobase", event: "non-indexer")
     case .becameWriter: if isVerbose { notice("I have become a writer of the autobase", event: "writable") }
     case .ceasedToBeWriter: notice("I am no longer a writer of the autobase", event: "unwritable")
@@ -133,7 +133,7 @@ package final class Reporter: Sendable {
   }
 
   /// Reports the four keys of the node, with the names that the JavaScript workshop uses.
-  private func tellKeys(_ node: RegistryNode) {
+  private func reportKeys(_ node: RegistryNode) {
     // A node that serves always has its secrets, so the server key is known.
     guard let status = try? node.status(), let server = node.serverKeyPair?.publicKey else { return }
     let keys = [
@@ -154,8 +154,8 @@ package final class Reporter: Sendable {
     if case .stopped = status.state { return }
     let text = "\(status)"
     let isConnected = if case .connected = status.state { true } else { false }
-    let isNews = state.withLock { $0.updateValue(isConnected, forKey: status.peer) } != isConnected
-    guard isVerbose || isNews else { return }
+    let hasChanged = state.withLock { $0.updateValue(isConnected, forKey: status.peer) } != isConnected
+    guard isVerbose || hasChanged else { return }
     say(
       "peer \(status.peer): \(text)",
       [
