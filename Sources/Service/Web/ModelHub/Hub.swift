@@ -66,13 +66,13 @@ package final class Hub: Sendable {
   package func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
     guard let (target, routes) = routes(of: head) else { return nil }
     return { [self] transfer in
-      if let origin = access.lease(of: head), !routes.allSatisfy(\.writes) {
+      if let origin = access.allowedOrigin(of: head), !routes.allSatisfy(\.writes) {
         transfer.fields = [
           "Access-Control-Allow-Origin": origin, "Access-Control-Expose-Headers": "*", "Access-Control-Max-Age": "3600",
           "Access-Control-Allow-Headers": "Authorization, Content-Type, Range, If-Range, If-None-Match",
         ]
       }
-      if !access.leases.isEmpty { transfer.fields["Vary"] = "Origin" }
+      if !access.allowedOrigins.isEmpty { transfer.fields["Vary"] = "Origin" }
       let subjects = HubRequest.Subjects()
       do {
         let (base, isPrivate) = (access.base(of: head), access.isPrivate())

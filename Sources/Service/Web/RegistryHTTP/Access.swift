@@ -30,7 +30,7 @@ public struct Access: Sendable {
   package var permits: @Sendable () -> PermissionTable = { PermissionTable() }
   package var isPrivate: @Sendable () -> Bool = { false }
   /// The pages that may read models.
-  package var leases: [Origin] = []
+  package var allowedOrigins: [Origin] = []
   private let isOpenIfPublic: Bool
   private let checksHost: Bool
   let address: PublicAddress?
@@ -54,7 +54,7 @@ public struct Access: Sendable {
   package func caller(of request: HTTPRequest, needing need: RegistryRights.Need) throws(Denial) -> Caller? {
     var isUnknown = false
     do throws(Refusal) {
-      if need != .read || lease(of: request) == nil { try checkOrigin(request) }
+      if need != .read || allowedOrigin(of: request) == nil { try checkOrigin(request) }
       var caller: Caller?
       do { caller = try self.caller(of: request) } catch { isUnknown = true }
       return try admit(caller, of: request, needing: need)
@@ -64,9 +64,9 @@ public struct Access: Sendable {
     }
   }
 
-  /// The origin of a request, if it is one of ``leases``.
-  package func lease(of request: HTTPRequest) -> String? {
-    request.fields["Origin"].flatMap { Origin($0).map(leases.contains) == true ? $0 : nil }
+  /// The origin of a request, if it is one of ``allowedOrigins``.
+  package func allowedOrigin(of request: HTTPRequest) -> String? {
+    request.fields["Origin"].flatMap { Origin($0).map(allowedOrigins.contains) == true ? $0 : nil }
   }
 
   /// The line of the audit log for a request that is refused before the node hears of it; nil for one that only reads.

@@ -102,7 +102,7 @@ struct HTTPOptions: ParsableArguments {
     try address.checkPlace()
     var access = try access(at: address, hasRights)
     (access.permits, access.isPrivate) = ({ rights.current }, { rights.isPrivate })
-    access.leases = origins.compactMap(Origin.init(typed:))
+    access.allowedOrigins = origins.compactMap(Origin.init(typed:))
     return HTTPSetup(
       address: address, access: access,
       permissions: SocketPermissions(group: group, mode: mode))

@@ -112,7 +112,7 @@ package final class DriveLogs {
   func hasNode(at stream: ReplicationStream) -> Bool { peers[ObjectIdentifier(stream)]?.isNode == true }
 
   /// Marks a peer as a node, and offers it all active logs. Returns false if it was marked already.
-  package func isNode(at stream: ReplicationStream) -> Bool {
+  package func markAsNode(at stream: ReplicationStream) -> Bool {
     guard !hasNode(at: stream) else { return false }
     peers[ObjectIdentifier(stream), default: Peer(stream)].isNode = true
     for log in active.keys.sorted(by: <) { replicator.offer(log, on: stream) }

@@ -68,7 +68,7 @@ final class PeerPart {
         return copies.heard(of: core.log.discoveryKey, on: stream, isStored: true)
       }
       if role == .writer { nodes[ObjectIdentifier(stream)] = .some(stream.remotePublicKey) }
-      if role == .writer, copies.logs.isNode(at: stream) { copies.membersChanged() }
+      if role == .writer, copies.logs.markAsNode(at: stream) { copies.membersChanged() }
       // A new peer may know of a longer log, which shows how far behind this node is.
       onChange()
     }
