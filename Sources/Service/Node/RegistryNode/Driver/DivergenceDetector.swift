@@ -151,6 +151,8 @@ final class DivergenceDetector {
 
   /// Checks the next few operations.
   private func check(_ range: Range<UInt64>, at now: UInt64) throws -> DivergenceRecord.State {
+    // A check that ends must not pass its waiting time on to the next one, which would give up at once.
+    let since = missingSince.take() ?? now
     guard base.isIndexer || mayDiffer() else { return .sound }
     var (done, count) = (range.lowerBound, 0)
     do {
@@ -162,19 +164,19 @@ final class DivergenceDetector {
         if let entry = try replay.parting(in: batch) { return .differs(at: entry) }
         (done, count) = (batch.systemLength, count + batch.values.count)
       }
-      if done == range.lowerBound, now >= (missingSince ?? now) + Self.timeoutMilliseconds { return giveUp() }
+      if done == range.lowerBound, now >= since + Self.timeoutMilliseconds { return giveUp() }
     } catch is CannotApply {
       // A missing program is reported when the node needs it to apply a new entry.
       return giveUp()
     } catch LogError.blockNotAvailable {
-      if now >= (missingSince ?? now) + Self.timeoutMilliseconds { return giveUp() }
+      if now >= since + Self.timeoutMilliseconds { return giveUp() }
     }
-    (missingSince, nextDeadline) = done > range.lowerBound ? (nil, now + 20) : (missingSince ?? now, now + 50)
+    (missingSince, nextDeadline) = done > range.lowerBound ? (nil, now + 20) : (since, now + 50)
     return .unchecked(done..<range.upperBound)
   }
 
   private func giveUp() -> DivergenceRecord.State {
-    (missingSince, wantedBlocks) = (nil, [])
+    wantedBlocks = []
     onNotice("I lack blocks or a program to check that I compute the view that I have taken over", "unchecked")
     return .sound
   }
