@@ -39,7 +39,7 @@ struct RecomputeCommand: AuditedCommand {
   }
 
   private func mend(_ node: RegistryNode) throws -> (computes: Bool, clears: Bool) {
-    var record = try node.viewRecord()
+    var record = try node.divergenceRecord()
     let (dissent, clears) = (try node.base.dissent(), record.parting != nil)
     let computes = dissent != nil && (!node.base.isIndexedStateSigned || node.base.hasUnconfirmedPrologue)
     if computes, dissent?.isOutnumbered == false, node.base.isIndexer, !isForced {

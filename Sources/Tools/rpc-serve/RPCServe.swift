@@ -169,7 +169,7 @@ struct RPCServe: ToolCommand {
       return try NodeHost(store, directory: path, configuration, reporter)
     }
     let keyPair = try host?.keyPair ?? KeyFile.load(keyFile ?? "")
-    let book = CallBook(host, try writeLog.map { try WriteLog($0, rights, reporter) }, counts: web != nil)
+    let book = CallRecorder(host, try writeLog.map { try WriteLog($0, rights, reporter) }, counts: web != nil)
     if let path { try book.log?.collect(from: path) ?? AuditLine.decline(in: path) }
     defer { if let path, let writeLog { WriteLog.collect(from: path, to: writeLog) } }
     let service = CommandService(

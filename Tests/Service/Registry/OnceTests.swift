@@ -92,12 +92,12 @@ import Testing
 
   @Test func termsTravelInTheName() {
     let keyed = [CallOptions(key: WriteKey("k")), CallOptions(.settled, id: id(2), key: WriteKey("k"))]
-    for terms in [CallOptions(), CallOptions(.fresh), CallOptions(id: id(1, 7)), CallOptions(.settled, id: id(2))]
+    for options in [CallOptions(), CallOptions(.fresh), CallOptions(id: id(1, 7)), CallOptions(.settled, id: id(2))]
       + keyed
     {
       for name in ["put-entry", "a/b/c/d/e/f"] {
-        var method = terms.method(name)
-        #expect(CallOptions(takenFrom: &method) == terms && method == name)
+        var method = options.method(name)
+        #expect(CallOptions(takenFrom: &method) == options && method == name)
       }
     }
     for name in ["once", "fresh", "once/00/0/put-entry", "/"] {

@@ -32,7 +32,7 @@ import Testing
     _ = service.respond(to: (0..<700).map { call("put-entry", entry("e\($0)")) })
     var (long, short) = (call("list-entries", ListRequest(limit: 1000)), call("list-entries", ListRequest(), by: root))
     let whole = service.respond(to: [long])
-    (long.progress, short.progress) = (CallState(), CallState())
+    (long.state, short.state) = (CallState(), CallState())
     let first = service.respond(to: [long, short, call("get-entry", EntryName("e1"))])
     #expect(first[0] == .failure(.repliesAreLarge))
     #expect(try ListResponse(decoding: first[1].get()).entries.count == 100)

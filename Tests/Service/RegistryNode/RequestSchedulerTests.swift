@@ -36,7 +36,7 @@ import Testing
 
   private func submit(_ name: String, _ call: RegistryService.Call) {
     var call = call
-    call.progress = call.progress ?? CallState()
+    call.state = call.state ?? CallState()
     let request = scheduler.request(call) { [unowned self] result in
       #expect(answers[name] == nil)
       answers[name] = if case .failure(let failure) = result { failure.code } else { "ok" }

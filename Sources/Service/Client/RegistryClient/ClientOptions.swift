@@ -22,20 +22,20 @@ package struct ClientOptions: Sendable {
   ) async throws(RPCError) -> Reply? {
     guard !name.contains("/") else { return try await send(name) }
     guard RegistryMethod.writes(name) else { return try await send(CallOptions(consistency).method(name)) }
-    var terms = CallOptions(waits ? .settled : .local)
-    guard let (key, onReplay) = once else { return try await send(terms.method(name)) }
-    (terms.id, terms.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
-    if let resolvedID { terms.key = WriteKey(resolved: resolvedID) }
+    var options = CallOptions(waits ? .settled : .local)
+    guard let (key, onReplay) = once else { return try await send(options.method(name)) }
+    (options.id, options.key) = (WriteID(key: Array(key.utf8), method: name, request: request()), WriteKey(key))
+    if let resolvedID { options.key = WriteKey(resolved: resolvedID) }
     do {
-      let reply = try await send(terms.method(name))
+      let reply = try await send(options.method(name))
       guard isReplay(reply) else { return reply }
       onReplay()
       return nil
     } catch {
       if error.cause?.context == CallOptions.replayedContext { onReplay() }
       guard error.code == .unknownMethod, CallOptions(leftIn: error.message).key != nil else { throw error }
-      terms.key = nil
-      return try await send(terms.method(name))
+      options.key = nil
+      return try await send(options.method(name))
     }
   }
 

@@ -23,7 +23,7 @@ public struct RegistryClient: Sendable {
   /// The connection, for calls of other methods. With several nodes it is the first one made, and does not fail over.
   public let connection: RPCClient
 
-  package private(set) var terms = ClientOptions()
+  package private(set) var options = ClientOptions()
   package let jsonCalls = JSONCalls()
   private var failover: FailoverCaller?
   private var target: any CallTarget { failover ?? connection }
@@ -69,7 +69,7 @@ public struct RegistryClient: Sendable {
   /// A client on the same connection whose reads have this consistency.
   public func reading(_ consistency: Consistency) -> RegistryClient {
     var client = self
-    client.terms.consistency = consistency
+    client.options.consistency = consistency
     return client
   }
 
@@ -79,7 +79,7 @@ public struct RegistryClient: Sendable {
   /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
   public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> RegistryClient {
     var client = self
-    client.terms.once = (key, onReplay)
+    client.options.once = (key, onReplay)
     return client
   }
 
@@ -159,7 +159,7 @@ public struct RegistryClient: Sendable {
     if let failover, jsonCalls.definition == nil, Repeatability(method, []) == .never {
       do { try await jsonCalls.describe(failover) } catch { if error.kind == .unavailable { throw error } }
     }
-    return try await terms.call(method, json: request) { (name) throws(RPCError) in
+    return try await options.call(method, json: request) { (name) throws(RPCError) in
       try await jsonCalls.call(name, request, to: target)
     }
   }
@@ -187,7 +187,7 @@ public struct RegistryClient: Sendable {
   }
 
   private func send(_ method: String, _ request: [UInt8]) async throws(RPCError) -> [UInt8] {
-    try await terms.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
+    try await options.call(method, request, isReplay: { Decision($0)?.isReplay == true }) { (name) throws(RPCError) in
       try await target.answer(name, request)
     } ?? []
   }

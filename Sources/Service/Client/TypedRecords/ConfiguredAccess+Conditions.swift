@@ -31,10 +31,10 @@ extension ConfiguredAccess {
       }
       return (json, holds)
     }
-    if let key = terms.once?.key {
+    if let key = options.once?.key {
       // The first outcome stays, so there is only one attempt.
       var access = self
-      access.terms.resolvedID =
+      access.options.resolvedID =
         (try? WriteKey(key).id(of: .changes(definition.changes(asked, .blank))))
         ?? WriteID(key: Array(key.utf8), method: method, request: asked.utf8())
       return try await access.send(method, request(wait.isSigned ? .settled : .local).json, asked: asked, wait)
@@ -55,7 +55,7 @@ extension ConfiguredAccess {
   func update<Record: Codable>(
     _ key: JSON, in name: String, _ wait: WriteWait, _ body: (inout Record) throws -> Void
   ) async throws -> Record {
-    guard terms.once == nil else {
+    guard options.once == nil else {
       throw RecordError("an update cannot count once, since its repeat would read another record; use an operation")
     }
     var (failed, repeatCount) = (JSON.null, 0)

@@ -7,7 +7,7 @@ import RegistryClient
 struct ConfiguredAccess: DatabaseAccess {
   private var database: any DatabaseAccess
   private let known: JSONCalls?
-  var terms = ClientOptions()
+  var options = ClientOptions()
 
   init(_ database: some DatabaseAccess) {
     if let same = database as? ConfiguredAccess {
@@ -16,7 +16,7 @@ struct ConfiguredAccess: DatabaseAccess {
       // The terms of a client become ours, so that a single call can have others.
       let client = database as? RegistryClient
       self.database = (client?.reading(.local) as RegistryClient?) ?? database
-      (terms, known) = (client?.terms ?? ClientOptions(), (database as? any KnownDatabase)?.jsonCalls)
+      (options, known) = (client?.options ?? ClientOptions(), (database as? any KnownDatabase)?.jsonCalls)
     }
   }
 
@@ -25,7 +25,7 @@ struct ConfiguredAccess: DatabaseAccess {
   }
 
   private func call(_ method: String, _ request: JSON, asked: JSON, waits: Bool) async throws(RPCError) -> JSON {
-    try await terms.call(method, json: asked, waits: waits) { (name) throws(RPCError) in
+    try await options.call(method, json: asked, waits: waits) { (name) throws(RPCError) in
       try await database.call(name, json: request)
     }
   }
@@ -35,7 +35,7 @@ struct ConfiguredAccess: DatabaseAccess {
   /// - Parameter consistency: in place of the program's.
   func read(_ method: String, _ request: JSON = [:], _ consistency: Consistency? = nil) async throws -> JSON {
     var access = self
-    if let consistency { access.terms.consistency = consistency }
+    if let consistency { access.options.consistency = consistency }
     do throws(RPCError) { return try await access.call(method, json: request) } catch {
       guard error.code == .unknownMethod, consistency == .settled else { throw error.orCancellation }
     }
@@ -79,7 +79,7 @@ struct ConfiguredAccess: DatabaseAccess {
 
   private func describe(_ consistency: Consistency) async throws -> Definition {
     do {
-      let text = try await read(NodeMethod.describe.rawValue, [:], terms.consistency == .fresh ? .fresh : consistency)
+      let text = try await read(NodeMethod.describe.rawValue, [:], options.consistency == .fresh ? .fresh : consistency)
       return try known?.definition ?? Definition(text: text.utf8())
     } catch let error as RPCError where error.code == .unknownMethod {
       known?.assumeRegistry()

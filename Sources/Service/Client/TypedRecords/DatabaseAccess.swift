@@ -89,7 +89,7 @@ extension DatabaseAccess {
   /// The same database, whose reads show such a state.
   public func reading(_ consistency: Consistency) -> some DatabaseAccess {
     var access = ConfiguredAccess(self)
-    access.terms.consistency = consistency
+    access.options.consistency = consistency
     return access
   }
 
@@ -99,7 +99,7 @@ extension DatabaseAccess {
   /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
   public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> some DatabaseAccess {
     var access = ConfiguredAccess(self)
-    access.terms.once = (key, onReplay)
+    access.options.once = (key, onReplay)
     return access
   }
 }

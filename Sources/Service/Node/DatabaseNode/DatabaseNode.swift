@@ -195,7 +195,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
   private func awaitMembership() async throws {
     let (turns, sink) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     onLoop { [host] in
-      host.onTurn = {
+      host.onTick = {
         let node = host.node
         guard let key = node.localKey, let member = try? node.base.reading({ try node.base.member(key) }),
           member.isRemoved || node.base.isWritable,
@@ -203,7 +203,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
         else { return }
         sink.yield()
       }
-      host.onTurn?()
+      host.onTick?()
     }
     let timer = Task {
       try await Task.sleep(for: Self.patience)
@@ -211,7 +211,7 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     }
     defer {
       timer.cancel()
-      onLoop { [host] in host.onTurn = nil }
+      onLoop { [host] in host.onTick = nil }
     }
     for await _ in turns { return }
     try Task.checkCancellation()
@@ -267,11 +267,11 @@ public final class DatabaseNode: DatabaseAccess, KnownDatabase {
     let (results, sink) = AsyncStream<RequestScheduler.Answer>.makeStream()
     let isAbandoned = Shared(false)
     var call = call
-    (call.progress, call.isAbandoned) = (CallState(), { isAbandoned.value.withLock { $0 } })
+    (call.state, call.isAbandoned) = (CallState(), { isAbandoned.value.withLock { $0 } })
     own.count.add(1, ordering: .sequentiallyConsistent)
     defer { own.count.subtract(1, ordering: .sequentiallyConsistent) }
     if !onLoop({ [call, host] in host.ask(call) { sink.yield($0) } }) { sink.yield(.failure(.stopping)) }
-    for await result in results { return try result.mapError { RPCError($0, of: call.progress) }.get() }
+    for await result in results { return try result.mapError { RPCError($0, of: call.state) }.get() }
     isAbandoned.value.withLock { $0 = true }
     throw .cancelled
   }

@@ -69,7 +69,7 @@ package enum Refounding {
         while let record = try records.next() {
           batch.append(.change(Change(.put, collection, record)))
           // Putting main again gives the entry the version's own drive, for which the new nodes make another stand-in.
-          if collection.isEntries, let entry = Entry(record), try notes.isStandIn(entry.driveKey),
+          if collection.isEntries, let entry = Entry(record), try notes.isFixedList(entry.driveKey),
             let main = try notes.ref(entry.name, ModelOperation.main)
           {
             batch.append(.model(.moveRefs(name: entry.name, [.init(main.name, from: main.id, to: main.id)])))

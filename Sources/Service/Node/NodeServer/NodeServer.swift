@@ -15,7 +15,7 @@ package import Transport
 /// commits of other processes. ``NodeHost`` does the work, on the event loop.
 package final class NodeServer: @unchecked Sendable {
   /// A server of another protocol on the same event loop.
-  package struct SideServer: Sendable {
+  package struct AuxiliaryServer: Sendable {
     let address: String
     /// Closes the connections that have lost their permissions. ``MaintenanceTimer`` calls it.
     let review: @Sendable () -> Void
@@ -39,7 +39,7 @@ package final class NodeServer: @unchecked Sendable {
   private let loop: TransportLoop
   private let keeper: PeerKeeper
   private let watcher: StoreWatcher?
-  private var side: SideServer?
+  private var side: AuxiliaryServer?
   private var servers: (open: RPCServer, tools: RPCServer?)?
   /// Whether another process has the default address, and this node knows no other way to its peers.
   private var looksForLocalPeer = false
@@ -63,7 +63,7 @@ package final class NodeServer: @unchecked Sendable {
   ///   - makeSide: starts the side server, if any; called after the node's start has been queued on the loop.
   package init(
     _ host: NodeHost?, extra: (any ExtraMethods)? = nil, keyPair: KeyPair, _ configuration: NodeConfiguration,
-    _ reporter: Reporter, on loop: TransportLoop, makeSide: () throws -> SideServer? = { nil }
+    _ reporter: Reporter, on loop: TransportLoop, makeSide: () throws -> AuxiliaryServer? = { nil }
   ) throws {
     (self.host, self.extra, self.keyPair, self.configuration) = (host, extra, keyPair, configuration)
     (self.reporter, self.loop) = (reporter, loop)

@@ -90,7 +90,7 @@ package final class Hub: Sendable {
   }
 
   /// Whether a request in progress is still authorized. A request that is not for the hub is treated as a read.
-  package func stillAdmits(_ head: HTTPRequest) -> Bool {
+  package func isStillAuthorized(_ head: HTTPRequest) -> Bool {
     var need = RegistryRights.Need.read
     if let (target, routes) = routes(of: head) {
       if routes.contains(where: { presignedURLs.admits(target, to: $0, hasBegun: true) }) { return true }

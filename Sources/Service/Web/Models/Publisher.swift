@@ -124,7 +124,7 @@ package struct Publisher {
         throw ModelFailure.stalled(name, .silence(silence), isNew: isNew)
       }
       try onWait((reply?.moved ?? 0) - min(reply?.moved ?? 0, last?.moved ?? 0))
-      if connection != client.connectionCount { publication.changedNode() }
+      if connection != client.connectionCount { publication.restartAfterFailover() }
       if let reply, reply.isEnough { return publication.heard(reply) }
       if reply != last { time = TransportLoop.now }
       last = reply

@@ -63,7 +63,7 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     case .ask(var call, let next):
       nonisolated(unsafe) let exchange = exchange
       call.isAbandoned = { exchange.checkAbandoned() }
-      call.progress = call.progress ?? CallState()
+      call.state = call.state ?? CallState()
       if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
       host.ask(call) { [self] result in
         let step = next(result)

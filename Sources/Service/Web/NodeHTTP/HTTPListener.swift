@@ -46,13 +46,13 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
     at address: TransportAddress, access: Access, hub: Hub, connectionCount: Int, _ reporter: Reporter,
     on loop: TransportLoop,
     widen: (String) -> String? = { _ in nil }
-  ) throws(TransportError) -> NodeServer.SideServer {
+  ) throws(TransportError) -> NodeServer.AuxiliaryServer {
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
     router.index = { [index = host.index] in index.index(at: $0) }
     let handler = HTTPHandler(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in
-      host.onTurn = { handler.viewMayHaveChanged() }
+      host.onTick = { handler.viewMayHaveChanged() }
       host.index.start()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
@@ -70,8 +70,8 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
       waiting { await server.drain(timeoutMilliseconds: 0) }
       throw .listenFailed(address, reason: reason)
     }
-    return NodeServer.SideServer(address: Self.text(server.address)) {
-      server.end { !hub.stillAdmits($0) }
+    return NodeServer.AuxiliaryServer(address: Self.text(server.address)) {
+      server.end { !hub.isStillAuthorized($0) }
     } finish: {
       hub.finish(within: TimeScale.scaled(10_000))
     } drain: {

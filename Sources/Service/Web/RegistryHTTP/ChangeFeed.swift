@@ -37,9 +37,9 @@ public final class ChangeFeed: @unchecked Sendable {
 
   /// Asks the node for the next events. The reply is their text, which is empty when there are none yet.
   public var question: RegistryService.Call {
-    let progress = CallState()
-    var call = RegistryService.Call(named: "http-changes") { [self] service in try next(service, progress) }
-    (call.progress, call.terms) = (progress, CallOptions(needsFresh ? .fresh : .local))
+    let state = CallState()
+    var call = RegistryService.Call(named: "http-changes") { [self] service in try next(service, state) }
+    (call.state, call.options) = (state, CallOptions(needsFresh ? .fresh : .local))
     return call
   }
 
@@ -51,10 +51,10 @@ public final class ChangeFeed: @unchecked Sendable {
     Router.complete(Refusal(failure).response)
   }
 
-  private func next(_ service: RegistryService, _ progress: CallState) throws -> [UInt8] {
+  private func next(_ service: RegistryService, _ state: CallState) throws -> [UInt8] {
     // A call that fails is made again, from the same position.
     var moved = cursor
-    let portion = try service.read(&moved, for: progress)
+    let portion = try service.read(&moved, for: state)
     var text = cursor.position == nil ? Array("retry: 2000\n".utf8) : []
     for event in portion.events {
       let json = JSON.object(try event.json(in: service.node.records.definition()))

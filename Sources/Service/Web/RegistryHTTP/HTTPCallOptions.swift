@@ -47,7 +47,7 @@ extension Step {
   /// The same steps, of which the first waits until the node has a state that they may show.
   func reading(_ consistency: Consistency) -> Step {
     guard case .ask(var call, let next) = self else { return self }
-    call.terms = CallOptions(consistency)
+    call.options = CallOptions(consistency)
     return .ask(call, next)
   }
 }

@@ -55,14 +55,14 @@ enum MethodCall {
   var takesBody: Bool { if case .typed(let method) = self { method.request != .nothing } else { true } }
 
   func step(
-    _ request: HTTPRequest, right: RegistryRights.Need, terms: HTTPCallOptions, definition: () throws -> Definition
+    _ request: HTTPRequest, right: RegistryRights.Need, options: HTTPCallOptions, definition: () throws -> Definition
   ) throws -> Step {
     var call: RegistryService.Call
-    var answer = WriteAnswer(terms: terms)
+    var answer = WriteAnswer(options: options)
     switch self {
-    case .command where ![.local, .settled].contains(terms.consistency):
+    case .command where ![.local, .settled].contains(options.consistency):
       throw Refusal.badRequest("a command answers this method, so it has no consistency")
-    case .command where terms.call.countsOnce:
+    case .command where options.call.countsOnce:
       throw Refusal.badRequest("a command answers this method, so it takes no Idempotency-Key")
     case .command(let name): return .run(method: name, value: request.body)
     case _ where need != .read && (request.fields["If-Match"] ?? request.fields["If-None-Match"]) != nil:
@@ -74,7 +74,7 @@ enum MethodCall {
         call = .init(right: right, method: EntryQuery.sentMethod, value: try EntryQuery.request(json).utf8())
         return Step.ask(call) { result in
           .answering { .json(EntryQuery.reply(try JSON(parsingExactly: result.refusing()))) }
-        }.reading(terms.consistency)
+        }.reading(options.consistency)
       }
       call = .init(right: right, method: method.name, value: try Self.value(method, request))
     case .ofDefinition(.patch(let collection)) where JSONBody.isMergePatch(request):
@@ -88,7 +88,7 @@ enum MethodCall {
     case .ofDefinition(let method): call = .init(right: right, method: method.name, value: try JSONBody.text(request))
     }
     guard need == .read else {
-      if terms.prefersRecords, terms.waits, storesRecords {
+      if options.prefersRecords, options.waits, storesRecords {
         func applied(_ reply: JSON) -> HTTPResponse {
           .json(Decision(reply: reply).bytes, .ok, ["Preference-Applied": HTTPCallOptions.representation])
         }
@@ -106,7 +106,7 @@ enum MethodCall {
       }
       return answer.step(call) { HTTPResponse(.noContent) }
     }
-    return Step.ask(call) { result in .answering { try response(result.refusing()) } }.reading(terms.consistency)
+    return Step.ask(call) { result in .answering { try response(result.refusing()) } }.reading(options.consistency)
   }
 
   private static func value(_ method: RegistryMethod, _ request: HTTPRequest) throws -> [UInt8] {

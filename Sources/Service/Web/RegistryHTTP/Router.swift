@@ -47,7 +47,7 @@ public struct Router: Sendable {
   /// Reads a request again if the schema has changed while it waited for a fresh state.
   private func followingSchema(_ request: HTTPRequest) throws -> Step {
     let first = try route(request)
-    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.terms.consistency), !isPlainRegistry
+    guard case .ask(let call, let next) = first, [.fresh, .settled].contains(call.options.consistency), !isPlainRegistry
     else { return first }
     let hash = try observer.node.definition().hash
     return .ask(call) { result in
@@ -118,17 +118,17 @@ public struct Router: Sendable {
     if case .ready = resource { return readiness(request) }
     let right = try access.right(of: request, needing: need(request, resource))
     let query = try resource.parameters(target.parameters, method: request.method)
-    let terms = try HTTPCallOptions(request, query, path: target.path)
-    let consistency = terms.consistency
+    let options = try HTTPCallOptions(request, query, path: target.path)
+    let consistency = options.consistency
     switch resource {
     case .page: return .answer(Page.response(to: request))
     case .schema: return .reply(of: Self.describe)
     case .list(let form) where request.method == "POST":
-      return try RecordRequests.post(form, request, right: right, terms: terms)
+      return try RecordRequests.post(form, request, right: right, options: options)
     case .list(let form):
       return try RecordList(form, query, request.fields, consistency, index: index).step.reading(consistency)
     case .record(let form, let key):
-      return try RecordRequests(form: form, key: form.key(key), request: request, right: right, terms: terms)
+      return try RecordRequests(form: form, key: form.key(key), request: request, right: right, options: options)
         .step()
     case .history(let form, let key):
       return try RecordHistory(form, key: form.key(key), query, consistency).step.reading(consistency)
@@ -145,7 +145,7 @@ public struct Router: Sendable {
     case .metrics: return metrics
     case .graph: return .draw
     case .call(let name):
-      return try method(name).step(request, right: right, terms: terms) { try observer.node.definition() }
+      return try method(name).step(request, right: right, options: options) { try observer.node.definition() }
     case .outcome(let writer, let length):
       let ticket = try Ticket(["writer": .string(writer), "length": .integer(Int64(length) ?? 0)])
       return .reply(of: WriteAnswer.outcome(of: ticket))

@@ -6,7 +6,7 @@ import RegistryNode
 
 /// Answers a write, which the common order may still refuse after the node has stored it.
 struct WriteAnswer {
-  let terms: HTTPCallOptions
+  let options: HTTPCallOptions
   /// Gives the refusals of the common order in the terms of the request.
   var explain: (Refusal) -> Refusal = { $0 }
   /// Whether a client that does not wait gets the answer of a write that has held, though that has a ticket.
@@ -16,15 +16,15 @@ struct WriteAnswer {
 
   /// - Parameter held: makes the answer to a write that has held.
   func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
-    let progress = CallState()
+    let state = CallState()
     var call = call
-    (call.terms, call.progress) = (terms.call, progress)
-    let waits = terms.waits
+    (call.options, call.state) = (options.call, state)
+    let waits = options.waits
     return .ask(call) { result in
       .continuing {
         func marked(_ response: HTTPResponse) -> Step {
           var response = response
-          if progress.isReplay { response.fields["Idempotent-Replayed"] = "true" }
+          if state.isReplay { response.fields["Idempotent-Replayed"] = "true" }
           return .answer(response)
         }
         if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }

@@ -15,7 +15,7 @@ package import TransportToolKit
 package struct Daemon {
   /// Where peers are looked for, and the UDP port that the user has named.
   package var dht: (nodes: DHTNodes, port: UInt16?) = (.none, nil)
-  package var sideServer: ((TransportLoop) throws -> NodeServer.SideServer)?
+  package var sideServer: ((TransportLoop) throws -> NodeServer.AuxiliaryServer)?
 
   private let reporter: Reporter
   private let termination: Int32

@@ -33,7 +33,7 @@ struct PinCommand: ParsableCommand {
     let name = try signed.has(name) ? name : ModelName.plain(name)
     let publisher = try version.publisher(of: name, access)
     var key = try (signed.entries.get(name) ?? signed.unsignedEntry(name))?.driveKey
-    if try key.map(signed.notes.isStandIn) == true, let main = try signed.notes.ref(name, ModelOperation.main) {
+    if try key.map(signed.notes.isFixedList) == true, let main = try signed.notes.ref(name, ModelOperation.main) {
       key = try signed.version(name, main.id).drive
     }
     guard let reference = drive ?? key.flatMap({ DriveReference(argument: KeyIdentifier.encode($0)) }) else {

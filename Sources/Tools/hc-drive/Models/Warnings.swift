@@ -12,7 +12,7 @@ extension SignedRegistry {
   /// Says when the entry has been given another drive since `main` moved last.
   func warnIfApart(_ name: String) throws {
     guard let main = try notes.ref(name, ModelOperation.main), let entry = try entries.get(name),
-      try entry.driveKey != version(name, main.id).drive, try !notes.isStandIn(entry.driveKey)
+      try entry.driveKey != version(name, main.id).drive, try !notes.isFixedList(entry.driveKey)
     else { return }
     Messages.warning(
       "the entry \(name) names another drive than its branch main: \(KeyIdentifier.encode(entry.driveKey))")

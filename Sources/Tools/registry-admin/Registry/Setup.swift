@@ -68,7 +68,7 @@ struct Setup {
           + "`registry-admin schema set \(SafeText.word(file))`")
     }
     schema.own?.warnOfMissingPrograms(in: path)
-    if node.doubtsPrivacy {
+    if node.isPrivacyUnknown {
       Messages.warning(
         "the secrets do not say which registry this is, or whether it is private, so the node lets no stranger in")
       if keys.local == keys.base {

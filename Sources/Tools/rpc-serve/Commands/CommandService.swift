@@ -9,13 +9,13 @@ import Transport
 final class CommandService: ExtraMethods, @unchecked Sendable {
   let handlers: [ExactText: any CommandHandler]
   private let rights: Rights
-  private let book: CallBook
+  private let book: CallRecorder
   let commandTimeout: Duration
   /// Calls that commands are working on, or that wait for a command. Can be read from any thread.
   let pending = PendingCount()
 
   /// - Parameter timeout: how long a command may work on a call.
-  init(_ handlers: [ExactText: any CommandHandler], rights: Rights, book: CallBook, timeout: Duration) {
+  init(_ handlers: [ExactText: any CommandHandler], rights: Rights, book: CallRecorder, timeout: Duration) {
     (self.handlers, self.rights, self.book, commandTimeout) = (handlers, rights, book, timeout)
   }
 

@@ -26,7 +26,7 @@ final class PublisherRun {
   private var publication: Publication?
   private var holding = Holding.none
   /// The move whose signatures it waits for.
-  private var signing: (ticket: [UInt8], progress: CallState)?
+  private var signing: (ticket: [UInt8], state: CallState)?
   private var state: DriveState?
   private var isAsking = false
   /// The fewest indexers that the node has known meanwhile.
@@ -111,11 +111,11 @@ final class PublisherRun {
       return reply.isEnough
     case .move(let operation, _):
       do throws(RegistryFailure) {
-        let (ticket, progress) =
+        let (ticket, state) =
           if let signing { signing } else { (try process.submit(operation).get(), CallState()) }
-        signing = (ticket, progress)
+        signing = (ticket, state)
         var call = RegistryService.Call(caller: Fixed32(), method: NodeMethod.outcome.rawValue, value: ticket)
-        call.progress = progress
+        call.state = state
         _ = try process.service.respond(to: [call])[0].get()
         publication.moved(hasHeld: true)
       } catch {

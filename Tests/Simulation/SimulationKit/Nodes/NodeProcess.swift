@@ -88,7 +88,7 @@ final class NodeProcess {
   /// Makes a call that may wait for signatures or for a majority, and hands over its reply.
   func ask(_ call: RegistryService.Call, reply: @escaping (RequestScheduler.Answer) -> Void) {
     var call = call
-    call.progress = call.progress ?? CallState()
+    call.state = call.state ?? CallState()
     asked.append(
       calls.request(call, reply: reply) { [unowned self, call] in
         owner.post("is asked again", isRoutine: true) { $0.ask(call, reply: reply) }

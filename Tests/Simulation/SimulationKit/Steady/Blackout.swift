@@ -38,7 +38,7 @@ struct Blackout {
 
   private func call(_ method: String, _ value: [UInt8], at node: SimulatedNode, done: @escaping () -> Void) {
     var call = RegistryService.Call(caller: Fixed32(), method: method, value: value)
-    call.progress = CallState()
+    call.state = CallState()
     node.post("is asked to \(method)") { [call] in $0.call(call) { if $0 != nil { done() } } }
   }
 }

@@ -168,7 +168,7 @@ package final class SteadyWorld {
     for node in [node, world.nodes.randomElement(using: &generator) ?? node] {
       node.post("is asked to increment once") { [unowned self] process in
         var call = call
-        call.progress = CallState()
+        call.state = CallState()
         process.call(call) { [unowned self] length in
           if length != nil, !exchange(&isAcknowledged, with: true) { acknowledgedCount += 1 }
         }

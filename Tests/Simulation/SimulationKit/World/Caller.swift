@@ -85,7 +85,7 @@ final class Caller {
   private func awaitSignatures(_ attempt: Attempt, at node: SimulatedNode) {
     guard !attempt.isGivenUp else { return }
     var call = RegistryService.Call(caller: Fixed32(), method: RegistryMethod.waitSigned, value: [])
-    (call.progress, call.isAbandoned) = (CallState(), { attempt.isGivenUp })
+    (call.state, call.isAbandoned) = (CallState(), { attempt.isGivenUp })
     node.post("is asked whether \(name) is signed", isRoutine: true) { [self, call] process in
       process.call(call) { [self] length in
         guard !attempt.isGivenUp, length != nil else { return }

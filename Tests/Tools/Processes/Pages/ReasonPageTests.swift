@@ -14,8 +14,8 @@ import Testing
     for reason in NodeStatus.Reason.allCases {
       let word = Substring(reason.rawValue)
       #expect(lines.contains(".It Li \(word)"), "\(word) is not explained")
-      #expect(serving.contains(word) == (reason.gravity == .needsOperator), "\(word)")
-      #expect(stopped.contains(word) == (reason.gravity == .stopsService), "\(word)")
+      #expect(serving.contains(word) == (reason.severity == .needsOperator), "\(word)")
+      #expect(stopped.contains(word) == (reason.severity == .stopsService), "\(word)")
     }
   }
 }

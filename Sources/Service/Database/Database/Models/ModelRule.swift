@@ -75,7 +75,7 @@ package struct ModelRule {
         let own = try notes.value(name, .version(id))?.prefix(32), old["driveKey"] == .bytes(Array(own))
       else { return }
       try put(old, name: name, drive: .bytes(drive.bytes))
-      try view.bee.put(VersionTable.key(ofStandIn: drive), [])
+      try view.bee.put(VersionTable.key(ofFixedList: drive), [])
     case .redirect(let name, let newName, let formerNames): try redirect(name, to: newName, formerNames)
     case .noteCopies(let copies):
       guard let writer else { throw CannotApply.schema("a note about copies must be applied with its log entry") }

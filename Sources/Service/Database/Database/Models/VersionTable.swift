@@ -50,7 +50,7 @@ package struct VersionTable {
     }
   }
 
-  static func key(ofStandIn drive: Fixed32) -> [UInt8] { DatabaseView.key("stand-in/") + drive.bytes }
+  static func key(ofFixedList drive: Fixed32) -> [UInt8] { DatabaseView.key("stand-in/") + drive.bytes }
   static func key(ofMoved name: String) -> [UInt8] { DatabaseView.key("moved/") + name.utf8 }
 
   private static func range(_ name: String, _ kind: String) -> KeyRange {
@@ -95,7 +95,7 @@ package struct VersionTable {
   }
 
   /// Whether the nodes have made a drive to show the files of a version.
-  package func isStandIn(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofStandIn: drive)) != nil }
+  package func isFixedList(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofFixedList: drive)) != nil }
 
   /// The present name of the model that last gave up this one.
   package func newName(of name: String) throws -> String? {

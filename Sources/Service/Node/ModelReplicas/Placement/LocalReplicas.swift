@@ -92,7 +92,7 @@ final class LocalReplicas {
       try follow(
         models.plain.drives.filter { drive in
           try !catalog.versions(of: drive).contains { $0.version.source.isExactly(ModelVersion.published) }
-            && models.notes?.isStandIn(drive) != true
+            && models.notes?.isFixedList(drive) != true
         })
       surveyed = models.plain.drives
     }

@@ -63,7 +63,7 @@ struct MainDriveSync {
     let drive = try Drive(key: main.drive, in: store)
     guard try main.list.isComparable(with: drive.log), (try? main.list.check(drive.log)) != nil else { return nil }
     if shown != main.drive {
-      guard try notes.isStandIn(shown), try !isStored(shown, in: store) else { return nil }
+      guard try notes.isFixedList(shown), try !isStored(shown, in: store) else { return nil }
     } else if !versions.contains(where: { $0.version.list.length > main.list.length }) {
       // A drive that was pinned, not published, is expected to grow: its owner still writes to it.
       guard main.source.isExactly(ModelVersion.published), drive.log.length > main.list.length else {

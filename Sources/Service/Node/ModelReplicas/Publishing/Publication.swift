@@ -114,11 +114,11 @@ package struct Publication {
         ModelOperation.putVersion(name: name, version: bytes).encoded().count, fileCount: version.files.count)
       tried.append((id, version))
     }
-    changedNode()
+    restartAfterFailover()
   }
 
   /// Restarts from `put` or `hold` after a failover or reconnection. The version may be lost with the previous node.
-  package mutating func changedNode() {
+  package mutating func restartAfterFailover() {
     guard let (id, version, isNew) = plan?.outcome else { return }
     step = isNew ? .put(.putVersion(name: name, version: version.encoded()), id) : .hold(id)
   }

@@ -45,7 +45,7 @@ extension RegistryNode {
   }
 
   /// Whether the node lets no stranger in, since it cannot tell whether its registry is private.
-  package var doubtsPrivacy: Bool { identity.privacy == nil }
+  package var isPrivacyUnknown: Bool { identity.privacy == nil }
 
   /// Whether the node, lacking a stored identity, took its own key for the registry's, but its recovered log shows that
   /// it had joined: only a founder's first entry refers to no other. Such a node must never write, nor serve what it
@@ -58,7 +58,7 @@ extension RegistryNode {
   /// Whether the node took its own key for the registry's, and no peer has sent the first entry of its log. A node that
   /// had joined may never have written one.
   package var isUnprovenFounder: Bool {
-    base.isRecovering && localKey == base.key && base.local?.length == 0 && doubtsPrivacy
+    base.isRecovering && localKey == base.key && base.local?.length == 0 && isPrivacyUnknown
   }
 
   package func saveIdentity(_ privacy: Privacy?, members: [Fixed32]? = nil) throws {

@@ -270,19 +270,21 @@ public final class CardExchange {
       indexers.count(where: { $0 == asker || table[$0].map { near.contains($0.card.server) } == true })
         <= indexers.count / 2
     else { return }
-    for peer in peers { peer.send(.farQuestion) { $0.value(QuorumReadRelay.Question(asker: asker, number: number)) } }
+    for peer in peers {
+      peer.send(.relayedQuestion) { $0.value(QuorumReadRelay.Question(asker: asker, number: number)) }
+    }
   }
 
   func received(_ question: QuorumReadRelay.Question, from source: CardPeer) {
     guard question.asker != author?.writer, relay.admit(question, from: source) else { return }
-    for peer in peers where peer !== source { peer.send(.farQuestion) { $0.value(question) } }
+    for peer in peers where peer !== source { peer.send(.relayedQuestion) { $0.value(question) } }
     guard let own = makeAnswer(question.number), let answer = author?.sign(own, for: question.asker) else { return }
-    source.send(.farAnswer) { $0.value(answer) }
+    source.send(.relayedAnswer) { $0.value(answer) }
   }
 
   func received(_ answer: QuorumReadRelay.Answer, now: UInt64) {
     if answer.question.asker != author?.writer {
-      relay.route(back: answer.question)?.send(.farAnswer) { $0.value(answer) }
+      relay.route(back: answer.question)?.send(.relayedAnswer) { $0.value(answer) }
     } else if let card = table[answer.writer]?.card, relay.take(answer, of: card, registry: registry) {
       onAnswer(now)
     }

@@ -187,9 +187,9 @@ public final class CardPeer {
     case .answer:
       (answer, questionTime) = (try? Freshness.Answer(decoding: Array(payload)), nil)
       exchange.onAnswer(now)
-    case .farQuestion:
+    case .relayedQuestion:
       (try? QuorumReadRelay.Question(decoding: Array(payload))).map { exchange.received($0, from: self) }
-    case .farAnswer: (try? QuorumReadRelay.Answer(decoding: Array(payload))).map { exchange.received($0, now: now) }
+    case .relayedAnswer: (try? QuorumReadRelay.Answer(decoding: Array(payload))).map { exchange.received($0, now: now) }
     }
   }
 
@@ -276,9 +276,9 @@ package enum CardMessage: UInt64 {
   /// A `Freshness.Answer`.
   case answer = 6
   /// A `QuorumReadRelay.Question`.
-  case farQuestion = 7
+  case relayedQuestion = 7
   /// A `QuorumReadRelay.Answer`.
-  case farAnswer = 8
+  case relayedAnswer = 8
   /// A number of hops, and a `CloneCheck.Notice`.
   case run = 9
   /// A `RestoreMark`.

@@ -33,7 +33,7 @@ package final class HeartbeatService {
         sequence: (try? node.card(of: local.key))?.sealed.sequence ?? 0)
     }
     exchange = CardExchange(registry: node.base.key, author: author, settings: settings)
-    exchange.parting = try? node.viewRecord().parting
+    exchange.parting = try? node.divergenceRecord().parting
     exchange.clock = { [unowned node] in node.store.context.clock() }
     exchange.restores = RestoreCheck(node, exchange)
     exchange.makeCapabilities = { [unowned node, unowned exchange] in
@@ -118,7 +118,7 @@ package final class HeartbeatService {
     guard let time = exchange.nextDeadline, time <= now else { return [] }
     noteWrites(at: now)
     exchangeConfirmations()
-    exchange.parting = try? node.viewRecord().parting
+    exchange.parting = try? node.divergenceRecord().parting
     exchange.expire(at: now)
     keep()
     let introduced = exchange.introduce().map { NodeEvent.introduced($0) }

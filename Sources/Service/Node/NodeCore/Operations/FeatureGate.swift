@@ -143,7 +143,7 @@ extension RegistryNode {
   /// The first log entry of a new indexer gives it its vote.
   func requireFitForVote() throws {
     guard base.withholdsFirstNode else { return }
-    if try DivergenceReport(self).isOwnViewOdd { throw AutobaseError.notWritable }
+    if try DivergenceReport(self).hasDiverged { throw AutobaseError.notWritable }
     if let name = records.programs(missingIn: application.programs?.list).first {
       throw CannotApply.program("the node gets its vote, and writes, only once it has programs/\(name)")
     }

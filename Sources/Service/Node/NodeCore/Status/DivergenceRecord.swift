@@ -48,7 +48,7 @@ extension DivergenceRecord: CompactCodable {
 extension RegistryNode {
   private static let viewRecordKey = "hypertools/view-record"
 
-  package func viewRecord() throws -> DivergenceRecord {
+  package func divergenceRecord() throws -> DivergenceRecord {
     try base.local?.userData(Self.viewRecordKey).flatMap { try? DivergenceRecord(decoding: $0) } ?? DivergenceRecord()
   }
 

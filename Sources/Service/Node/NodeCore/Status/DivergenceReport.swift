@@ -11,14 +11,14 @@ struct DivergenceReport {
   private let record: DivergenceRecord
 
   init(_ node: RegistryNode) throws {
-    (self.node, dissent, record) = (node, try node.base.dissent(), try node.viewRecord())
+    (self.node, dissent, record) = (node, try node.base.dissent(), try node.divergenceRecord())
   }
 
   /// Whether the node's view is known to have diverged from the majority's.
-  var isOwnViewOdd: Bool { record.parting != nil || dissent?.isOutnumbered == true && !node.base.isIndexer }
+  var hasDiverged: Bool { record.parting != nil || dissent?.isOutnumbered == true && !node.base.isIndexer }
 
   /// Whether the node may ask to become an indexer: its view has not diverged, and awaits no check.
-  var isFitToVote: Bool { !isOwnViewOdd && record.state == .sound }
+  var isFitToVote: Bool { !hasDiverged && record.state == .sound }
 
   /// - Parameter members: what the other members say of themselves.
   func waits(_ members: [LiveStatus.Node], _ name: (Fixed32) -> String) -> [NodeWait] {
@@ -29,7 +29,7 @@ struct DivergenceReport {
         ?? ""
     }
     var waits: [NodeWait] = []
-    if isOwnViewOdd {
+    if hasDiverged {
       let others = node.base.activeIndexers.filter { $0 != node.localKey }
       waits.append(
         NodeWait(
@@ -46,7 +46,7 @@ struct DivergenceReport {
       waits.append(NodeWait(.replay, "the check that it computes the view that it has taken over"))
     }
     var odd = members.compactMap { member in member.parting.map { (key: member.key, entry: Optional($0)) } }
-    if !isOwnViewOdd, dissent?.isOutnumbered == false {
+    if !hasDiverged, dissent?.isOutnumbered == false {
       odd += signers.filter { key in !odd.contains { $0.key == key } }.map { ($0, nil) }
     }
     return waits

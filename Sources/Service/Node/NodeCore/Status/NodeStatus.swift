@@ -67,7 +67,7 @@ public struct NodeStatus: Sendable {
   /// The reasons for which callers should ask another node. Empty when the node is ready.
   package var obstacles: [NodeWait] {
     (memberProblems + waits).filter { wait in
-      wait.gravity == .stopsService || wait.knownReason == .behind
+      wait.severity == .stopsService || wait.knownReason == .behind
         || wait.knownReason == .notAdmitted && live?.isShutOut == true
     }
   }

@@ -38,10 +38,10 @@ extension NodeWait {
   /// ``reason`` as a known case; nil if it comes from another program or a later release.
   package var knownReason: NodeStatus.Reason? { NodeStatus.Reason(rawValue: reason) }
 
-  package var gravity: NodeStatus.Reason.Gravity { knownReason?.gravity ?? .harmless }
+  package var severity: NodeStatus.Reason.Severity { knownReason?.severity ?? .harmless }
 
   /// Whether an operator must solve the problem. Waiting for a vote, for example, ends by itself.
-  public var isLasting: Bool { gravity >= .needsOperator }
+  public var isLasting: Bool { severity >= .needsOperator }
 
   public static let recoveryAdvice =
     "if no peer has any of it, restore a backup, or create a new registry in a new folder"

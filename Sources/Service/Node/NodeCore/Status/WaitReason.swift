@@ -27,7 +27,7 @@ extension NodeStatus {
     case memberInDoubt = "member-in-doubt"
 
     /// What a reason means for the operator and for callers.
-    package enum Gravity: Comparable, Sendable {
+    package enum Severity: Comparable, Sendable {
       /// The wait ends by itself, or the operator intends it.
       case harmless
       /// An operator must act, but the node still answers calls.
@@ -39,7 +39,7 @@ extension NodeStatus {
     /// The one rule behind `status --check`, `doctor`, `/health`, `/ready`, `/metrics` and the web UI.
     ///
     /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
-    package var gravity: Gravity {
+    package var severity: Severity {
       switch self {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,

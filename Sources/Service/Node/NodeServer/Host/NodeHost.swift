@@ -26,7 +26,7 @@ package final class NodeHost: @unchecked Sendable {
   /// The invitation with which the node has joined.
   package let joined: Invitation?
   /// Called in each tick, when the state of the node may have changed.
-  package var onTurn: (() -> Void)?
+  package var onTick: (() -> Void)?
   /// How many callers and peers are connected to this process.
   package internal(set) var connectionCount = 0 {
     didSet { service.peerCount = UInt64(max(connectionCount, driver.otherConnectionCount)) }
@@ -210,7 +210,7 @@ package final class NodeHost: @unchecked Sendable {
 
   /// Lets another node start on the store. Call this after the event loop has ended.
   func release() {
-    (peers, topics, driveTopics, backgroundApplier, onTurn, loop) = (nil, nil, nil, nil, nil, nil)
+    (peers, topics, driveTopics, backgroundApplier, onTick, loop) = (nil, nil, nil, nil, nil, nil)
     lock = nil
   }
 
@@ -232,7 +232,7 @@ package final class NodeHost: @unchecked Sendable {
     node.store.context.turn {
       body()
       calls.wake()
-      onTurn?()
+      onTick?()
       index.follow()
     }
     gate.followCards()

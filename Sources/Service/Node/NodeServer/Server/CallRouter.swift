@@ -64,13 +64,13 @@ final class CallRouter: RPCService, @unchecked Sendable {
     let asked = calls.map { RegistryService.Call($0) }
     return node.answer(asked) { index in
       var call = calls[index]
-      call.progress = asked[index].progress
-      return node.request(asked[index]) { [call, progress = asked[index].progress] in
-        call.reply($0.mapError { RPCError($0, of: progress) })
+      call.progress = asked[index].state
+      return node.request(asked[index]) { [call, state = asked[index].state] in
+        call.reply($0.mapError { RPCError($0, of: state) })
       } resubmit: { [call] in
         call.postpone()
       }
-    }.enumerated().map { index, answer in answer.map { RPCOutcome($0, of: asked[index].progress) } ?? .deferred }
+    }.enumerated().map { index, answer in answer.map { RPCOutcome($0, of: asked[index].state) } ?? .deferred }
   }
 }
 
@@ -80,24 +80,24 @@ extension RegistryService.Call {
       caller: call.peer.publicKey, isLocal: call.comesFromThisMachine, method: call.request.method,
       value: call.request.value)
     isAbandoned = { call.isAbandoned }
-    progress = call.progress as? CallState ?? CallState()
+    state = call.progress as? CallState ?? CallState()
   }
 }
 
 extension RPCOutcome {
-  fileprivate init(_ answer: RequestScheduler.Answer, of progress: CallState? = nil) {
+  fileprivate init(_ answer: RequestScheduler.Answer, of state: CallState? = nil) {
     self =
       switch answer {
       case .success(let value): .value(value)
-      case .failure(let failure): .failure(RPCError(failure, of: progress))
+      case .failure(let failure): .failure(RPCError(failure, of: state))
       }
   }
 }
 
 extension RPCError {
   /// The error that the caller gets.
-  package init(_ failure: RegistryFailure, of progress: CallState? = nil) {
-    let context = progress?.isReplay == true ? CallOptions.replayedContext : nil
+  package init(_ failure: RegistryFailure, of state: CallState? = nil) {
+    let context = state?.isReplay == true ? CallOptions.replayedContext : nil
     self =
       switch failure {
       case .unknownMethod(let method): .unknownMethod(method)

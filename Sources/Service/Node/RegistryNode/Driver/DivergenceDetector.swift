@@ -60,7 +60,7 @@ final class DivergenceDetector {
   }
 
   private func planCheck() throws {
-    var record = try node.viewRecord()
+    var record = try node.divergenceRecord()
     guard record.state == .sound else { return }
     let (end, old) = (base.signedLength, seen.signed)
     let sample = end - min(end, Self.sampleLength)
@@ -95,7 +95,7 @@ final class DivergenceDetector {
       return
     }
     base.signsAllValues = fingerprint != Fixed32()
-    let stored = try node.viewRecord()
+    let stored = try node.divergenceRecord()
     var record = stored
     let isOutnumbered = try base.dissent()?.isOutnumbered == true
     // A program may have been replaced, used and put back between two steps.

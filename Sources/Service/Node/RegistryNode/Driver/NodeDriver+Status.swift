@@ -52,7 +52,7 @@ extension NodeDriver {
   private func storeProblem(at now: UInt64) -> LiveStatus.StoreProblem? {
     if let displacement { return .init(displacement) }
     if let problem, programProblem == nil, !haveCallsFailed || !canWrite(at: now) { return .init(problem) }
-    if let lockedOutTime, now >= lockedOutTime + Self.lockMilliseconds, !isOurTurn {
+    if let lockedOutTime, now >= lockedOutTime + Self.lockMilliseconds, !isWriteLockFree {
       return .init("another process has been writing to it for \((now - lockedOutTime) / 1_000) s")
     }
     if case .storeFailed(let reason) = node.base.obstacle { return .init(reason) }
@@ -69,7 +69,8 @@ extension NodeDriver {
     guard !node.store.context.isInTransaction else { return false }
     // Write about as many bytes as a put changes, then delete them.
     let values: [[UInt8]?] = [[UInt8](repeating: 0, count: 64 << 10), nil]
-    let hasPassed = isOurTurn && values.allSatisfy { (try? node.viewLog().setUserData("registry/trial", $0)) != nil }
+    let hasPassed =
+      isWriteLockFree && values.allSatisfy { (try? node.viewLog().setUserData("registry/trial", $0)) != nil }
     storeTrial = (now, hasPassed)
     return hasPassed
   }

@@ -258,7 +258,7 @@ public final class NodeDriver {
 
   public func expire(at now: UInt64) {
     if let time = replicator.nextDeadline, time <= now { replicator.expire(at: now) }
-    if peers != nil, cards.nextDeadline ?? .max <= now, isOurTurn { addPendingJoins(at: now) }
+    if peers != nil, cards.nextDeadline ?? .max <= now, isWriteLockFree { addPendingJoins(at: now) }
     for event in peers?.cards.expire(at: now) ?? [] {
       onEvent?(event)
       copies?.membersChanged()
@@ -302,12 +302,12 @@ public final class NodeDriver {
   private struct WriteLockBusy: Error {}
 
   /// Whether no other process is writing to the store, and no other thread is about to.
-  package var isOurTurn: Bool {
+  package var isWriteLockFree: Bool {
     if case .waiting = node.base.delegation { false } else { !node.store.isWrittenByOthers }
   }
 
   /// Fails, instead of blocking, while another process is writing to the store.
-  private func requireFreeWriteLock() throws(WriteLockBusy) { if !isOurTurn { throw WriteLockBusy() } }
+  private func requireFreeWriteLock() throws(WriteLockBusy) { if !isWriteLockFree { throw WriteLockBusy() } }
 
   /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
   private func attempt(at now: UInt64, _ body: () throws -> Void) {

@@ -5,11 +5,11 @@ import Registry
 /// The change feed, and reads at its positions.
 extension RegistryService {
   /// The next portion for a follower. For a position beyond the view, the call first waits for a majority to confirm the view.
-  package func read(_ cursor: inout ChangeCursor, for progress: CallState?) throws -> ChangeCursor.Portion {
+  package func read(_ cursor: inout ChangeCursor, for state: CallState?) throws -> ChangeCursor.Portion {
     try cursor.read(ChangeSource(node)) {
       // A node without a majority reports no changes, instead of failing.
-      progress?.outlastsNoMajority = true
-      return try isConfirmed(progress)
+      state?.continuesWithoutQuorum = true
+      return try isConfirmed(state)
     }
   }
 
@@ -23,9 +23,9 @@ extension RegistryService {
       after: since == "now" ? nil : try ChangePosition(since.string ?? since.text()),
       try ChangeFilter(collection, prefix: request["prefix"]?.string), isOnlySigned: true)
     let before = cursor.position
-    let events = try read(&cursor, for: call.progress).events
-    if cursor.position == before, let progress = call.progress, progress.knownLength == nil {
-      progress.knownLength = try ChangeSource(node).signedLength
+    let events = try read(&cursor, for: call.state).events
+    if cursor.position == before, let state = call.state, state.knownLength == nil {
+      state.knownLength = try ChangeSource(node).signedLength
       throw Wait.changes
     }
     let changes = try events.map { event in
@@ -44,7 +44,7 @@ extension RegistryService {
   ) throws -> (DatabaseView, RecordCollection) {
     let (position, source) = (try ChangePosition(text.string ?? text.text()).asSigned, try ChangeSource(node))
     let match = try source.match(position)
-    if match != .lost, position.length > source.signedLength, try !isConfirmed(call.progress) || match == .unsigned {
+    if match != .lost, position.length > source.signedLength, try !isConfirmed(call.state) || match == .unsigned {
       throw RegistryFailure.refused("The node has not got the signatures up to \(position) yet", .catchingUp)
     }
     guard match == .found, position.length <= source.signedLength, !source.cut.lacks(stateAt: position.length) else {

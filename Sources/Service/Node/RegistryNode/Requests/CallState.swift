@@ -18,9 +18,9 @@ package final class CallState: @unchecked Sendable {
   var question: UInt64?
   var isAboutMembers = false
   /// Whether it has waited for the answers in vain, since signing depends on indexers that do not answer.
-  var hasGivenUpAsking = false
+  var hasGivenUpOnQuorum = false
   /// Whether the call goes on when no majority answers in time, instead of failing.
-  var outlastsNoMajority = false
+  var continuesWithoutQuorum = false
   /// Whether the call has stored its write under an id, and waits for the outcome.
   var hasStored = false
   /// The node's own words for a refusal that it has stored like that.

@@ -7,15 +7,15 @@ struct ConsistencyGuard {
   let service: RegistryService
   let call: RegistryService.Call
 
-  private var terms: CallOptions { call.terms }
+  private var options: CallOptions { call.options }
 
   /// Refuses options that have no meaning for the method.
   func check(_ need: RegistryRights.Need) throws(RegistryFailure) {
-    guard terms != CallOptions() else { return }
-    if need != .read, ![.local, .settled].contains(terms.consistency) {
+    guard options != CallOptions() else { return }
+    if need != .read, ![.local, .settled].contains(options.consistency) {
       throw .refused("\(call.method) writes, and only a read has a consistency", .badRequest)
     }
-    if terms.countsOnce, need != .write || NodeMethod(rawValue: call.method) == .useInvitation {
+    if options.countsOnce, need != .write || NodeMethod(rawValue: call.method) == .useInvitation {
       throw .refused("\(call.method) changes no records, and takes no idempotency key", .badRequest)
     }
   }
@@ -28,15 +28,15 @@ struct ConsistencyGuard {
   /// answer is therefore checked against the fresh, signed records.
   func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws -> [UInt8] {
     guard let answer = try attempt(operations, grant, &batch) else {
-      guard batch.turn.isLeftToOrder else { return batch.turn.ticket?.json.utf8() ?? [] }
+      guard batch.context.isLeftToOrder else { return batch.context.ticket?.json.utf8() ?? [] }
       throw untilDecided(nil)
     }
-    if batch.turn.isRepeat {
-      if case .failure(let failure) = answer { throw call.progress?.ownRefusal ?? failure }
-      return Decision(isReplay: call.progress?.isReplay == true, reply: batch.turn.reply).bytes
+    if batch.context.isRepeat {
+      if case .failure(let failure) = answer { throw call.state?.ownRefusal ?? failure }
+      return Decision(isReplay: call.state?.isReplay == true, reply: batch.context.reply).bytes
     }
     var final = answer
-    if terms.consistency == .settled {
+    if options.consistency == .settled {
       try requireFresh()
       if !batch.isSigned {
         var trial = WriteBatch(service, isReadingOnly: false, trying: try service.records(.signed))
@@ -52,10 +52,10 @@ struct ConsistencyGuard {
   private func attempt(
     _ operations: MethodHandler.Operations, _ grant: Grant, _ batch: inout WriteBatch
   ) throws -> Result<Void, RegistryFailure>? {
-    batch.turn = WriteBatch.Turn(
-      grant, notes: service.notesNames ? call.progress : nil, keeper: terms == CallOptions() ? nil : self)
-    batch.turn.state = call.progress
-    batch.turn.prefersRecords = call.prefersRecords
+    batch.context = WriteBatch.CallContext(
+      grant, notes: service.notesNames ? call.state : nil, consistency: options == CallOptions() ? nil : self)
+    batch.context.state = call.state
+    batch.context.prefersRecords = call.prefersRecords
     do {
       if let condition = call.condition { try condition.check(batch.entry(condition.name)) }
       try operations(&batch, call.value)
@@ -65,12 +65,12 @@ struct ConsistencyGuard {
       guard FailureCode(failure.code)?.dependsOnRecords == true else { throw error }
       return .failure(failure)
     }
-    return batch.turn.hasAdded ? nil : .success(())
+    return batch.context.hasAdded ? nil : .success(())
   }
 
   /// The ids under which an earlier attempt may have stored the write. A new write gets the first one.
   func ids(of request: WriteRequest, besideEarlierRelease: () throws -> Bool) throws -> [WriteID] {
-    let ids = [try terms.key?.id(of: request), terms.id].compactMap(\.self)
+    let ids = [try options.key?.id(of: request), options.id].compactMap(\.self)
     // A member of an earlier release looks a retry up only by the caller's own id.
     return try ids.count > 1 && besideEarlierRelease() ? ids.reversed() : ids
   }
@@ -79,20 +79,20 @@ struct ConsistencyGuard {
   func signedNotes(of id: WriteID) throws -> IdempotencyTable {
     var seen = IdempotencyTable(try service.records(.signed))
     guard try seen.outcome(of: id) != nil else { throw untilSigned(isStored: true) }
-    if let progress = call.progress { progress.isReplay = terms.key != nil && !progress.hasStored }
+    if let state = call.state { state.isReplay = options.key != nil && !state.hasStored }
     return seen
   }
 
   /// The wait until everything that the node has applied by now is signed.
   private func untilSigned(isStored: Bool) -> Wait {
-    call.progress?.forgetGoal()
+    call.state?.forgetGoal()
     return .signature(isStored: isStored)
   }
 
   /// The wait of a write that was stored under an id. Its next attempt finds the outcome under that id.
   private func untilDecided(_ refusal: RegistryFailure?) -> Wait {
-    call.progress?.hasStored = true
-    call.progress?.ownRefusal = refusal
+    call.state?.hasStored = true
+    call.state?.ownRefusal = refusal
     return untilSigned(isStored: true)
   }
 
@@ -101,19 +101,19 @@ struct ConsistencyGuard {
   /// Lets a read wait until the signed state is one that it may show.
   func requireState() throws {
     // `wait-signed` and `outcome` wait only for the writes that their requests name.
-    guard terms.consistency == .fresh || terms.consistency == .settled, !RegistryMethod.waits(call.method)
+    guard options.consistency == .fresh || options.consistency == .settled, !RegistryMethod.waits(call.method)
     else { return }
-    if terms.consistency == .settled, try !(call.progress ?? CallState()).isSigned(by: service.node) {
+    if options.consistency == .settled, try !(call.state ?? CallState()).isSigned(by: service.node) {
       throw Wait.signature(isStored: true)
     }
-    if call.method == NodeMethod.nodeStatus.rawValue { call.progress?.isAboutMembers = true }
+    if call.method == NodeMethod.nodeStatus.rawValue { call.state?.isAboutMembers = true }
     try requireFresh()
   }
 
   /// Replaces a failure that a newer schema could prevent, such as an unknown method, with the wait for a fresh state.
   func checkingSchema(_ failure: RegistryFailure) -> Outcome {
     guard FailureCode(failure.code)?.dependsOnSchema == true,
-      terms.consistency == .settled || terms.consistency == .fresh && !call.writes,
+      options.consistency == .settled || options.consistency == .fresh && !call.writes,
       FailureCode(failure.code) == .unknownMethod || !service.node.isPlainRegistry
     else { return .failed(failure) }
     do { try requireFresh() } catch { return Outcome(error) }
@@ -122,8 +122,8 @@ struct ConsistencyGuard {
 
   /// Suspends a `fresh` or `settled` call until a majority has confirmed the state. If none can, only a `fresh` call fails.
   func requireFresh() throws {
-    guard terms.consistency == .fresh || terms.consistency == .settled else { return }
-    guard try !service.isConfirmed(call.progress), terms.consistency == .fresh else { return }
+    guard options.consistency == .fresh || options.consistency == .settled else { return }
+    guard try !service.isConfirmed(call.state), options.consistency == .fresh else { return }
     throw RegistryFailure.refused(
       "A fresh read needs a majority of indexers that can confirm it, which JavaScript nodes and earlier releases cannot",
       .memberInDoubt)
@@ -134,11 +134,11 @@ extension RegistryService {
   /// Whether a majority has confirmed, since a call came, that the node has all that is signed; false if it cannot.
   ///
   /// - Throws: ``Wait/quorum``, which lets the call wait for the answers.
-  func isConfirmed(_ progress: CallState?) throws(Wait) -> Bool {
-    guard let majority, let progress else { return false }
-    if majority.hasConfirmed(progress) { return true }
-    guard !progress.hasGivenUpAsking, majority.prospect != .hopeless else { return false }
-    progress.question = progress.question ?? majority.join()
+  func isConfirmed(_ state: CallState?) throws(Wait) -> Bool {
+    guard let quorum, let state else { return false }
+    if quorum.hasConfirmed(state) { return true }
+    guard !state.hasGivenUpOnQuorum, quorum.prospect != .hopeless else { return false }
+    state.question = state.question ?? quorum.join()
     throw .quorum
   }
 }

@@ -17,9 +17,9 @@ enum MethodHandler: Sendable {
   /// The handlers of the rows of ``RegistryMethod/all`` that every database has.
   static let common: [String: MethodHandler] = [
     RegistryMethod.waitSigned: .read { service, call in
-      let progress = call.progress ?? CallState()
-      if !call.value.isEmpty { try progress.follow(decode(call.value), at: service.node) }
-      guard try progress.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
+      let state = call.state ?? CallState()
+      if !call.value.isEmpty { try state.follow(decode(call.value), at: service.node) }
+      guard try state.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
       return []
     },
     "status": .read { service, _ in try service.status().encoded() },
@@ -54,10 +54,10 @@ enum MethodHandler: Sendable {
       try batch.appendPlain(Change(.delete, .entries, RegistryView.key(key.name)))
     },
     "get-entry": .read { service, call in
-      EntryResult(try service.entries(call.terms.consistency).get((decode(call.value) as EntryName).name)).encoded()
+      EntryResult(try service.entries(call.options.consistency).get((decode(call.value) as EntryName).name)).encoded()
     },
     "get-entry-by-drive-key": .read { service, call in
-      EntryResult(try service.entries(call.terms.consistency).get(driveKey: (decode(call.value) as DriveKey).key))
+      EntryResult(try service.entries(call.options.consistency).get(driveKey: (decode(call.value) as DriveKey).key))
         .encoded()
     },
     "list-entries": .read { service, call in try service.listEntries(decode(call.value), for: call).encoded() },
@@ -99,7 +99,7 @@ enum MethodHandler: Sendable {
             throw RegistryFailure.undecodable("An operation takes JSON, at least {}")
           }
           let json = try Self.json(bytes)
-          if case .write = method { batch.turn.needsRecords = try WrittenRecords.areAsked(in: json) }
+          if case .write = method { batch.context.needsRecords = try WrittenRecords.areAsked(in: json) }
           guard let request = try definition.writeRequest(json, of: method, batch.stamp),
             try batch.isNew(request)
           else { return }
@@ -112,7 +112,8 @@ enum MethodHandler: Sendable {
         }, looksAtRecords: true)
     case .get(let collection):
       self = .read { service, call in
-        let record = try service.records(call.terms.consistency).get(collection, collection.key(Self.json(call.value)))
+        let record = try service.records(call.options.consistency).get(
+          collection, collection.key(Self.json(call.value)))
         return try (record.map { try collection.json($0) } ?? .null).utf8()
       }
     case .list(let collection):
@@ -123,9 +124,9 @@ enum MethodHandler: Sendable {
       }
     case .outcome:
       self = .read { service, call in
-        let (ticket, progress) = (try Ticket(Self.json(call.value)), call.progress ?? CallState())
-        try progress.follow(ticket) { try service.indexersSignAllValues() }
-        guard try progress.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
+        let (ticket, state) = (try Ticket(Self.json(call.value)), call.state ?? CallState())
+        try state.follow(ticket) { try service.indexersSignAllValues() }
+        guard try state.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
         try service.node.records.refusal(of: ticket).map {
           throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
         }

@@ -39,9 +39,9 @@ final class QuorumRead {
     return asked + 1
   }
 
-  func hasConfirmed(_ progress: CallState) -> Bool {
-    guard let question = progress.question, freshness.confirmed >= question else { return false }
-    return !progress.isAboutMembers || hasAppliedVotes(before: question)
+  func hasConfirmed(_ state: CallState) -> Bool {
+    guard let question = state.question, freshness.confirmed >= question else { return false }
+    return !state.isAboutMembers || hasAppliedVotes(before: question)
   }
 
   /// Whether the node has applied a majority's logs as far as their answers say. Only that reveals a final change of the

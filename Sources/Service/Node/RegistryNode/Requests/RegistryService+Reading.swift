@@ -21,7 +21,7 @@ extension RegistryService {
 
   /// Answers the binary method `list-entries`.
   func listEntries(_ request: ListRequest, for call: Call) throws -> ListResponse {
-    let records = try records(call.terms.consistency)
+    let records = try records(call.options.consistency)
     let executor = try QueryExecutor([request.plan], in: records)
     let page = try advance(executor, in: records, for: call) { Entry($0).map(request.wants) == true }
     guard case .records(let found, _) = page.content else { preconditionFailure("an unsorted scan returns records") }
@@ -34,7 +34,7 @@ extension RegistryService {
     let (records, collection) =
       if let position = json["at"], !position.isNull {
         try self.records(at: position, of: collection, for: call)
-      } else { (try self.records(call.terms.consistency), collection) }
+      } else { (try self.records(call.options.consistency), collection) }
     var query = try Query(json, of: collection)
     if kind == "count" { query.sort = [] }
     let plans = query.plans
@@ -52,15 +52,15 @@ extension RegistryService {
   private func advance(
     _ new: QueryExecutor, in records: DatabaseView, for call: Call, where isWanted: ((Value) -> Bool)? = nil
   ) throws -> QueryPage {
-    var (executor, unlimited) = (call.progress?.executor ?? new, Int.max)
+    var (executor, unlimited) = (call.state?.executor ?? new, Int.max)
     func slice(_ work: inout Int) throws -> QueryPage? {
       try executor.advance(
         in: records, work: &work, index: { try index(records.bee.version).map { ($0, try node.records.definition()) } },
         where: isWanted)
     }
-    guard let page = try call.progress == nil ? slice(&unlimited) : share(of: call.caller, slice) else {
+    guard let page = try call.state == nil ? slice(&unlimited) : share(of: call.caller, slice) else {
       // Only whole slices are kept. One that a missing block has interrupted would add some records to a sort twice.
-      call.progress?.executor = executor
+      call.state?.executor = executor
       throw Wait.yield
     }
     return page

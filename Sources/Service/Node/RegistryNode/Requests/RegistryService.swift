@@ -23,8 +23,8 @@ public final class RegistryService {
     /// at another node, and made newer calls that it would undo.
     package var isAbandoned: @Sendable () -> Bool = { false }
     /// Set for a call that a ``RequestScheduler`` can suspend. Only then is a long read done in time slices.
-    package var progress: CallState?
-    package var terms = CallOptions()
+    package var state: CallState?
+    package var options = CallOptions()
     /// Whether a write of records is to reply with them, if all members know how.
     package var prefersRecords = false
     /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
@@ -46,7 +46,7 @@ public final class RegistryService {
       self.isLocal = isLocal
       self.method = method
       self.value = value
-      terms = CallOptions(takenFrom: &self.method)
+      options = CallOptions(takenFrom: &self.method)
       isReport = self.method == NodeMethod.nodeStatus.rawValue
     }
 
@@ -99,7 +99,7 @@ public final class RegistryService {
   /// How long the trash keeps what callers delete. Nil when no ``NodeDriver`` runs the node, which knows what members can apply.
   var trashMilliseconds: UInt64?
   /// Nil when no ``NodeDriver`` runs the node.
-  var majority: QuorumRead?
+  var quorum: QuorumRead?
   /// Whether the other members do not let the node in, and so would never see its writes.
   var isShutOut: () -> Bool = { false }
 
@@ -147,7 +147,7 @@ public final class RegistryService {
           writes.append((index, operations, grant))
           looksAtRecords = looksAtRecords || looks || node.base.isPassive
         }
-        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.terms != CallOptions()
+        looksAtRecords = looksAtRecords || call.condition != nil || call.writes && call.options != CallOptions()
       } catch {
         results[index] = outcome(of: error)
       }
@@ -250,7 +250,7 @@ public final class RegistryService {
       if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
         // The audit log says what the caller has tried. A batch that only tries refuses it at its first name.
         var trial = WriteBatch(self, isReadingOnly: false, trying: node.records)
-        trial.turn = WriteBatch.Turn(Grant(.read), notes: call.progress)
+        trial.context = WriteBatch.CallContext(Grant(.read), notes: call.state)
         try? node.base.reading { try operations(&trial, call.value) }
       }
       throw RegistryFailure.refused("Not authorized", .notAuthorized)

@@ -68,7 +68,7 @@ package final class RequestScheduler {
     waits = WaitQueue(driver, writeMilliseconds: writeMilliseconds, now: now)
     waits.timeoutMilliseconds = scale(waits.timeoutMilliseconds)
     waits.onDeadline = { [unowned self] in onDeadline?() }
-    (service.majority, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
+    (service.quorum, service.trashMilliseconds) = (waits.quorum, driver.settings.trashMilliseconds)
     service.isShutOut = { [unowned driver] in driver.isShutOut }
     service.membersInDoubt = { [unowned driver] in try driver.membersInDoubt(about: $0) }
     service.card = { [unowned driver] in driver.card(of: $0) }

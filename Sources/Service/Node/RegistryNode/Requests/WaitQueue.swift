@@ -58,7 +58,7 @@ final class WaitQueue {
         onShutdown: wait.failure)
     case .changes:
       Rule(
-        isOver: { $0.snapshot.signedLength != $1.request.call.progress?.knownLength }, onWake: .resubmit,
+        isOver: { $0.snapshot.signedLength != $1.request.call.state?.knownLength }, onWake: .resubmit,
         deadline: request.start + Self.shortTimeoutMilliseconds, onTimeout: .resubmit, onShutdown: .stopping)
     case .yield:
       Rule(isOver: { _, _ in true }, onWake: .resubmit, deadline: 0, onTimeout: .resubmit, onShutdown: nil)
@@ -186,7 +186,7 @@ final class WaitQueue {
     let asksForOutcome = RegistryMethod.waits(request.call.method)
     // If the caller asked another node, that would answer for the write that the clone's original has in the same log position.
     if asksForOutcome, node.isRefusedClone { return .fail(.twoHistories) }
-    let isStored = asksForOutcome || request.call.progress?.hasStored == true
+    let isStored = asksForOutcome || request.call.state?.hasStored == true
     return .fail(isStored ? Wait.signature(isStored: true).failure : failure)
   }
 
@@ -202,7 +202,7 @@ final class WaitQueue {
   ///
   /// - Parameter hasWrites: whether a write is waiting. The driver limits how long it holds writes back from that moment on.
   func mayWrite(hasWrites: Bool) -> Bool {
-    driver.isOurTurn && !awaitsProgram() && !(hasWrites && driver.holdsWrites(at: now()))
+    driver.isWriteLockFree && !awaitsProgram() && !(hasWrites && driver.holdsWrites(at: now()))
   }
 
   /// Whether a request waits for the right to append.
@@ -224,18 +224,18 @@ final class WaitQueue {
 
   /// Whether a majority has confirmed the state, or the request should go on without that.
   private func isQuorumDecided(_ entry: Entry) -> Bool {
-    guard let progress = entry.request.call.progress, !quorum.hasConfirmed(progress) else { return true }
-    let mayGiveUp = snapshot.prospect == .poor || progress.outlastsNoMajority
-    progress.hasGivenUpAsking =
+    guard let state = entry.request.call.state, !quorum.hasConfirmed(state) else { return true }
+    let mayGiveUp = snapshot.prospect == .poor || state.continuesWithoutQuorum
+    state.hasGivenUpOnQuorum =
       snapshot.prospect == .hopeless || mayGiveUp && now() >= entry.since + Self.shortTimeoutMilliseconds / 2
-    return progress.hasGivenUpAsking
+    return state.hasGivenUpOnQuorum
   }
 
   /// Whether the signatures have arrived. An error wakes the call, too: its handler then reports it.
   private func isSigned(_ call: RegistryService.Call) -> Bool {
     let isSigned = try? node.base.reading {
       try RegistryMethod.waits(call.method)
-        ? call.progress?.confirmsWrites(at: node) : call.progress?.isSigned(by: node)
+        ? call.state?.confirmsWrites(at: node) : call.state?.isSigned(by: node)
     }
     return isSigned != false
   }

@@ -24,11 +24,11 @@ extension WriteBatch {
   /// Suspends the call for a fresh read of the members. Unless its caller waits for signatures, the call continues when no
   /// majority answers, since it may be the repair.
   package func refreshMembers(isForced: Bool = false) throws {
-    turn.state?.isAboutMembers = true
+    context.state?.isAboutMembers = true
     try requireFresh()
     guard !isForced, !node.isOnlyIndexer else { return }
-    turn.state?.outlastsNoMajority = true
-    _ = try service.isConfirmed(turn.state)
+    context.state?.continuesWithoutQuorum = true
+    _ = try service.isConfirmed(context.state)
   }
 
   /// Adds the writer that presents an invitation to the ``PendingJoins``. An existing member keeps its role, since the caller
@@ -36,7 +36,7 @@ extension WriteBatch {
   mutating func useInvitation(_ request: [UInt8]) throws {
     guard !isReadingOnly else { throw Wait.otherWriter }
     guard let key = Fixed32(Array(request.prefix(32))) else { throw RegistryFailure.undecodable("No key of a writer") }
-    turn.notes?.names = [.string(KeyIdentifier.encode(key))]
+    context.notes?.names = [.string(KeyIdentifier.encode(key))]
     var invitations = try Invitations(of: node)
     guard let item = try invitations.use(Array(request[32...]), for: key, now: SystemClock.milliseconds()) else {
       return
@@ -53,7 +53,7 @@ extension WriteBatch {
     guard let key = request.writer.key else {
       throw RegistryFailure.refused("The writer's key has \(request.writer.bytes.count) bytes, not 32", .badKey)
     }
-    turn.notes?.names = [.string(KeyIdentifier.encode(key))]
+    context.notes?.names = [.string(KeyIdentifier.encode(key))]
     try refreshMembers(isForced: request.isForced)
     // The check must see the changes of earlier calls.
     try flush()

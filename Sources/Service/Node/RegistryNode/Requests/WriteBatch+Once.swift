@@ -10,57 +10,57 @@ extension WriteBatch {
   /// - Returns: false for the repeat of a write that has held, which must do nothing more.
   /// - Throws: the ``WriteRefusal`` of one that has not.
   package mutating func isNew(_ request: WriteRequest) throws -> Bool {
-    guard let keeper = turn.keeper, keeper.call.terms.countsOnce else { return true }
+    guard let consistency = context.consistency, consistency.call.options.countsOnce else { return true }
     try claim(request)
     guard !isReadingOnly else { throw Wait.otherWriter }
-    let ids = try keeper.ids(of: request, besideEarlierRelease: gate.hasEarlierRelease)
-    let hasKey = keeper.call.terms.key != nil
+    let ids = try consistency.ids(of: request, besideEarlierRelease: gate.hasEarlierRelease)
+    let hasKey = consistency.call.options.key != nil
     if hasKey, keyed.contains(ids[0]) { try flush() }
     var seen = IdempotencyTable(records)
     guard let id = try ids.first(where: { try seen.outcome(of: $0) != nil }) else {
       // The first one may be signed elsewhere.
       if hasKey { try requireFresh() }
-      (turn.id, turn.request) = (ids[0], request)
+      (context.id, context.request) = (ids[0], request)
       if hasKey { keyed.insert(ids[0]) }
       return true
     }
-    seen = try keeper.signedNotes(of: id)
-    turn.isRepeat = true
+    seen = try consistency.signedNotes(of: id)
+    context.isRepeat = true
     if case .refused(let refusal) = try seen.outcome(of: id) { throw refusal }
-    turn.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
+    context.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
     // A caller would take a reply that is nested too deeply to parse for a ticket.
     if case .changes = request,
-      !turn.needsRecords && !turn.prefersRecords || Decision(Decision(reply: turn.reply).bytes) == nil
+      !context.needsRecords && !context.prefersRecords || Decision(Decision(reply: context.reply).bytes) == nil
     {
-      turn.reply = .none
+      context.reply = .none
     }
-    turn.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
+    context.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
     return false
   }
 
   /// For a door whose answer says whether the record was there. Set it before the write; a repeat finds it as it was.
   package var wasMissing: Bool {
-    get { turn.wasMissing }
-    set { turn.wasMissing = newValue }
+    get { context.wasMissing }
+    set { context.wasMissing = newValue }
   }
 
   /// Keeps a new write from noting the records that its caller prefers, and so from getting a ticket for them.
-  package mutating func declineRecords() { turn.prefersRecords = false }
+  package mutating func declineRecords() { context.prefersRecords = false }
 
-  var countsOnce: Bool { turn.id != nil }
+  var countsOnce: Bool { context.id != nil }
 
   /// Whether a put of a record that is here already is needed all the same. A call with an id is noted at once, so no fresh state
   /// would judge it again.
-  package var mustPutEqual: Bool { countsOnce && turn.keeper?.call.terms.consistency == .settled }
+  package var mustPutEqual: Bool { countsOnce && context.consistency?.call.options.consistency == .settled }
 
   /// A call with an id is noted even if it has changed nothing, or its repeat at another node could undo newer writes.
-  mutating func end() throws { if countsOnce, !turn.hasAdded { try add([]) } }
+  mutating func end() throws { if countsOnce, !context.hasAdded { try add([]) } }
 
   /// Stores the id of a write that the node has refused by itself, so that its repeats are refused, too.
   ///
   /// - Returns: false if it has none.
   mutating func noteRefusal() throws -> Bool {
-    guard case .changes(let changes, _)? = turn.request, changes.count == 1 else { return false }
+    guard case .changes(let changes, _)? = context.request, changes.count == 1 else { return false }
     let (change, collection) = (changes[0], changes[0].collection)
     // Of two writes that contradict each other, one is refused in any order. The other one changes nothing.
     func write(_ kind: Change.Kind, _ record: Value, if condition: Change.Condition) -> DatabaseOperation {
@@ -71,7 +71,7 @@ extension WriteBatch {
     } else if change.kind == .put {
       try add([write(.put, change.value, if: .unchanged(change.value)), write(.put, change.value, if: .absent)])
     } else {
-      turn.wasMissing = true
+      context.wasMissing = true
       try add([])
     }
     return true

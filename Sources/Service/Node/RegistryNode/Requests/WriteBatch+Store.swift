@@ -13,7 +13,7 @@ extension WriteBatch {
   ) throws -> R {
     let service = RegistryService(node, rights: RegistryRights(unnamedWriters: .none))
     var batch = WriteBatch(service, isReadingOnly: false, gate: gate ?? FeatureGate(node))
-    batch.turn = Turn(Grant(.admin))
+    batch.context = CallContext(Grant(.admin))
     let result = try body(&batch)
     guard !node.store.isReadOnly, !batch.waiting.isEmpty else { return result }
     do { try batch.flush() } catch let failed as Failed { throw failed.cause }

@@ -13,14 +13,14 @@ import Registry
 /// operations that would crash the programs of other members. A call that is refused adds nothing.
 package struct WriteBatch {
   /// The context of the call that is being added.
-  struct Turn {
+  struct CallContext {
     let grant: Grant
     /// Collects names for the audit log; nil if the node keeps none.
     let notes: CallState?
     /// The state that outlasts a wait; nil for a call that cannot be suspended.
     var state: CallState?
     /// Enforces the call's options; nil if it has none.
-    let keeper: ConsistencyGuard?
+    let consistency: ConsistencyGuard?
     /// Set by a write that another order of the log entries can still refuse.
     var ticket: Ticket?
     /// Whether the call has added an operation.
@@ -38,13 +38,13 @@ package struct WriteBatch {
     /// Whether the call is `rename-entry`.
     var isOfEntry = false
 
-    init(_ grant: Grant, notes: CallState? = nil, keeper: ConsistencyGuard? = nil) {
-      (self.grant, self.notes, self.keeper) = (grant, notes, keeper)
+    init(_ grant: Grant, notes: CallState? = nil, consistency: ConsistencyGuard? = nil) {
+      (self.grant, self.notes, self.consistency) = (grant, notes, consistency)
       notes?.names = []
     }
   }
 
-  var turn = Turn(Grant(.read))
+  var context = CallContext(Grant(.read))
   /// Whether another process is writing. The records are then unknown until it has finished.
   let isReadingOnly: Bool
   let gate: FeatureGate
@@ -66,7 +66,7 @@ package struct WriteBatch {
 
   var records: DatabaseView { trial ?? node.records }
   var node: RegistryNode { service.node }
-  private var notes: CallState? { turn.notes }
+  private var notes: CallState? { context.notes }
   package var stamp: Stamp { Stamp(at: node.store.context.clock()) }
   var rule: DatabaseRule { DatabaseRule(programs: node.application.programs) }
 
@@ -78,7 +78,7 @@ package struct WriteBatch {
   }
 
   /// Suspends the call for a fresh read if its caller waits for signatures. Call it before an effect that depends on the state.
-  func requireFresh() throws { try turn.keeper?.requireFresh() }
+  func requireFresh() throws { try context.consistency?.requireFresh() }
 
   /// Whether the node's state has nothing that is not signed.
   var isSigned: Bool {
@@ -100,16 +100,16 @@ package struct WriteBatch {
     )
     unread += asked
     defer {
-      if hasTicket, turn.hasAdded { issueTicket() }
-      if turn.id == nil { waiting += redirects }
+      if hasTicket, context.hasAdded { issueTicket() }
+      if context.id == nil { waiting += redirects }
     }
-    guard let id = turn.id else {
+    guard let id = context.id else {
       waiting += admitted
-      return turn.hasAdded = true
+      return context.hasAdded = true
     }
     var once = OnceOperation(id, messages: try (operations + redirects.map(\.operation)).map { try $0.encoded() })
     var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
-    if turn.wasMissing {
+    if context.wasMissing {
       once.writes += OnceOperation(WriteID(series: id.series, number: id.number + 1), messages: []).writes
     }
     if !hasTicket, let before = joinedSize, before + size <= Self.maximumJoinedSize,
@@ -119,7 +119,7 @@ package struct WriteBatch {
       waiting.removeLast()
     }
     waiting.append(try gate.admit(.once(once)))
-    (turn.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
+    (context.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
   }
 
   private func redirects(after operation: DatabaseOperation) throws -> [FeatureGate.Admitted] {
@@ -135,7 +135,7 @@ package struct WriteBatch {
       return operation
     }
     // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
-    if case .model(.renameModel) = operation, turn.isOfEntry { return operation }
+    if case .model(.renameModel) = operation, context.isOfEntry { return operation }
     guard try gate.allKnowTrash() else { return operation }
     try requireFresh()
     try applyOperations(on: [])
@@ -149,18 +149,18 @@ package struct WriteBatch {
 
   /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
   mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
-    do { try body(&self) } catch is WriteRefusal where countsOnce { turn.isLeftToOrder = true }
+    do { try body(&self) } catch is WriteRefusal where countsOnce { context.isLeftToOrder = true }
   }
 
   /// Checks that the caller may write a name, and records the name for the audit log.
   func claim(_ name: JSON) throws(RegistryFailure) {
     if name != .null { notes?.names.append(name) }
-    if let text = turn.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
+    if let text = context.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
   }
 
   /// The name of a record is the first field of its key.
   private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
-    guard notes != nil || turn.grant.prefixes != nil else { return }
+    guard notes != nil || context.grant.prefixes != nil else { return }
     let first = collection.key.first?.path.split(separator: ".") ?? []
     try claim(first.reduce(try? collection.keyJSON(record)) { $0?[String($1)] } ?? .null)
   }
@@ -179,7 +179,7 @@ package struct WriteBatch {
     guard !isReadingOnly else { throw Wait.otherWriter }
     guard trial == nil else { return }
     let operations = waiting
-    (waiting, unread, targets, keyed) = ([], [], [], turn.id.map { [$0] } ?? [])
+    (waiting, unread, targets, keyed) = ([], [], [], context.id.map { [$0] } ?? [])
     do {
       if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
     } catch {
@@ -219,20 +219,20 @@ package struct WriteBatch {
   ///
   /// - Parameter asOne: whether a single change without a condition is the operation `write`, too.
   package mutating func append(_ changes: [Change], asOne: Bool = false) throws {
-    guard !changes.isEmpty || turn.needsRecords else { return }
+    guard !changes.isEmpty || context.needsRecords else { return }
     let (hasPatch, hasUnique) = (
       changes.contains { $0.kind == .patch }, changes.contains(where: \.collection.hasUniqueIndex)
     )
     try checkKeys(changes)
     // Only a `write` takes a model to the trash.
     let deletesModel = changes.contains { $0.deletedModel != nil }
-    if deletesModel, hasPatch || turn.needsRecords {
+    if deletesModel, hasPatch || context.needsRecords {
       throw RegistryFailure.refused(
         "One write cannot both \(hasPatch ? "patch" : "return") and delete entries", .badRequest)
     }
     let replies =
-      try turn.needsRecords
-      || turn.prefersRecords && !deletesModel && gate.doubt(about: .mergeEdit([], replies: true)) == nil
+      try context.needsRecords
+      || context.prefersRecords && !deletesModel && gate.doubt(about: .mergeEdit([], replies: true)) == nil
     let isEdit = try hasPatch || replies || hasUnique && changes.count > 1 && gate.doubt(about: .edit([])) == nil
     let isPlain = changes.count == 1 && changes[0].condition == nil && !asOne && !isEdit
     let operation: DatabaseOperation =
@@ -260,7 +260,7 @@ package struct WriteBatch {
   ///
   /// - Parameter seen: what the caller has seen, if it does not leave that to the node.
   mutating func append(_ operation: ModelOperation, as seen: AsSeen? = nil) throws {
-    if let notes, !turn.isOfEntry { (notes.operation, notes.request) = (operation.kind.name, operation.json) }
+    if let notes, !context.isOfEntry { (notes.operation, notes.request) = (operation.kind.name, operation.json) }
     try claim(.model(operation))
     let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
     _ = try gate.admit(whole)
@@ -280,7 +280,7 @@ package struct WriteBatch {
   /// Renames an entry, and takes its versions along.
   mutating func rename(_ names: Renaming) throws {
     let operation = ModelOperation.renameModel(name: names.name, newName: names.newName)
-    turn.isOfEntry = true
+    context.isOfEntry = true
     guard try isNew(.model(operation)) else { return }
     try claim(.model(operation))
     try requireFresh()
@@ -301,7 +301,7 @@ package struct WriteBatch {
   }
 
   private mutating func issueTicket() {
-    turn.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
+    context.ticket = node.base.local.map { Ticket(writer: $0.key, length: $0.length + UInt64(waiting.count)) }
   }
 
   func checkKeys(_ changes: [Change]) throws(RegistryFailure) {

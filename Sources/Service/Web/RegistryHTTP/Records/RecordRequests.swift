@@ -10,7 +10,7 @@ struct RecordRequests: Sendable {
   let key: Value
   let request: HTTPRequest
   let right: RegistryRights.Need
-  let terms: HTTPCallOptions
+  let options: HTTPCallOptions
 
   private var collection: RecordCollection { form.collection }
   private var missing: RegistryFailure { .refused("there is no \(form.name(key))", code: form.missingCode) }
@@ -20,25 +20,25 @@ struct RecordRequests: Sendable {
     case "PUT": return try write(form.change(.put, request, key: key))
     case "PATCH": return try write(form.change(.patch, request, key: key))
     case "DELETE": return try write(Change(.delete, collection, key))
-    default: return get().reading(terms.consistency)
+    default: return get().reading(options.consistency)
     }
   }
 
   /// Adds a record whose key the node fills in.
   static func post(
-    _ form: RecordForm, _ request: HTTPRequest, right: RegistryRights.Need, terms: HTTPCallOptions
+    _ form: RecordForm, _ request: HTTPRequest, right: RegistryRights.Need, options: HTTPCallOptions
   ) throws -> Step {
     let json = try JSONBody.parse(request, isFlat: false)
-    guard !terms.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
+    guard !options.call.countsOnce, form.collection.key.contains(where: { json[$0.path]?.isNull != false }) else {
       throw Refusal.badRequest("POST makes a new key each time; to give one, or to repeat a write safely, use PUT")
     }
     let change = try Change(.put, json, in: form.collection, RecordForm.stamp)
-    return try Self(form: form, key: change.value, request: request, right: right, terms: terms).write(change)
+    return try Self(form: form, key: change.value, request: request, right: right, options: options).write(change)
   }
 
   private func get() -> Step {
     .read("get-\(collection.name)") { service in
-      guard let record = try service.records(terms.consistency).get(collection, key) else { throw Refusal(missing) }
+      guard let record = try service.records(options.consistency).get(collection, key) else { throw Refusal(missing) }
       let tag = try form.tag(record)
       guard !EntityTag.isKnown(tag, to: request.fields) else { return HTTPResponse(.notModified, ["ETag": tag]) }
       return .json(try collection.json(record), .ok, ["ETag": tag])
@@ -73,7 +73,7 @@ struct RecordRequests: Sendable {
       // What holds here and now must still hold at the place of the write in the common order. Clients of `/entries`
       // that do not wait expect a final answer, and logs that every node of a registry can read.
       if try checkConditions(found),
-        try !form.isEntries || change.kind == .patch || terms.waits && batch.allKnowConditions()
+        try !form.isEntries || change.kind == .patch || options.waits && batch.allKnowConditions()
       {
         decided.condition = found.map { .unchanged($0) } ?? .absent
       }
@@ -85,21 +85,21 @@ struct RecordRequests: Sendable {
       }
       batch.wasMissing = found == nil
       // A put that does not wait is answered with its record, not with a ticket.
-      if isPut, !terms.waits { batch.declineRecords() }
+      if isPut, !options.waits { batch.declineRecords() }
       try batch.append([decided])
     }
     // The record of a put is known here, unless the put is a repeat and the node fills in fields.
-    let isKnown = isPut && (collection.fills.isEmpty || !terms.call.countsOnce)
-    call.prefersRecords = terms.prefersRecords && (change.kind == .patch || isPut && !isKnown)
+    let isKnown = isPut && (collection.fills.isEmpty || !options.call.countsOnce)
+    call.prefersRecords = options.prefersRecords && (change.kind == .patch || isPut && !isKnown)
     func response(_ record: Value, isAsStored: Bool) throws -> HTTPResponse {
       var fields: HTTPFields = ["ETag": try form.tag(record)]
       if request.method == "POST" { fields["Location"] = try form.path(of: record) }
-      if terms.prefersRecords, isAsStored { fields["Preference-Applied"] = HTTPCallOptions.representation }
+      if options.prefersRecords, isAsStored { fields["Preference-Applied"] = HTTPCallOptions.representation }
       return .json(try collection.json(record), before.exists ? .ok : .created, fields)
     }
-    var answer = WriteAnswer(terms: terms)
+    var answer = WriteAnswer(options: options)
     answer.replied = {
-      guard terms.prefersRecords, let json = $0["records"]?[0], !json.isNull else { return nil }
+      guard options.prefersRecords, let json = $0["records"]?[0], !json.isNull else { return nil }
       // The schema may have gained a field since the request was read. The tag is not known then.
       guard let record = try? collection.record(json) else { return .json(json, before.exists ? .ok : .created) }
       return try response(record, isAsStored: true)

@@ -2,7 +2,7 @@ import RegistryHTTP
 import RegistryNode
 
 /// Records the calls that `RequestScheduler` answers, for the audit log and the metrics.
-final class CallBook {
+final class CallRecorder {
   let log: WriteLog?
   /// How many calls were answered, by method and result; nil to count none.
   private(set) var counts: [NodeFigures.CallKind: UInt64]?
@@ -22,7 +22,7 @@ final class CallBook {
       (method, code) = (failure == .unknownMethod(call.method) ? "unknown" : method, failure.code)
     }
     counts?[.init(method: method, code: code), default: 0] += 1
-    guard let log, call.writes, let notes = call.progress else { return }
+    guard let log, call.writes, let notes = call.state else { return }
     switch result {
     case .success where notes.isTrial, .failure(.unknownMethod): break
     default:
