@@ -1,16 +1,16 @@
 import ByteCoding
 package import Definitions
 
-/// What a caller asks of a call beside its request: `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/]METHOD`.
-/// A resolved key has `id` in the place of `key`.
+/// The options of a call, sent as a prefix of its method:
+/// `[CONSISTENCY/][once/SERIES/NUMBER/][key/HASH/NUMBER/]METHOD`. A resolved key has `id` in place of `key`.
 ///
-/// The terms are a part of the method's name so that a node that does not know them does nothing, and says so.
+/// They are part of the method's name so that a node that does not know them refuses the call.
 package struct CallOptions: Sendable, Hashable {
-  /// The context of the error if a write under a key was refused before.
+  /// The error context that marks a refusal as replayed from an earlier write with the same idempotency key.
   package static let replayedContext = "replayed"
 
   package var consistency: Consistency
-  /// Beside a key, the id that release 0.2.0 gives the write.
+  /// The id of an idempotent write. If ``key`` is set too, this is the id by which release 0.2.0 knows the write.
   package var id: WriteID?
   package var key: WriteKey?
 
@@ -20,7 +20,7 @@ package struct CallOptions: Sendable, Hashable {
 
   package var countsOnce: Bool { id != nil || key != nil }
 
-  /// Takes the terms off a name. It leaves what it cannot read, which is then no method.
+  /// Removes the options from a method name. A malformed prefix stays, and so makes the method unknown.
   package init(takenFrom method: inout String) {
     self.init()
     guard method.utf8.contains(UInt8(ascii: "/")) else { return }
@@ -43,7 +43,7 @@ package struct CallOptions: Sendable, Hashable {
     method = parts.joined(separator: "/")
   }
 
-  /// The terms that a node has not understood. It names them with the method, in its message for an unknown one.
+  /// Parses the options that a node has not understood from its "unknown method" message, which quotes them.
   package init(leftIn message: String) {
     var name = message.split(separator: "'").dropFirst().joined()
     self.init(takenFrom: &name)

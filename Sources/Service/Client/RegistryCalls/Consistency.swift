@@ -6,14 +6,15 @@ public struct Consistency: Hashable, Sendable, CustomStringConvertible {
   public static let signed = Consistency(kind: .signed)
   /// A signed state with every write that was signed before the read began. The node asks a majority of the indexers.
   public static let fresh = Consistency(kind: .fresh)
-  /// For a caller that waits for signatures. A read waits until all that the node has is signed, and is then fresh. A write that
-  /// would change nothing is judged by such a state. Where too few indexers know the question, a signed state must do.
+  /// The consistency of a caller that waits for signatures. A read waits until all that the node has is signed, and is
+  /// then fresh. A write that would change nothing is checked against such a state. If too few indexers support quorum
+  /// reads, a signed state is enough.
   package static let settled = Consistency(kind: .settled)
 
   private enum Kind: String { case local, signed, fresh, settled }
   private let kind: Kind
 
-  /// The word by which users name it.
+  /// The name of the level, as users write it.
   public var description: String { kind.rawValue }
 }
 

@@ -1,15 +1,15 @@
 package import JSON
 
-/// What a node says of a write that has held, if there is more to say than that: to its repeat, or to the question for its outcome.
+/// The details of a write that has taken effect. A node sends them in reply to a retry, or to `outcome`.
 package struct Decision: Sendable {
   /// Whether the write came before under the same key.
   package let isReplay: Bool
-  /// What its program has replied, or its `WrittenRecords`.
+  /// The reply of the write's program, or its `WrittenRecords`.
   package let reply: JSON?
 
   package init(isReplay: Bool = false, reply: JSON?) { (self.isReplay, self.reply) = (isReplay, reply) }
 
-  /// Nil for any other answer, such as a ticket.
+  /// Returns nil if the answer is not a decision, but a ticket, for example.
   package init?(_ json: JSON) {
     self.init(isReplay: json["replayed"] == true, reply: json["reply"])
     guard isReplay || reply != nil, json.object?.count == members.count else { return nil }
@@ -26,6 +26,6 @@ package struct Decision: Sendable {
 
   package var bytes: [UInt8] { members.isEmpty ? [] : JSON.object(JSONObject(members)).utf8() }
 
-  /// `{"reply": …}`, which is what users get at each door.
+  /// The form that users see in every interface, `{"reply": …}`; nil if the write has no reply.
   package var shown: JSON? { reply.map { ["reply": $0] } }
 }

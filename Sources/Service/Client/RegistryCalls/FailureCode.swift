@@ -74,7 +74,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
       self)
   }
 
-  /// Whether a newer schema might have.
+  /// Whether a newer schema might have given the call another answer.
   package var dependsOnSchema: Bool { [.unknownMethod, .otherSchema, .undecodable, .badRequest].contains(self) }
 
   private var row: (kind: Kind, httpStatus: Int) {

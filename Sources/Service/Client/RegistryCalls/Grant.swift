@@ -1,9 +1,9 @@
-/// What the lines of a file of rights give to one key or token.
+/// The permissions that a rights file gives to one key or token.
 package struct Grant: Sendable, Hashable {
   package var right: RegistryRights.Need
-  /// With what the names begin that it may write; nil for all names.
+  /// The prefixes of the names that the holder may write; nil for all names.
   package var prefixes: [String]?
-  /// Who has it, for people.
+  /// The holder's display name.
   package var name: String
   package var isOfToken = false
 
@@ -18,7 +18,7 @@ package struct Grant: Sendable, Hashable {
     prefixes = prefixes.flatMap { own in other.prefixes.map { own + $0 } }
   }
 
-  /// Why it does not let its holder write a name; nil if it does.
+  /// Why the holder may not write a name; nil if the write is allowed.
   ///
   /// - Parameter name: nil for a write that has no name, or may change any.
   package func refusal(toWrite name: String?) -> String? {

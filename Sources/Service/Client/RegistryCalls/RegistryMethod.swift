@@ -91,7 +91,7 @@ extension RegistryMethod {
   package func bytes(ofRequest json: JSON) throws(FormError) -> [UInt8] {
     guard case .type(let type) = content(of: json) else { return [] }
     var json = json
-    // Entries name this member in another way.
+    // Accept `driveKey` too, which is the name of this field in an entry.
     if type == "@registry/drive-key", var object = json.object, let key = object["driveKey"] {
       object["driveKey"] = nil as JSON?
       object["key"] = key
@@ -100,7 +100,7 @@ extension RegistryMethod {
     return try Self.types.stored(json, type).bytes
   }
 
-  /// An entry comes without the struct around it, and is null if there is none.
+  /// Decodes a binary reply. An entry result is unwrapped to the entry, or to null.
   ///
   /// - Returns: nil for a method whose reply is JSON already, or nothing.
   package func json(ofReply bytes: [UInt8]) throws -> JSON? {

@@ -27,7 +27,7 @@ public struct RegistryRights: Sendable {
   /// The callers that may add and remove writers. When empty, no caller may.
   public var administrators: Set<Fixed32>
 
-  /// What files of rights give.
+  /// The permissions from rights files, by the caller's key.
   package private(set) var grants: [Fixed32: Grant] = [:]
 
   public init(unnamedWriters: Unnamed, writers: Set<Fixed32> = [], administrators: Set<Fixed32> = []) {
@@ -43,7 +43,7 @@ public struct RegistryRights: Sendable {
     grant(of: caller, isLocal: isLocal).right.includes(need)
   }
 
-  /// A key that a file names has no more than is given to it by name, wherever it connects from.
+  /// A caller's permissions. ``unnamedWriters`` does not apply to a key that a rights file lists.
   package func grant(of caller: Fixed32, isLocal: Bool) -> Grant {
     if administrators.contains(caller) { return Grant(.admin) }
     if writers.contains(caller), grants[caller]?.right != .admin { return Grant(.write) }

@@ -78,7 +78,7 @@ extension Definition {
     if let name = added.first(where: { RegistryMethod.named($0) != nil || $0 == ModelOperation.method }) {
       throw DescriptionError(.invalid, "it would have a method \(name), as every registry has: choose another name")
     }
-    // The feed of changes shows versions and branches as these.
+    // The change feed uses these collection names for versions and branches.
     if let name = ["version", "ref"].first(where: { next.collection($0) != nil }) {
       throw DescriptionError(.invalid, "the changes of every registry have a collection \(name): choose another name")
     }

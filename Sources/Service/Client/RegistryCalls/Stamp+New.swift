@@ -6,7 +6,8 @@ extension Stamp {
   private static let last = Mutex((time: UInt64(0), count: UInt64(0)))
   private static let digits = Array("0123456789abcdefghjkmnpqrstvwxyz".utf8)
 
-  /// Its ids have 24 characters: the time, and a random number that is counted up. So those of one process sort as they were made.
+  /// Makes a stamp whose ids have 24 characters: the time, and a counter with a random start. The ids of one process
+  /// therefore sort in order of creation.
   package init(at milliseconds: UInt64) {
     self.init(time: Int64(clamping: milliseconds)) {
       let (time, count) = Self.last.withLock { last in

@@ -2,19 +2,19 @@ package import JSON
 package import ProtomuxRPC
 package import RegistryCalls
 
-/// What a program has asked of all its calls.
+/// The options that a client applies to all its calls.
 package struct ClientOptions: Sendable {
   package var consistency = Consistency.local
-  /// Of writes that count once.
+  /// The idempotency key for writes, and the callback for a replayed outcome.
   package var once: (key: String, onReplay: @Sendable () -> Void)?
-  /// The id under that key, for a request to which the caller has added stored values.
+  /// The write's id under the idempotency key, computed in advance if the caller adds stored values to the request.
   package var resolvedID: WriteID?
 
   package init() {}
 
-  /// Makes a call under these terms. A name that has terms already stays as it is.
+  /// Makes a call with these options. A method name that already has options is sent unchanged.
   ///
-  /// - Parameter send: calls a method by its name with the terms.
+  /// - Parameter send: makes the call, given the method name with its options.
   /// - Returns: nil for the repeat of a write.
   package func call<Reply>(
     _ name: String, _ request: @autoclosure () -> [UInt8], waits: Bool = false, isReplay: (Reply) -> Bool,

@@ -5,8 +5,8 @@ package import Transport
 
 /// The connections of one caller: at most one to each node, whatever is done on it.
 ///
-/// The lines belong to the event loop. Other threads use them through ``wait(within:for:)``, which blocks until an event
-/// on any line has brought what they need.
+/// The connections belong to the event loop. Other threads use them through ``wait(within:for:)``, which blocks until
+/// an event on any connection has brought what they need.
 package final class ConnectionPool: @unchecked Sendable {
   /// The process cannot open the files that the thread of the connections needs.
   package struct NoLoop: Error { package let reason: TransportError }
@@ -19,14 +19,14 @@ package final class ConnectionPool: @unchecked Sendable {
   package let timeoutMilliseconds: UInt64
 
   private var lines: [NodeConnection] = []
-  /// Each returns whether its thread has what it waits for.
+  /// The blocked threads. `look` returns whether a thread's wait is over.
   private var waiters: [(thread: DispatchSemaphore, look: () -> Bool)] = []
 
   package init(as keyPair: KeyPair, timeoutMilliseconds: UInt64, on loop: TransportLoop) {
     (self.keyPair, self.timeoutMilliseconds, self.loop) = (keyPair, timeoutMilliseconds, loop)
   }
 
-  /// On the one thread for all connections that this process makes as a client. It is started when it is first needed.
+  /// Makes a pool on the process's shared client event loop, which is started on first use.
   package convenience init(as keyPair: KeyPair, timeoutMilliseconds: UInt64) throws(NoLoop) {
     let loop = try Self.sharedLoop.withLock { known throws(NoLoop) in
       if let known { return known }
@@ -42,7 +42,7 @@ package final class ConnectionPool: @unchecked Sendable {
 
   // MARK: On the event loop
 
-  /// The line to a node, which is dialled unless there is one.
+  /// Returns the connection to a node, and dials if there is none.
   ///
   /// - Parameters:
   ///   - persists: whether to repeat a dial that only timed out.
@@ -63,7 +63,7 @@ package final class ConnectionPool: @unchecked Sendable {
     return line
   }
 
-  /// Takes a user off all lines.
+  /// Closes the channels of `owner` on all connections.
   package func leave(_ owner: AnyObject) { for line in lines { line.leave(owner) } }
 
   private func wake() { for waiter in exchange(&waiters, with: []) { look(for: waiter) } }
@@ -96,7 +96,7 @@ package final class ConnectionPool: @unchecked Sendable {
     return try result.get()
   }
 
-  /// The same without a time limit, for what has one of its own.
+  /// Like ``wait(within:for:)``, for an operation that enforces its own time limit.
   package func wait<R, Failure>(for look: @escaping () throws(Failure) -> R?) throws(Failure) -> R {
     while true { if let result = try wait(within: .max, for: look) { return result } }
   }
@@ -106,8 +106,8 @@ package final class ConnectionPool: @unchecked Sendable {
     try wait { () throws(Failure) -> R? in .some(try body()) }
   }
 
-  /// Asks several nodes at once. After the first useful answer the others still get some time, since they may know more:
-  /// as long again, for they may be as far away, and half a second.
+  /// Asks several nodes at once. After the first useful answer the others, which may know more, get as much time again
+  /// plus half a second.
   ///
   /// - Parameter ask: runs on the event loop, and returns for each node a function that gives its answer once it is there.
   /// - Returns: the answers that came in time, in the order of the nodes.
@@ -129,6 +129,6 @@ package final class ConnectionPool: @unchecked Sendable {
     return answers
   }
 
-  /// Ends all lines. The next use dials again.
+  /// Closes all connections. The next use dials again.
   package func close() { perform { [self] in for line in exchange(&lines, with: []) { line.close() } } }
 }

@@ -22,7 +22,7 @@ final class FailoverCaller: CallTarget, Sendable {
   let connections: ServerConnections
   private let schema: JSONCalls
   private let timeoutMilliseconds: UInt64
-  /// By the index of the server.
+  /// The writes that are not known to be signed, by the index of their server.
   private let unsigned = Mutex<[Int: StoredWrite]>([:])
 
   init(_ connections: ServerConnections, schema: JSONCalls, timeoutMilliseconds: UInt64) {

@@ -53,7 +53,7 @@ package final class JSONCalls: Sendable {
     }
   }
 
-  /// For a node that describes nothing. Only a registry is that old, or of the workshop.
+  /// Assumes the registry's schema for a node without `describe`. Such nodes, early or in JavaScript, serve no other.
   package func assumeRegistry() { last.withLock { $0 = .registry } }
 
   private func keep(_ text: [UInt8]) {

@@ -93,7 +93,7 @@ package final class NodeClient: @unchecked Sendable {
   /// - Throws: ``Refusal``, or ``NoAnswer`` when no node answers.
   package func call(_ method: String, _ request: [UInt8] = []) throws -> [UInt8] { try begin(method, request)() }
 
-  /// Sends such a call, and returns a function that waits for its reply. Calls in between share its round trip.
+  /// Sends a repeatable call, and returns a function that waits for its reply. Calls in between share its round trip.
   package func begin(_ method: String, _ request: [UInt8] = []) -> () throws -> [UInt8] {
     let asked = current.withLock { $0 }
     let first = send(method, request, to: servers[asked], within: timeoutMilliseconds)
@@ -164,8 +164,8 @@ package final class NodeClient: @unchecked Sendable {
     _ = connections.wait(for: send(RegistryMethod.waitSigned, [], to: server, within: milliseconds).result)
   }
 
-  /// Slows down a loop whose question was asked at `start`. Nodes hold such a question until they have news, but those of
-  /// earlier releases answer at once.
+  /// Limits the rate of a polling loop whose last request was sent at `start`. Current nodes hold a long poll until
+  /// something changes, but earlier releases answer at once.
   package static func pause(since start: UInt64, milliseconds: UInt64 = 5) {
     usleep(1_000 * UInt32(milliseconds - min(milliseconds, TransportLoop.now - start)))
   }

@@ -14,7 +14,7 @@ package final class NodeConnection: @unchecked Sendable {
     case ended(TransportError)
   }
 
-  /// Its key is the proven one once the line is open.
+  /// The node's address. Once the connection is open, it has the key that the node proved.
   package private(set) var server: PeerAddress
   package private(set) var state = State.dialling
   /// The first protocols that the node has offered by itself, which tell what kind of program it is.
@@ -28,7 +28,7 @@ package final class NodeConnection: @unchecked Sendable {
   private var router = ConnectionRouter([])
   private var calls: RPCClient?
 
-  /// - Parameter onEvent: called after anything has happened on the line.
+  /// - Parameter onEvent: called after each event on the connection.
   init(
     to server: PeerAddress, on loop: TransportLoop, keyPair: KeyPair, settings: TransportSettings,
     onEvent: @escaping () -> Void
@@ -68,9 +68,9 @@ package final class NodeConnection: @unchecked Sendable {
 
   // MARK: Uses
 
-  /// Adds the parts of a user to an open line, unless they are there.
+  /// Attaches the protocol handlers of `owner` to an open connection, unless they are attached already.
   ///
-  /// - Returns: the parts of that user; none unless the line is open.
+  /// - Returns: the handlers of `owner`; none unless the connection is open.
   @discardableResult
   package func join(_ owner: AnyObject, parts: (Peer, Connection) -> [any ConnectionPart]) -> [any ConnectionPart] {
     guard case .open(let connection, let peer) = state else { return [] }
@@ -81,7 +81,7 @@ package final class NodeConnection: @unchecked Sendable {
     return new
   }
 
-  /// Closes the channels of a user. The line stays.
+  /// Closes the channels of `owner`. The connection stays open.
   package func leave(_ owner: AnyObject) {
     guard case .open(let connection, _) = state, let index = users.firstIndex(where: { $0.owner === owner }) else {
       return
@@ -89,13 +89,13 @@ package final class NodeConnection: @unchecked Sendable {
     for part in users.remove(at: index).parts { part.drain(on: connection) }
   }
 
-  /// Replicates the logs of a store until it leaves.
+  /// Replicates the logs of a store until ``leave(_:)`` is called for it.
   @discardableResult
   package func replicate(_ store: StoreReplicator) -> ReplicationStream? {
     (join(store) { [ReplicationPart(store, on: $1, with: $0)] }.first as? ReplicationPart)?.stream
   }
 
-  /// Makes a call as soon as the line is open.
+  /// Makes a call as soon as the connection is open.
   ///
   /// - Returns: a function that gives the result once it is there.
   package func call(

@@ -27,6 +27,6 @@ extension RPCError {
     }
   }
 
-  /// For functions that may throw any error.
+  /// This error, or Swift's `CancellationError` if the call was cancelled.
   package var orCancellation: any Error { self == .cancelled ? CancellationError() : self }
 }

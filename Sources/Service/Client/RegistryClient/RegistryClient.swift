@@ -76,7 +76,7 @@ public struct RegistryClient: Sendable {
   /// A client on the same connection whose writes count once: the same write with the same key, at any node, has no further effect.
   public func once(_ key: String) -> RegistryClient { once(key) {} }
 
-  /// The same. `onReplay` is called before a write returns or throws whose outcome is that of an earlier one.
+  /// Like ``once(_:)``. `onReplay` is called before a write returns or throws the outcome of an earlier attempt.
   public func once(_ key: String, onReplay: @escaping @Sendable () -> Void) -> RegistryClient {
     var client = self
     client.options.once = (key, onReplay)
@@ -140,12 +140,12 @@ public struct RegistryClient: Sendable {
     _ = try await target.answer("remove-writer", WriterKey(key).encoded())
   }
 
-  /// The same, with `force` also if the node differs, or too few indexers would be up to sign.
+  /// Adds a writer; with `force` even if its view has diverged, or too few indexers would be up to sign.
   public func addWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
     _ = try await target.answer("add-writer", MemberRequest(key, isForced: force).encoded())
   }
 
-  /// The same, with `force` also if the node has the last copy of a version, or too few indexers would be up to sign.
+  /// Removes a writer; with `force` even if it has the last copy of a version, or too few indexers would be up to sign.
   public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
     _ = try await target.answer("remove-writer", MemberRequest(key, isForced: force).encoded())
   }

@@ -5,7 +5,7 @@ package struct ServerRotation: Sendable {
   package private(set) var current: Int
   /// Failures since the last answer.
   package private(set) var failureCount = 0
-  /// Those of them that were more than a timeout.
+  /// The failures since the last answer that were not timeouts.
   package private(set) var hardFailureCount = 0
 
   private let count: Int

@@ -5,19 +5,19 @@ import HypercoreCrypto
 
 /// The ids of the writes that a view has applied, and why some of them did not hold (docs/formats/databases.md §10.8).
 ///
-/// Members have no common clock, so ids age with the length of the view: they are noted under its *generation*, and those of the
-/// last two count.
+/// Members have no common clock, so ids expire by the length of the view, which is divided into *generations*. Only the
+/// ids of the current and the previous generation count.
 package struct IdempotencyTable {
   package enum Outcome: Equatable {
     case held
     case refused(WriteRefusal)
   }
 
-  /// In blocks of the view.
+  /// The length of a generation, in blocks of the view.
   package static let standardGenerationLength: UInt64 = 1 << 20
-  /// So many writes of a series share a note.
+  /// The number of writes of a series that share one bitmap page.
   private static let pageSize: UInt64 = 1_024
-  /// More than the notes that an operation of ours adds, so that the old ones run out.
+  /// How many expired entries each operation deletes: more than one of ours adds, so that they do not pile up.
   private static let sweepCount = 4
 
   private let view: DatabaseView
@@ -30,14 +30,14 @@ package struct IdempotencyTable {
     (self.view, generation) = (view, view.bee.version / generationLength)
   }
 
-  /// Nil for an id that is new, or forgotten.
+  /// The outcome of a write; nil if its id is new or has expired.
   package mutating func outcome(of id: WriteID) throws -> Outcome? {
     try generation(of: id).map {
       try view.note(Self.name("refused", id, $0)).map { .refused(WriteRefusal(stored: $0)) } ?? .held
     }
   }
 
-  /// What a program has replied to that write.
+  /// The stored reply of the write with this id.
   package mutating func reply(of id: WriteID) throws -> [UInt8]? {
     try generation(of: id).flatMap { try view.note(Self.name("reply", id, $0)) }
   }
@@ -60,7 +60,7 @@ package struct IdempotencyTable {
     pages[name] = bits
   }
 
-  /// Ends an operation.
+  /// Writes the changed pages and deletes some expired entries. Call it at the end of each operation.
   func store() throws {
     for name in changed { try view.setNote(name, pages[name]) }
     try view.sweep("once/", before: generation, count: Self.sweepCount)

@@ -115,7 +115,7 @@ package struct Compaction {
     let (all, _) = try Self.walk(Hyperbee(view), at: shown.signedLength, before: cut.start) { [staleBlocks] node in
       guard staleBlocks.contains(node.sequence) else { return }
       left.insert(node.sequence)
-      // Those who follow the changes would see a record again, but no other key.
+      // Rewriting a record shows it again in the change feed, so prefer other keys.
       func cost(_ entry: Hyperbee.Entry) -> (Int, Int) {
         // ``RetentionClock`` could take a branch or a deletion for a new one.
         let isDated =

@@ -48,7 +48,7 @@ package enum Refounding {
 
   /// Founds another registry in the store, with the records, versions and former names of the one that it holds.
   ///
-  /// - Parameter old: on a connection of its own, which goes on showing the store as it was.
+  /// - Parameter old: the old registry, on its own database connection, which keeps showing the store as it was.
   package static func copy(
     _ old: RegistryNode, into store: Corestore, programs: (any OperationPrograms)?
   ) throws -> RegistryNode {
@@ -68,7 +68,8 @@ package enum Refounding {
         var (records, batch) = (try old.records.database().find(collection.fullName), [DatabaseOperation]())
         while let record = try records.next() {
           batch.append(.change(Change(.put, collection, record)))
-          // Putting main again gives the entry the version's own drive, for which the new nodes make another stand-in.
+          // Setting main again points the entry at the version's own drive. The new nodes then make a new drive for
+          // main.
           if collection.isEntries, let entry = Entry(record), try notes.isFixedList(entry.driveKey),
             let main = try notes.ref(entry.name, ModelOperation.main)
           {
@@ -78,7 +79,7 @@ package enum Refounding {
         }
         try append(batch, node)
       }
-      // No entry has the name from which these take their notes.
+      // No model is named "\0", so these operations only add the former names.
       let redirects = try notes.moves().filter { !TrashItem.isPlace($0.newName) }.map {
         DatabaseOperation.model(.redirect(name: "\0", newName: $0.newName, formerNames: [$0.name]))
       }

@@ -96,7 +96,7 @@ package struct SchemaChange: Sendable {
     guard try node.records.needsReindex() else {
       return try node.records.at(view.signedLength)?.needsReindex() == false ? .done : wait
     }
-    // Each step is signed before the next one, so that other writes get their turn, and no reordering repeats many.
+    // Each step is signed before the next, so that other writes are not starved and a reordering repeats few steps.
     length = min(length, view.length)
     guard view.signedLength >= length else { return wait }
     length = .max

@@ -2,11 +2,11 @@ package import Corestore
 package import Hypercore
 package import Hyperdrive
 
-/// The sizes from which on files are treated differently.
+/// The size thresholds at which files are treated differently.
 package enum FileSize {
-  /// In a file of the store's folder, and not in its database.
+  /// From this size on, content is stored as a file in the store's folder, and not in its database.
   package static let ownFile = Content.ownFileByteCount
-  /// Cut into larger blocks, of which there are fewer to prove and to ask for; may stay in place.
+  /// From this size on, a file may stay in place, and gets larger blocks, so that there are fewer to prove and request.
   package static let large: UInt64 = 64 << 20
   /// The most that Hugging Face's Python client downloads without Xet.
   package static let hubDownload: UInt64 = 50_000_000_000
@@ -46,7 +46,7 @@ package final class ContentStore {
     try store.removeUnusedFiles { $0.hasPrefix(FileFolder.copyPrefix) }
   }
 
-  /// The content of a file that the log has, and that the file still seems to have.
+  /// The blob that the log already has for a file; nil if there is none, or the file seems to have changed.
   package func blob(in file: BlockFile) throws -> Blob? {
     guard let blocks = runs[file], let size = file.stamp?.byteCount, file.condition == .sound,
       try store.places(of: blocks, in: log) == [FiledBlocks(blocks, in: file)]
@@ -56,7 +56,7 @@ package final class ContentStore {
       blockLength: UInt64(blocks.count), byteLength: size)
   }
 
-  /// The blocks that lie in a file. Appends them unless the log has them.
+  /// The blob for a file's blocks. Appends them unless the log has them.
   package func blob(_ leaves: [Leaf], in file: BlockFile, _ batch: DriveBatch) throws -> Blob {
     if let known = try blob(in: file),
       try known.blockLength == leaves.count
@@ -70,7 +70,7 @@ package final class ContentStore {
     return blob
   }
 
-  /// Gives the folder a file that was taken, and runs `body`, which must leave blocks to it, in the same transaction.
+  /// Moves an imported file into the folder. `body` runs in the same transaction, and must make blocks refer to it.
   package func admit<R>(
     _ taken: FileIntake.Taken, _ source: FileIntake.Source, _ body: (BlockFile) throws -> R
   ) throws -> R {
@@ -78,9 +78,9 @@ package final class ContentStore {
     return try store.write {
       if let part = taken.part { try folder.admit(part, as: taken.hash) }
       guard file.condition == .sound else { throw DriveError.contentsChanged }
-      // It was compared with the source.
+      // The import has compared the file with its source.
       FileFolder.forgetDamage(file.path)
-      // A killed run may have given it its name.
+      // A killed run may have renamed the file without a sync.
       try folder.sync()
       return try body(file)
     }

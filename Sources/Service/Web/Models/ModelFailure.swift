@@ -5,11 +5,11 @@ package import RegistryNode
 /// Why a model is not read or changed. `waits` is what the node says that it waits for, and `place` names a node.
 package enum ModelFailure: Error {
   case nodeNotRunning
-  /// The user expects another key.
+  /// The view's key is not the one that the user expects.
   case otherView(Fixed32, place: String)
   case noModel(String)
   case noVersions(String)
-  /// A model, or with its revision a version.
+  /// The named model, or `NAME@REVISION`, is in the trash.
   case inTrash(String)
   case noRevision(String, of: String)
   case ambiguousRevision(String, of: String)
@@ -19,7 +19,7 @@ package enum ModelFailure: Error {
   case alwaysOvertaken
   /// No majority has confirmed that the node's state is current.
   case unconfirmed(waits: [String])
-  /// A block of the registry, which a running node fetches.
+  /// The store lacks a block of the registry, which a running node fetches.
   case missingBlock(UInt64, isNodeRunning: Bool)
   /// The change may still take effect.
   case unsigned(change: String, silence: NodeClient.NoAnswer?, waits: [String])

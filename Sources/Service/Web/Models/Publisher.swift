@@ -9,14 +9,14 @@ import Transport
 
 /// Carries out a ``Publication`` with the nodes of a registry.
 package struct Publisher {
-  /// Called while the publication waits, with the bytes that have moved since. An error ends it, and it takes no effect.
+  /// Called during waits, with the bytes transferred since the last call. Throwing cancels the publication.
   package var onWait: (UInt64) throws -> Void = { _ in }
   /// Called when a node cannot keep the files, before the next one is asked.
   package var onRefusal: (_ place: String, _ obstacle: String) -> Void = { _, _ in }
   private let start: Publication
   private let access: RegistryAccess
   private let isNewEntry: Bool
-  /// A state that the caller has read to change it, and until when it will do for the first attempt.
+  /// The state that the caller has already read, and until when the first attempt may use it.
   private let seen: (registry: SignedRegistry, end: UInt64)?
   private var name: String { start.name }
 
@@ -63,7 +63,7 @@ package struct Publisher {
       }
       return if case .done(let outcome) = publication.step { outcome } else { nil }
     }
-    // The version is safe, whatever becomes of this.
+    // The version is published, so failures of this cleanup are ignored.
     if let tickets = try? publication.leftovers(in: access.read().notes, at: SystemClock.milliseconds())
       .map(access.submit), let last = tickets.last
     {
@@ -74,7 +74,7 @@ package struct Publisher {
     return outcome
   }
 
-  /// A fuller version of a mirror has all that the one before had.
+  /// Prunes a mirror's unreferenced versions. A version that replaces another has all its files.
   private func dropReplaced() throws {
     let notes = try access.read().notes
     let named = Set(try notes.refs(of: name).map(\.id))
@@ -82,7 +82,7 @@ package struct Publisher {
       name, notes.standings(of: name).filter { $0.standing.isFinished && !named.contains($0.id) }.map(\.id))
   }
 
-  /// The operation that makes an entry knows only models.
+  /// Sets the entry's type to `dataset`, since publishing always creates it as `model`.
   private func markDataSet() throws {
     guard let entry = try access.read().entries.get(name), entry.type == "model" else { return }
     var marked = entry
@@ -98,7 +98,7 @@ package struct Publisher {
     } catch let refusal as NodeClient.Refusal where refusal.code == .notYet { return nil }
   }
 
-  /// Waits as long as something moves.
+  /// Stores the version and waits for enough replicas. The timeout restarts whenever there is progress.
   private func awaitCopies(_ publication: inout Publication) throws {
     let client = try access.client()
     let isNew = publication.isNew
@@ -146,7 +146,7 @@ package struct Publisher {
 extension Publication {
   /// Refuses too many files before any of them is read.
   ///
-  /// - Parameter byteCounts: those of their paths, without a slash in front.
+  /// - Parameter byteCounts: the length of each file's path, without a leading slash.
   package static func checkSize(ofPaths byteCounts: [Int]) throws {
     try checkSize(byteCounts.reduce(0) { $0 + $1 + 35 }, fileCount: byteCounts.count)
   }

@@ -16,7 +16,7 @@ package final class ReadThroughClient {
   // A reader on the node's store may need the blocks longer than this object.
   deinit { if client?.isOfStore == false { giveBack() } }
 
-  /// Lets the node delete what it has lent.
+  /// Ends the lease, so that the node may delete the blocks that it fetched for this reader.
   package func giveBack() { _ = try? client?.call(NodeMethod.lendBlocks.rawValue) }
 
   /// Waits until a node has the list of files, and the first of some blocks of the contents.

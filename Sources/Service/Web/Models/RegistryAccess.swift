@@ -13,7 +13,7 @@ package import VerifiedReader
 /// Reads the versions of models as a majority has signed them (``SignedRegistry``), and changes them (``Publisher``), at the
 /// node of a store or at others. The methods block, and print nothing.
 ///
-/// This reads the registry and changes it, in the same place.
+/// `RegistryAccess` reads and changes the registry at one ``Place``.
 package struct RegistryAccess {
   package enum Place {
     case store(StoreMember, client: () throws -> NodeClient)
@@ -24,7 +24,7 @@ package struct RegistryAccess {
   package let place: Place
   private let view: Fixed32?
 
-  /// - Parameter view: its key, if the user does not take a node's word for it.
+  /// - Parameter view: the expected key of the view; nil to trust the node.
   package init(_ place: Place, view: Fixed32? = nil) { (self.place, self.view) = (place, view) }
 
   package func read() throws -> SignedRegistry {
@@ -35,20 +35,20 @@ package struct RegistryAccess {
     }
   }
 
-  /// The same, and never an old state that lacks `NAME[@REVISION]`.
+  /// Reads the registry. If it lacks `NAME[@REVISION]`, lets a running node catch up and reads again.
   package func read(naming text: String) throws -> SignedRegistry {
     let first = try read()
     if case .store(let member, _) = place, !member.isRunning { return first }
     return try first.catchUp(toKnow: text, at: client) ? read() : first
   }
 
-  /// The same, after the node has caught up with a majority, if it reaches one.
+  /// Reads the registry after the node has caught up with a majority, if it reaches one.
   package func readFresh() throws -> SignedRegistry {
     _ = try SignedRegistry.catchUp(for: "", at: client)
     return try read()
   }
 
-  /// Every change begins with this: what it does, and whether it is refused or needless, must not follow from a stale state.
+  /// Waits for a fresh state. Every change begins with this, so that it is not decided on stale data.
   ///
   /// - Parameter onWait: an error ends the wait for a majority.
   /// - Returns: the confirmed status, from a node that can give one.
@@ -130,7 +130,7 @@ package struct RegistryAccess {
 
   /// Has an operation stored, and returns its ticket.
   func submit(_ operation: ModelOperation) throws -> [UInt8] {
-    // A member that has just joined is in doubt until other nodes have passed on its card. No call waits for that.
+    // A new member is in doubt until its heartbeat has arrived. No call waits for that, so poll.
     let (client, end) = (try client(), TransportLoop.now + 3 * CardExchange.Settings().renewalMilliseconds)
     while true {
       do { return try client.call(ModelOperation.method, operation.encoded()) } catch let refusal as NodeClient.Refusal
@@ -146,9 +146,9 @@ package struct RegistryAccess {
     try signing(text) { _ = try $0.call(NodeMethod.outcome.rawValue, submit(operation)) }
   }
 
-  /// The same for several, which share the wait for signatures.
+  /// Submits several operations, which share one wait for signatures.
   ///
-  /// - Returns: for each, whether it has held.
+  /// - Returns: whether each operation has taken effect.
   package func carryOut(each operations: [ModelOperation], _ text: String) throws -> [Bool] {
     let tickets = try operations.map { operation in
       var ticket: [UInt8]?
@@ -160,9 +160,9 @@ package struct RegistryAccess {
     }
   }
 
-  /// Deletes finished versions past the trash, except those that a branch or tag names when their turn comes.
+  /// Deletes finished versions without using the trash, except those that a branch or tag names by then.
   ///
-  /// - Returns: those that are gone.
+  /// - Returns: the deleted versions.
   package func prune(_ name: String, _ ids: [VersionID]) throws -> [VersionID] {
     let operations = ids.map { id in
       var sight = AsSeen.Sight(name)

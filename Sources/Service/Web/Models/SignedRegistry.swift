@@ -22,7 +22,7 @@ package struct SignedRegistry {
   package let length: UInt64
   /// Whether the node has changes that are not signed.
   package let isBehind: Bool
-  /// The entry of a name by the node's word alone.
+  /// Looks up an entry in the node's unsigned state, without a proof.
   package let unsignedEntry: (String) throws -> Entry?
 
   private init(
@@ -34,7 +34,7 @@ package struct SignedRegistry {
   }
 
   /// - Parameters:
-  ///   - key: that of the view which the user expects.
+  ///   - key: the view key that the user expects.
   ///   - client: leads to the running node, to wait a moment for the signatures of what it has; nil not to wait.
   package init(_ member: StoreMember, view key: Fixed32? = nil, waitingWith client: (() throws -> NodeClient)?) throws {
     var signed = Checkout(key: Fixed32(), length: 0)
@@ -58,7 +58,7 @@ package struct SignedRegistry {
 
   /// - Parameters:
   ///   - peers: others that may have a newer state than the node of `client`.
-  ///   - key: that of the view which the user expects.
+  ///   - key: the view key that the user expects.
   package init(_ client: NodeClient, beside peers: [PeerAddress], _ nodes: RemoteNodes, view key: Fixed32?) throws {
     var status = try client.status()
     var servers: [PeerAddress] { [client.server] + peers.filter { $0 != client.server } }
@@ -104,7 +104,7 @@ package struct SignedRegistry {
     }
   }
 
-  /// - Returns: whether they have not come.
+  /// Waits briefly until the node's view is signed. Returns true if it is still behind.
   package static func awaitSignatures(
     at client: (() throws -> NodeClient)?, _ lengths: () throws -> (all: UInt64, signed: UInt64)
   ) throws -> Bool {
@@ -121,7 +121,7 @@ package struct SignedRegistry {
 
   package func has(_ name: String) throws -> Bool { try notes.has(name) || entries.get(name) != nil }
 
-  /// Whether a name is free, or that of a mirror. One that was renamed has an own name, of which no upstream may hear.
+  /// Whether a name is free, or belongs to a mirror. A renamed mirror does not count: its name must not leak upstream.
   package func mayMirror(_ name: String) throws -> Bool {
     if let wasFetched = try wasFetched(as: name, keptAt: name) { return wasFetched }
     return try entries.get(name) == nil && [nil, name].contains(notes.name(like: name))
@@ -132,7 +132,7 @@ package struct SignedRegistry {
     try notes.source(of: place)?.hasSuffix("/" + HubName.path(of: name))
   }
 
-  /// Whether it has the model, or the finished version, that `NAME[@REVISION]` names.
+  /// Whether this state has the model, or the finished version, that `NAME[@REVISION]` names.
   private func knows(_ text: String) throws -> Bool {
     let (name, revision) = try split(text)
     guard let revision else { return try has(name) }
@@ -141,8 +141,8 @@ package struct SignedRegistry {
 
   /// Lets a node catch up with all that is signed, before it says that a model or a version does not exist.
   ///
-  /// - Parameter revision: if it may be an id, the caller has it from somewhere, so a node that reaches no majority must not
-  ///   deny it. For names, such a node answers by its own state, as it does in other reads.
+  /// - Parameter revision: if it looks like a version id, it probably exists, so this throws when no majority answers.
+  ///   For other revisions, the node's own state is then used, as in other reads.
   /// - Returns: whether the node may know more now.
   package static func catchUp(for revision: some StringProtocol, at client: () throws -> NodeClient) throws -> Bool {
     do { _ = try client().freshStatus() } catch let refusal as NodeClient.Refusal where refusal.code?.kind != .temporary
@@ -155,7 +155,7 @@ package struct SignedRegistry {
     return true
   }
 
-  /// The same, if this state lacks `NAME[@REVISION]`.
+  /// Lets the node catch up if this state lacks `NAME[@REVISION]`. Returns whether to read again.
   package func catchUp(toKnow text: String, at client: () throws -> NodeClient) throws -> Bool {
     try !knows(text) && Self.catchUp(for: text.split(separator: "@").dropFirst().last ?? "", at: client)
   }
@@ -182,7 +182,7 @@ package struct SignedRegistry {
     return (String(text[..<sign]), String(text[text.utf8.index(after: sign)...]))
   }
 
-  /// The version of a branch, a tag or an upstream's commit. One that is a long number never hides the version whose id begins so.
+  /// The version of a branch, a tag or an upstream commit. A ref of 12 or more digits yields to an id with that prefix.
   package func ref(_ name: String, _ revision: String) throws -> VersionID? {
     guard let found = try notes.ref(name, revision) else {
       guard let commit = VersionID(text: revision), try notes.standing(name, commit) == nil else { return nil }
@@ -221,7 +221,7 @@ package struct SignedRegistry {
     }
   }
 
-  /// The same for `NAME[@REVISION]`.
+  /// The deletions that match `NAME[@REVISION]`, the newest first.
   package func trash(naming text: String) throws -> [TrashItem] {
     let items = try trash(of: text, nil)
     guard items.isEmpty, let sign = text.lastIndex(of: "@") else { return items }
@@ -250,7 +250,7 @@ package struct SignedRegistry {
   package func byteCount(onlyOf ids: Set<VersionID>, _ name: String) throws -> UInt64 {
     var (going, staying) = ([Fixed32: UInt64](), Set<Fixed32>())
     for (id, _) in try notes.standings(of: name) {
-      // One that cannot be read can still be deleted.
+      // An unreadable version can still be deleted.
       for file in (try? version(name, id))?.files ?? [] {
         if ids.contains(id) { going[file.hash] = file.byteCount } else { staying.insert(file.hash) }
       }

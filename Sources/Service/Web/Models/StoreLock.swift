@@ -3,13 +3,13 @@ package import Corestore
 import Glibc
 package import SystemPackage
 
-/// Lets programs take turns at a store's drives. The kernel releases it when the process ends.
+/// An exclusive lock for writing a store's drives. The kernel releases it when the process ends.
 package final class StoreLock {
   private let file: FileDescriptor
 
-  /// For writing any drive. The blocks of a file must follow each other, so a second writer would break the first one's.
+  /// Waits for the lock. The blocks of a file must be contiguous, so two writers must not interleave.
   ///
-  /// - Parameter onWait: called if another has the turn.
+  /// - Parameter onWait: called if another writer holds the lock.
   package init(writing store: String, onWait: () -> Void) throws {
     file = try StoreError.telling("open", store) {
       try FileDescriptor.open(store, .readOnly, options: [.directory, .closeOnExec])

@@ -9,7 +9,7 @@ package import RegistryClient
 package import RegistryNode
 import Transport
 
-/// The node whose store is read.
+/// Read-only access to a node through its store, whether or not the node is running.
 package struct StoreMember {
   package let node: RegistryNode
   package let directory: String

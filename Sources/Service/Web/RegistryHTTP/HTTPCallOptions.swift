@@ -2,7 +2,7 @@ import HTTP
 import Registry
 import RegistryNode
 
-/// What a request asks beside its content: `consistency`, `wait=signed`, and the headers `Idempotency-Key` and `Prefer`.
+/// The options of an HTTP request: `consistency`, `wait=signed`, and the headers `Idempotency-Key` and `Prefer`.
 struct HTTPCallOptions: Sendable {
   static let representation = "return=representation"
 
@@ -24,7 +24,7 @@ struct HTTPCallOptions: Sendable {
       return
     }
     guard !key.isEmpty else { throw .badRequest("the Idempotency-Key is empty") }
-    // The id of release 0.2.0.
+    // Release 0.2.0 knows the write only by this id.
     let conditions = ["If-Match", "If-None-Match"].compactMap { name in request.fields[name].map { "\n\(name): \($0)" }
     }
     let id = WriteID(
@@ -44,7 +44,7 @@ struct HTTPCallOptions: Sendable {
 }
 
 extension Step {
-  /// The same steps, of which the first waits until the node has a state that they may show.
+  /// This step with a consistency, so that its first call waits for a state that it may show.
   func reading(_ consistency: Consistency) -> Step {
     guard case .ask(var call, let next) = self else { return self }
     call.options = CallOptions(consistency)

@@ -7,14 +7,14 @@ import RegistryNode
 /// Answers a write, which the common order may still refuse after the node has stored it.
 struct WriteAnswer {
   let options: HTTPCallOptions
-  /// Gives the refusals of the common order in the terms of the request.
+  /// Rewords a refusal to fit the HTTP request.
   var explain: (Refusal) -> Refusal = { $0 }
-  /// Whether a client that does not wait gets the answer of a write that has held, though that has a ticket.
+  /// Whether a client that does not wait gets the success response in place of 202 and a ticket.
   var hidesTicket = false
   /// Makes the answer to a write that has a reply; nil leaves the reply out.
   var replied: (JSON) throws -> HTTPResponse? = { .json(Decision(reply: $0).bytes) }
 
-  /// - Parameter held: makes the answer to a write that has held.
+  /// - Parameter held: makes the response for a successful write.
   func step(_ call: RegistryService.Call, held: @escaping () throws -> HTTPResponse) -> Step {
     let state = CallState()
     var call = call

@@ -2,7 +2,7 @@ import ProtomuxRPC
 import ToolKit
 import Transport
 
-/// What other threads tell a ``CallRunner``. Connections are numbered, so that news of an earlier one can be ignored.
+/// What other threads tell a ``CallRunner``. Connections are numbered, so that stale events can be ignored.
 enum CallEvent: Sendable {
   case requests([CallRequest], weight: Int)
   /// No more requests follow. The error is the reason why the input ended early.

@@ -6,6 +6,7 @@ import RegistryCalls
 import ToolKit
 import TransportToolKit
 
+/// Why a call has failed, with the exit status that follows from it.
 struct CallFailure: Error {
   var status: ExitStatus
   var message: String

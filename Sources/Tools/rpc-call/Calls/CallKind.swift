@@ -31,12 +31,12 @@ extension CallKind {
     isAboutRecords = changesMembers || known != nil && NodeMethod(rawValue: method) == nil || isDescribe
   }
 
-  /// The same for a request in bytes, which may be for any database. A command knows no terms, and is called again without them.
+  /// The calls of a method with raw requests, for any database. A command refuses options, and is retried without them.
   init(raw method: String) {
     self.init(method)
     isAboutRecords = isAboutRecords || [nil, .write].contains(NodeMethod(rawValue: method))
   }
 
-  /// A question that only a node answers whose state has all that was signed before.
+  /// A fresh read, which a node answers only once it has all that was signed before.
   init(fresh method: NodeMethod) { self.init(method: CallOptions(.fresh).method(method.rawValue), effect: .reads) }
 }

@@ -2,6 +2,7 @@ import JSON
 import RegistryCalls
 import Tables
 
+/// One encoded request, with what is needed to retry it and to report its result.
 struct CallRequest: Sendable {
   static let maximumSize = RequestReader.maximumSize
 
@@ -16,8 +17,8 @@ struct CallRequest: Sendable {
   var warnings: [String] = []
   /// False when carrying the call out twice would change the result.
   var isRepeatable = true
-  /// With `--once`, its id and key, once the call has its place among the others.
-  var terms = CallOptions()
+  /// The id and idempotency key for `--once`, assigned when the call enters the window.
+  var options = CallOptions()
   /// Whether the answer is that of an earlier run with the same key.
   var isReplayed = false
   /// The line of standard input on which the request begins, counted from 1; 0 for any other request.
@@ -26,7 +27,7 @@ struct CallRequest: Sendable {
   var problem: InputProblem?
   /// Whether the call was sent before without an answer, and so may be carried out twice.
   var isRepeated = false
-  /// By which any node can tell later whether the write holds; nil unless it is stored and not decided.
+  /// The ticket by which any node can tell the write's outcome; nil unless the write is stored and undecided.
   var ticket: [UInt8]?
 }
 

@@ -32,7 +32,7 @@ final class CallRunner {
   /// How the input has ended; nil while more may come.
   private var inputEnd: Result<Void, ToolError>?
   private var kind = CallKind("")
-  private var terms = RunTerms()
+  private var options = RunOptions()
   /// Whether the calls are, or prepare, writes that wait for signatures. They wait for a majority as long as the time allows.
   private var awaitsMajority = false
   /// The error for which the runner is about to fail over. Until then it sends no new calls, and collects the answers
@@ -68,7 +68,7 @@ final class CallRunner {
     return answered
   }
 
-  /// Asks a node that has all that was signed before.
+  /// Makes a fresh read.
   ///
   /// - Returns: nil where too few indexers can confirm that, as among JavaScript nodes and earlier releases.
   func askFresh(_ method: NodeMethod) throws -> [UInt8]? {
@@ -89,7 +89,7 @@ final class CallRunner {
     _ kind: CallKind, isQuestion: Bool = false, onReply: (Result<[UInt8], RPCError>) throws -> Void = { _ in },
     take: ([Answered]) throws -> Void
   ) throws {
-    (self.kind, inputEnd, terms) = (kind, nil, isQuestion ? RunTerms() : RunTerms(settings, kind))
+    (self.kind, inputEnd, options) = (kind, nil, isQuestion ? RunOptions() : RunOptions(settings, kind))
     awaitsMajority = settings.waitsUntilSigned && settings.retryCount > 0 && (isQuestion || kind.effect != .reads)
     if kind.effect != .reads { try Interruption.shared.start(loop) }
     var events: [CallEvent] = []
@@ -154,7 +154,7 @@ final class CallRunner {
     case .none where window.hasUnanswered: connect(now)
     case .waiting(let until) where window.hasUnanswered && now >= until: connect(now)
     case .open(let client):
-      terms.sending()
+      options.sending()
       let batch = sendable
       window.sent(batch)
       sender.send(batch, on: client, link.number)
@@ -170,18 +170,18 @@ final class CallRunner {
 
   private var sender: CallSender {
     CallSender(
-      method: kind.method, consistency: terms.consistency, attemptMilliseconds: settings.attemptMilliseconds,
-      asksForStatus: terms.asksForSignatures, sendsKey: terms.sendsKey,
+      method: kind.method, consistency: options.consistency, attemptMilliseconds: settings.attemptMilliseconds,
+      asksForStatus: options.asksForSignatures, sendsKey: options.sendsKey,
       questionMilliseconds: resendsStored ? settings.attemptMilliseconds : nil, mailbox: mailbox, loop: loop)
   }
 
   /// Whether a write that one server has stored, and not got signed, goes to the next one.
-  private var resendsStored: Bool { terms.countsOnce && settings.servers.count > 1 && settings.retryCount > 0 }
+  private var resendsStored: Bool { options.countsOnce && settings.servers.count > 1 && settings.retryCount > 0 }
 
   private func admit(_ now: UInt64) {
     var released = 0
     while window.count < Self.maximumCallCount, window.byteCount < Self.maximumByteCount, let next = input.popFirst() {
-      window.admit(terms.identify(next.request), deadline: now + settings.timeoutMilliseconds)
+      window.admit(options.identify(next.request), deadline: now + settings.timeoutMilliseconds)
       released += next.weight
     }
     mailbox.release(released)
@@ -192,7 +192,7 @@ final class CallRunner {
     let limit = min(settings.attemptMilliseconds, deadline > now ? deadline - now : 1)
     let (sender, unsent) = (sender, sendable)
     link.dial(on: loop, within: limit, mailbox) { connection, client in
-      // After the limit, the runner may already have sent the calls elsewhere. What must never go twice it sends itself.
+      // After the limit, the runner may have sent the calls elsewhere. It sends unrepeatable calls itself.
       let batch = unsent.isRepeatable && monotonicMilliseconds() <= now + limit ? unsent : CallWindow.Batch(end: 0)
       sender.mailbox.post(.connected(connection, client, sent: batch))
       sender.send(batch, on: client, connection)
@@ -209,7 +209,7 @@ final class CallRunner {
       if input.isEmpty { mailbox.release(weight) } else { input[input.count - 1].weight += weight }
     case .inputEnded(let end): inputEnd = end
     case .connected(let number, let client, let batch):
-      terms.sending()
+      options.sending()
       if link.opened(number, client) { window.sent(batch) } else { client.abort() }
     case .finished(let number, let connection, let result):
       guard try isReply(number, connection, result) else { return }
@@ -236,11 +236,11 @@ final class CallRunner {
     if case .failure(let error) = result {
       // The end of the connection is a separate event.
       if error.isLostConnection { return false }
-      if terms.fallBack(after: error, on: link.number) {
+      if options.fallBack(after: error, on: link.number) {
         closeLink()
         window.rewind()
       }
-      if terms.isOutdated(error, on: connection) { return false }
+      if options.isOutdated(error, on: connection) { return false }
       if error.code == .timeoutExceeded {
         guard connection == link.number else { return false }
         if !isRepeatedIfUnanswered(number) { throw timeOut() }
@@ -250,7 +250,7 @@ final class CallRunner {
       if window.isOpen(number), retries(number, after: error, on: connection) { return false }
     }
     // A late reply: the call has its answer, or is on its way again.
-    if terms.asksForSignatures, connection != link.number, case .success = result { return false }
+    if options.asksForSignatures, connection != link.number, case .success = result { return false }
     return window.isOpen(number)
   }
 
@@ -267,25 +267,25 @@ final class CallRunner {
     case .success(let bytes): reply = bytes
     }
     window.accepted(number)
-    if terms.countsOnce, let decision = Decision(reply) {
+    if options.countsOnce, let decision = Decision(reply) {
       window[number].isReplayed = decision.isReplay
       return _ = window.answer(number, .success(Decision(reply: decision.reply).bytes))
     }
     var question = StoredWrites.Question.status
-    // A command would have refused the terms.
-    let isOfNode = terms.consistency == .settled || kind.method == Renaming.method && terms.asksForSignatures
+    // A command would have refused the options.
+    let isOfNode = options.consistency == .settled || kind.method == Renaming.method && options.asksForSignatures
     if !reply.isEmpty, kind.effect == .mayBeRefusedLater || isOfNode && RegistryMethod.writes(kind.method) {
       (window[number].ticket, question) = (reply, .outcome(ticket: reply))
       if kind.effect == .mayBeRefusedLater { reply = [] }
     }
-    guard terms.asksForSignatures else { return _ = window.answer(number, .success(reply)) }
+    guard options.asksForSignatures else { return _ = window.answer(number, .success(reply)) }
     window.store(number)
     stored.add(StoredWrites.Write(number: number, reply: reply, server: link.server, question: question))
   }
 
   // MARK: Failures
 
-  private var isIdempotent: Bool { kind.effect == .reads || terms.countsOnce }
+  private var isIdempotent: Bool { kind.effect == .reads || options.countsOnce }
 
   private func repeatability(_ number: Int) -> Repeatability {
     // `wait-signed` is about the called node's own writes, so another node cannot overrule its NOT_SIGNED.
@@ -342,11 +342,11 @@ final class CallRunner {
     }
     if let deadline = window.deadline, monotonicMilliseconds() >= deadline { throw timeOut() }
     if resendsStored { for write in stored.take(where: { _ in true }) { window.reopen(write.number) } }
-    // Without a status, only their own server knows where they are in its log.
+    // Without a status, only the server that stored a write knows its log position.
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
     leaveUnknown()
     let doubtCount = window.inDoubt.count
-    let mayUndo = kind.effect != .reads && doubtCount > 0 && !terms.countsOnce
+    let mayUndo = kind.effect != .reads && doubtCount > 0 && !options.countsOnce
     if mayUndo {
       Messages.warning(
         "\(server.place) may have stored what is now repeated (\(counted(doubtCount, "call"))): "
@@ -403,7 +403,7 @@ final class CallRunner {
         hint: "it counts once a majority of the indexers votes; "
           + "at that server, `rpc-call node-status` tells what the node waits for")
     } else if doubtCount > 0, error.code == .timeoutExceeded,
-      RegistryMethod.waits(kind.method) || terms.consistency == .settled && kind.effect == .reads
+      RegistryMethod.waits(kind.method) || options.consistency == .settled && kind.effect == .reads
     {
       problem.hints = [
         "a node answers once a majority of the indexers has signed; `rpc-call node-status` tells what it waits for"

@@ -9,7 +9,7 @@ struct CallSender: Sendable {
   let attemptMilliseconds: UInt64
   let asksForStatus: Bool
   let sendsKey: Bool
-  /// For the questions about signatures; nil where another server would wait for the same ones.
+  /// The timeout for requests about signatures; nil if failing over would not help.
   let questionMilliseconds: UInt64?
   let mailbox: Mailbox<CallEvent>
   let loop: TransportLoop
@@ -23,8 +23,9 @@ struct CallSender: Sendable {
     // In one task, so that they leave together.
     loop.execute {
       for (index, body) in batch.bodies.enumerated() {
-        let terms = CallOptions(consistency, id: batch.terms[index].id, key: sendsKey ? batch.terms[index].key : nil)
-        client.call(terms.method(method), body, timeoutMilliseconds: limit) {
+        let options = CallOptions(
+          consistency, id: batch.options[index].id, key: sendsKey ? batch.options[index].key : nil)
+        client.call(options.method(method), body, timeoutMilliseconds: limit) {
           mailbox.post(.finished(numbers[index], connection: connection, $0), from: loop)
         }
       }

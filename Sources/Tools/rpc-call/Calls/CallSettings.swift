@@ -24,7 +24,8 @@ struct CallSettings: Sendable {
   /// Whether to say nothing of failed attempts.
   var isQuiet = false
 
-  /// A write that waits for a fresh state could let later ones of a stream pass it. Changes of the members all wait, in order.
+  /// The consistency to send. Streamed writes are not `settled`, since later ones could overtake one that waits.
+  /// Membership changes all wait, in order.
   func consistency(of kind: CallKind) -> Consistency {
     waitsUntilSigned && kind.isAboutRecords && (kind.effect == .reads || !isStream || kind.changesMembers)
       ? .settled : consistency

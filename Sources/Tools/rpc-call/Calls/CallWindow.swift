@@ -5,7 +5,7 @@ import RegistryCalls
 struct CallWindow {
   private enum State {
     case open
-    /// Among the ``StoredWrites``.
+    /// The call is one of the ``StoredWrites``, and waits for signatures.
     case stored
     /// The server has answered with an error after which the call is sent again on the next connection.
     case awaitingRetry(RPCError)
@@ -64,7 +64,7 @@ struct CallWindow {
   struct Batch {
     var numbers: [Int] = []
     var bodies: [[UInt8]] = []
-    var terms: [CallOptions] = []
+    var options: [CallOptions] = []
     var deadline = UInt64.max
     var isRepeatable = true
     /// The number after the last call that was looked at.
@@ -77,7 +77,7 @@ struct CallWindow {
     for (number, slot) in zip(nextToSend..., slots.dropFirst(nextToSend - first)) where slot.isOpen {
       batch.numbers.append(number)
       batch.bodies.append(slot.request.body)
-      batch.terms.append(slot.request.terms)
+      batch.options.append(slot.request.options)
       batch.deadline = min(batch.deadline, slot.deadline)
       batch.isRepeatable = batch.isRepeatable && slot.request.isRepeatable
     }
@@ -122,7 +122,7 @@ struct CallWindow {
     nextToSend = first
   }
 
-  /// Sends a call no more, though it has no answer yet.
+  /// Marks a write as stored, so that it is not sent again while it waits for signatures.
   mutating func store(_ number: Int) { slots[number - first].state = .stored }
 
   /// Has a stored write sent again after the next ``rewind(marksRepeats:)``.

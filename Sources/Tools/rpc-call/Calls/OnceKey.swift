@@ -7,8 +7,8 @@ final class OnceKey: @unchecked Sendable {
   let text: String
   /// Whether a server may have got a write that must not count twice.
   var isAtStake = false
-  /// Nil for a text that this tool has made up, in this run or in one that is being repeated. Its requests are only numbered,
-  /// and share their notes in the view.
+  /// The key to send; nil if this tool generated the text, in this run or an earlier one. Requests are then only
+  /// numbered, and share pages of the idempotency table.
   let key: WriteKey?
   private let isOfUser: Bool
 
@@ -22,7 +22,7 @@ final class OnceKey: @unchecked Sendable {
     (key, isOfUser) = (isMadeUp ? nil : WriteKey(text), given != nil)
   }
 
-  /// Scripts try again after a temporary failure, which would be under a new key.
+  /// Replaces a temporary exit status if a retry is unsafe: a script would run again with a new generated key.
   func ending(_ status: ExitStatus) -> (status: ExitStatus, hint: String)? {
     guard status == .temporary, isAtStake, !isOfUser else { return nil }
     return (.integrity, "to try again, add --idempotency-key \(text); without it, the write may count twice")

@@ -38,7 +38,7 @@ struct StoredWrites {
 
   mutating func add(_ write: Write) { all.append(write) }
 
-  /// The questions that are due, which then count as asked. Of those about signatures only one is open at a time.
+  /// Returns the questions that are due, and marks them as asked. Only one `wait-signed` is in flight at a time.
   mutating func takeQuestions() -> [Question] {
     var hasSigned = asked.contains { if case .signed = $0 { true } else { false } }
     var due: [Question] = []

@@ -61,7 +61,7 @@ struct RPCCallTool: ToolCommand {
   @Option(name: .customLong("retries"), help: ArgumentHelp("How often to try again after a failure.", valueName: "n"))
   var retries = 3
 
-  @OptionGroup var terms: TermOptions
+  @OptionGroup var guarantees: GuaranteeOptions
 
   @Flag(name: .customLong("batch"), help: "Make a call for each line of standard input, like - instead of JSON.")
   var batch = false
@@ -126,7 +126,7 @@ struct RPCCallTool: ToolCommand {
       return
     }
     guard let method, !method.isEmpty else { throw ValidationError("the method is missing") }
-    try terms.validate(method)
+    try guarantees.validate(method)
     if batch, json != nil, json != "-" { throw ValidationError("--batch takes its requests from standard input") }
     if raw, isBatch || json != nil { throw ValidationError("--raw takes its request from standard input, as it is") }
     if raw, schema != nil || requestType != nil || replyType != nil {
@@ -141,7 +141,7 @@ struct RPCCallTool: ToolCommand {
     if write.ifUnchanged != nil, isBatch || write.ifAbsent {
       throw ValidationError("--if-unchanged is for a single call, without --if-absent")
     }
-    if write.returns, !terms.waitsUntilSigned { throw ValidationError("--return needs --wait-signed") }
+    if write.returns, !guarantees.waitsUntilSigned { throw ValidationError("--return needs --wait-signed") }
     if write.isGiven, raw || schema != nil || requestType != nil || replyType != nil {
       throw ValidationError(
         "\(write.returns ? "--return takes" : "conditions and --atomic take") neither --raw nor types")
@@ -163,7 +163,7 @@ struct RPCCallTool: ToolCommand {
       try output.line(self.output.text(KeyFile.create(newIdentity).publicKey))
       return try output.flush()
     }
-    let once = terms.once
+    let once = guarantees.once
     do {
       let status = try call(once)
       guard let ending = once?.ending(status) else { Glibc.exit(status.rawValue) }
@@ -227,7 +227,7 @@ struct RPCCallTool: ToolCommand {
     return CallSettings(
       servers: servers, identity: keyPair ?? local?.keyPair ?? .random(), method: method ?? "",
       timeoutMilliseconds: UInt64(timeout?.milliseconds ?? 10_000), retryCount: retries,
-      waitsUntilSigned: terms.waitsUntilSigned, consistency: terms.consistency ?? .local, once: once,
+      waitsUntilSigned: guarantees.waitsUntilSigned, consistency: guarantees.consistency ?? .local, once: once,
       isStream: isBatch && !write.isAtomic, hasKeptIdentity: keyPair != nil, isOfStore: local != nil)
   }
 

@@ -14,7 +14,7 @@ import ToolKit
     #expect(CallFailure(RPCError.requestFailed(RPCError.Cause("why", code: code))).status == status)
   }
 
-  @Test func aNodeThatDoesNotKnowTheTermsIsIncompatible() {
+  @Test func aNodeThatDoesNotKnowTheOptionsIsIncompatible() {
     let once = "once/\(String(repeating: "0", count: 32))/0/put-entry"
     let statuses = ["fresh/get-entry", once, "nothing", "a/b"].map { CallFailure(RPCError.unknownMethod($0)).status }
     #expect(statuses == [.incompatible, .incompatible, .integrity, .integrity])

@@ -69,7 +69,7 @@ public struct Renaming: Sendable, Hashable {
 extension Renaming {
   package static let method = "rename-entry"
 
-  /// What callers are told of a refusal in the common order, which knows only the position of the name that was in the way.
+  /// Translates a rename's `CONDITION_FAILED` for callers. The stored refusal only has the index of the failed change.
   package static func refusal(_ code: String?, _ text: String) -> (code: FailureCode, text: String)? {
     guard FailureCode(code) == .conditionFailed else { return nil }
     return text.split(separator: " ").contains("changes[0]")

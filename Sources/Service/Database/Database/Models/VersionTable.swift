@@ -5,7 +5,7 @@ package import IndexEncoder
 
 /// The versions, branches and tags of the registry's models in one state of its view (docs/formats/models.md §2).
 package struct VersionTable {
-  /// What the key of a note names.
+  /// What a key of the table refers to, within one model.
   package enum Subject: Hashable {
     case version(VersionID)
     case ref(String)
@@ -73,7 +73,7 @@ package struct VersionTable {
     }
   }
 
-  /// The notes of a model, or those whose key goes on with some letters.
+  /// The table's entries for a model, limited to the keys that continue with `kind` after the name.
   func notes(of name: String, _ kind: String = "", limit: Int? = nil) throws -> [(subject: Subject, value: [UInt8])] {
     var (entries, notes) = (try bee.range(Self.range(name, kind), limit: limit), [(Subject, [UInt8])]())
     while let entry = try entries.next() {
@@ -89,7 +89,7 @@ package struct VersionTable {
   package func isEmpty() throws -> Bool { try bee.peek(Self.range) == nil }
 
   package func has(_ name: String) throws -> Bool {
-    // Whoever asks this goes on to the branches and the copies.
+    // Prefetch the refs and the replica holders, which callers read next.
     try bee.prepare([("", 1), ("r", 32), ("s", 32)].map { TreeRead(Self.range(name, $0), count: $1) })
     return try !notes(of: name, limit: 1).isEmpty
   }
@@ -97,7 +97,7 @@ package struct VersionTable {
   /// Whether the nodes have made a drive to show the files of a version.
   package func isFixedList(_ drive: Fixed32) throws -> Bool { try bee.get(Self.key(ofFixedList: drive)) != nil }
 
-  /// The present name of the model that last gave up this one.
+  /// The current name of the model that was last renamed from `name`.
   package func newName(of name: String) throws -> String? {
     try bee.get(Self.key(ofMoved: name))?.value.map { String(decoding: $0, as: UTF8.self) }
   }
@@ -116,7 +116,7 @@ package struct VersionTable {
     return moves
   }
 
-  /// Renamings are rare, so it reads all of them.
+  /// The names that redirect to a model. Scans all renames, which are rare.
   func formerNames(of name: String) throws -> [String] { try moves().filter { $0.newName.isExactly(name) }.map(\.name) }
 
   func formerKeys(of name: String) throws -> [[UInt8]] { try formerNames(of: name).map { Self.key(ofMoved: $0) } }
@@ -134,7 +134,7 @@ package struct VersionTable {
     return nil
   }
 
-  /// The first model that has notes, or the next one. Shorter names come first.
+  /// The name of the model after `last`, or of the first model. Shorter names come first.
   package func name(after last: String?) throws -> String? {
     let rest = KeyRange(gt: last.map { Self.prefix($0) + [0xff] } ?? Self.prefix, lt: Self.prefix + [0xff])
     return try bee.peek(rest).flatMap { Self.subject(of: $0.key)?.name }
@@ -158,7 +158,7 @@ package struct VersionTable {
     }
   }
 
-  /// The same, or only one of them.
+  /// All versions of a model, or just the version `only`.
   func standings(of name: String, _ only: VersionID?) throws -> [(id: VersionID, standing: Standing)] {
     try only.map { id in try standing(name, id).map { [(id, $0)] } ?? [] } ?? standings(of: name)
   }
@@ -171,7 +171,7 @@ package struct VersionTable {
     }
   }
 
-  /// What a deletion of the model, or of one version, sees of it.
+  /// The versions and refs that a deletion of the model, or of one version, records as seen.
   package func sight(of name: String, version: VersionID? = nil) throws -> AsSeen.Sight {
     var sight = AsSeen.Sight(name)
     for (id, standing) in try standings(of: name, version) {

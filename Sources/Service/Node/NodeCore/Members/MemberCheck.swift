@@ -22,7 +22,7 @@ package struct MemberCheck {
   private let node: RegistryNode
   private let known: (Fixed32) throws -> LiveStatus.Node?
 
-  /// - Parameter known: what a node has said of itself. The store has that only of members.
+  /// - Parameter known: returns a node's last heartbeat. The store has only those of members.
   package init(_ node: RegistryNode, known: @escaping (Fixed32) throws -> LiveStatus.Node?) {
     (self.node, self.known) = (node, known)
   }
@@ -56,7 +56,7 @@ package struct MemberCheck {
     }
   }
 
-  /// A node prints several keys, and people mix them up.
+  /// Refuses this node's server key and view key, which people mistake for a writer's key.
   package func requireWriterKey(_ key: Fixed32) throws {
     guard try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) else { return }
     throw MemberRefusal(.otherKey, key)
@@ -78,7 +78,7 @@ package struct MemberCheck {
     {
       return MemberRefusal(.missingProgram(file), key)
     }
-    // Such a node ignores the extension, and may not have applied anything yet that would show it.
+    // A release without `extend` ignores the extension, even if its view has not diverged yet.
     guard let definition = try? node.records.definition(), definition.isRegistry, definition.isChanged,
       joiner?.operations?.contains(DatabaseOperation.Common.extend.rawValue) == false
     else { return nil }

@@ -1,9 +1,9 @@
 public import ByteCoding
 public import Registry
 
-/// Which operations the programs of members know that send no cards. An operator vouches for them, or a node has
-/// asked them. Other members pass this on in their cards: `uint count ‖ (writer(32) ‖ uint operations)…`, in the
-/// order of the keys. A member knows so many operations, those with the lowest ids.
+/// Which operations are supported by members that send no heartbeats. An operator vouches for them, or a node has asked
+/// them. Other members pass this on in their heartbeats, in key order: `uint count ‖ (writer(32) ‖ uint operations)…`.
+/// A member supports that many operations, from the lowest id.
 public struct Confirmations: Sendable, Hashable {
   private var counts: [Fixed32: UInt64]
 
@@ -24,7 +24,7 @@ public struct Confirmations: Sendable, Hashable {
   /// Keeps the higher number for each member, since a program does not forget operations.
   mutating func merge(_ other: Confirmations) { counts.merge(other.counts, uniquingKeysWith: max) }
 
-  /// The first 64, which fit into a card.
+  /// The first 64 confirmations, which fit into a heartbeat.
   var forCard: Confirmations {
     var limited = self
     limited.counts = Dictionary(uniqueKeysWithValues: sorted.prefix(64).map { ($0.key, $0.value) })

@@ -3,8 +3,8 @@ import ByteCoding
 import JSON
 import Registry
 
-/// What programs have said at this node when they last failed. It cannot be in the view, which must be the same everywhere, so it
-/// lies beside the node's log.
+/// The latest error messages of programs at this node. They are stored in the user data of the node's log, since the
+/// view must be the same on all nodes.
 package struct FailureLog {
   private static let storedName = "hypertools/failures"
   private static let limit = 64

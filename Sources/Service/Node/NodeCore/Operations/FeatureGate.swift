@@ -9,7 +9,7 @@ package import Registry
 ///
 /// It remembers its findings, so make one for each transaction.
 package final class FeatureGate {
-  /// An operation that has passed.
+  /// An operation that the gate has allowed.
   package struct Admitted {
     package let operation: DatabaseOperation
     fileprivate init(_ operation: DatabaseOperation) { self.operation = operation }
@@ -17,7 +17,7 @@ package final class FeatureGate {
 
   /// Whether to refuse nothing: the caller decides for itself, or no other node has ever had the logs.
   package var isOpen = false
-  /// Decides about deletions and removals instead: see ``RegistryService/membersInDoubt``.
+  /// Replaces the gate's own check for deletions and removals; see ``RegistryService/membersInDoubt``.
   package var judge: ((RegistryOperation) throws -> MembersInDoubt?)?
   private let node: RegistryNode
   private let card: ((Fixed32) throws -> NodeCard?)?
@@ -26,12 +26,12 @@ package final class FeatureGate {
 
   /// - Parameters:
   ///   - lost: members that do not run any more.
-  ///   - card: returns the last card of a member, where that may be newer than the one in the store.
+  ///   - card: returns a member's last heartbeat, which may be newer than the stored one.
   package init(_ node: RegistryNode, except lost: Set<Fixed32> = [], card: ((Fixed32) throws -> NodeCard?)? = nil) {
     (self.node, self.lost, self.card) = (node, lost, card)
   }
 
-  /// Call it when the members may have changed.
+  /// Clears the cached findings. Call it when the members may have changed.
   package func forget() { found = [:] }
 
   /// - Throws: ``MembersInDoubt``.
@@ -60,17 +60,17 @@ package final class FeatureGate {
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
   package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .eraseReplies([])) }
 
-  /// Whether deletions can spare later work, and go to the trash.
+  /// Whether all members support deletions that use the trash and keep concurrent changes.
   package func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
 
-  /// Whether the card of a member shows a release that knows no `WriteKey`. Those came with the operation `rewrite`.
+  /// Whether a member's heartbeat shows a release without `WriteKey`, which came with the operation `rewrite`.
   package func hasEarlierRelease() throws -> Bool {
     try doubt(about: .rewrite([]))?.members.contains { try card?($0.key) ?? node.card(of: $0.key) != nil } == true
   }
 
   private static let trash = DatabaseOperation.model(.emptyTrash(name: "", time: 0))
 
-  /// The members because of which writes are refused whose callers have asked for nothing special.
+  /// The members that may not support the operations of ordinary writes, and so cause those to be refused.
   package func doubtAboutPlainCalls() throws -> MembersInDoubt? {
     try doubt(about: isRegistry ? .model(.noteCopies([])) : .reindex)
   }
@@ -101,7 +101,7 @@ package final class FeatureGate {
     case .reindex: return common(.reindex)
     case .once: return common(.once)
     case .rewrite: return common(.rewrite)
-    // The operations about versions came together, and so did those after them.
+    // Model operations were released in groups, so require the last id of the group.
     case .model(let operation):
       let last: ModelOperation.Kind =
         operation.kind.rawValue < ModelOperation.Kind.asSeen.rawValue ? .noteCopies : .showMain

@@ -5,15 +5,15 @@ import Registry
 
 /// The members that are not ready for the programs which a new schema names. Each would stop at the first call of one.
 package struct ProgramShortage: Sendable {
-  /// With the `NAME@VERSION` of what each of them lacks, or has with another hash than the pinned one.
+  /// Each member with the `NAME@VERSION` of the programs that it lacks, or whose hash is not the pinned one.
   package private(set) var lacking: [(member: Fixed32, names: [String])] = []
   /// The members that do not say which programs they have, as those in JavaScript, of earlier releases, or never heard of.
   package private(set) var untold: [Fixed32] = []
 
-  /// Cards are renewed every two seconds, and stored as often. So long may it take until a new file shows.
+  /// How long a new program may take to show. Heartbeats are renewed every two seconds, and stored as often.
   package static let lagMilliseconds: Int64 = 6_000
 
-  /// - Parameter card: the newest card of a member, if that is not the stored one.
+  /// - Parameter card: returns a member's last heartbeat; by default the stored one.
   package init(
     _ next: Definition, at node: RegistryNode, card: ((Fixed32) throws -> NodeCard?)? = nil
   ) throws {

@@ -6,7 +6,7 @@ public import Registry
 extension RegistryNode {
   private static let confirmationsKey = "hypertools/confirmations"
 
-  /// What this node or other members confirm about members that send no cards.
+  /// What this node or other members confirm about members that send no heartbeats.
   public func confirmations() throws -> Confirmations {
     try base.local?.userData(Self.confirmationsKey).flatMap { try? Confirmations(decoding: $0) } ?? Confirmations()
   }
@@ -24,7 +24,7 @@ extension RegistryNode {
   ///
   /// A member that the operation removes before its first log entry does not count, since it takes no part yet.
   ///
-  /// - Parameter card: returns the last card of a member; by default the one in the store.
+  /// - Parameter card: returns a member's last heartbeat; by default the stored one.
   public func membersInDoubt(
     about operation: RegistryOperation, card: ((Fixed32) throws -> NodeCard?)? = nil
   ) throws -> MembersInDoubt? {

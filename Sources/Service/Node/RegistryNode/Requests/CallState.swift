@@ -17,20 +17,20 @@ package final class CallState: @unchecked Sendable {
   /// The ``QuorumRead`` that the call waits for.
   var question: UInt64?
   var isAboutMembers = false
-  /// Whether it has waited for the answers in vain, since signing depends on indexers that do not answer.
+  /// Whether the call has stopped waiting for a quorum that cannot be reached, or has not answered in time.
   var hasGivenUpOnQuorum = false
   /// Whether the call goes on when no majority answers in time, instead of failing.
   var continuesWithoutQuorum = false
   /// Whether the call has stored its write under an id, and waits for the outcome.
   var hasStored = false
-  /// The node's own words for a refusal that it has stored like that.
+  /// The original failure of a write whose refusal was stored under its id. It says more than the stored refusal.
   var ownRefusal: RegistryFailure?
   /// Whether the answer is that of an earlier call under the same key.
   package internal(set) var isReplay = false
-  /// For a call that writes: what it is about, and the operation if its method takes several.
+  /// The names that a write touches, for the audit log.
   package internal(set) var names: [JSON] = []
   package internal(set) var operation: String?
-  /// For an operation about versions: which of them, and which branches and tags.
+  /// The versions, branches and tags that a model operation names, for the audit log.
   package internal(set) var request: JSON?
   /// Whether the caller has only asked whether it may write.
   package internal(set) var isTrial = false
@@ -57,10 +57,10 @@ package final class CallState: @unchecked Sendable {
     writer = status.localKey
   }
 
-  /// Makes ``isSigned(by:)`` wait for what the node has at the next question.
+  /// Makes the next call of ``isSigned(by:)`` set a new goal from the node's state.
   func forgetGoal() { goal = nil }
 
-  /// Whether all that the node had applied at the first question is final and signed.
+  /// Whether the goal is final and signed. The default goal is all that the node had applied at the first call.
   package func isSigned(by node: RegistryNode) throws -> Bool {
     if goal == nil { (goal, writer) = (SigningGoal(node.base.info.heads), node.localKey) }
     // The registry skips the entries of a writer that come after its removal in the final order.
@@ -71,7 +71,7 @@ package final class CallState: @unchecked Sendable {
     return try goal?.isReached(by: node.base) == true
   }
 
-  /// The same as an answer about writes. Votes name only a place in a log, which says nothing if the log has two histories.
+  /// Like ``isSigned(by:)``, but confirms nothing while the node's log may have forked: votes name only a log position.
   func confirmsWrites(at node: RegistryNode) throws -> Bool {
     let isSigned = try isSigned(by: node)
     guard writer == node.localKey else { return isSigned }

@@ -11,7 +11,7 @@ enum MethodHandler: Sendable {
   typealias Operations = @Sendable (inout WriteBatch, [UInt8]) throws -> Void
 
   case read(Answer)
-  /// `looksAtRecords`: whether the operations depend on the stored records.
+  /// A write. `looksAtRecords` says whether its operations depend on the stored records.
   case write(Operations, looksAtRecords: Bool)
 
   /// The handlers of the rows of ``RegistryMethod/all`` that every database has.
@@ -159,7 +159,7 @@ enum MethodHandler: Sendable {
       && (try? JSON(parsing: bytes)) != nil
   }
 
-  /// No bytes stand for an object without members.
+  /// Parses a JSON request. An empty request means `{}`.
   static func json(_ bytes: [UInt8]) throws(RegistryFailure) -> JSON {
     do { return bytes.isEmpty ? .object(JSONObject()) : try JSON(parsingExactly: bytes) } catch {
       throw .undecodable("\(error)")

@@ -7,7 +7,7 @@ import Hypercore
 final class PendingWrites: @unchecked Sendable {
   typealias Answer = (request: RequestScheduler.Request, result: RequestScheduler.Answer)
 
-  /// The smallest batch that is worth it. After a smaller one there is hardly a next one, and waking two threads only delays it.
+  /// The smallest batch to sync in the background. A smaller one rarely has a successor, and a handoff only delays it.
   private static let leastCount = 8
   /// How many writes the driver is told of together. Telling it stalls the node until the newest batch is on disk.
   private static let untoldLimit = 192
@@ -37,7 +37,8 @@ final class PendingWrites: @unchecked Sendable {
       && calls.allSatisfy(\.writes) && sync != nil
   }
 
-  /// Whether to make two batches of so many calls. Callers that wait for all their answers would otherwise never send a next one.
+  /// Whether to split `count` calls into two batches. Otherwise callers that await all answers leave nothing to
+  /// overlap.
   func halves(_ count: Int) -> Bool { batches.isEmpty && count >= 4 * Self.leastCount }
 
   /// - Parameter outcomes: those of all calls, also of the suspended ones, which are not in `batch`.

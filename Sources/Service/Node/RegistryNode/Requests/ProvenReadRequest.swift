@@ -45,7 +45,7 @@ extension ProvenReadRequest: CompactCodable {
   }
 }
 
-/// Notes the blocks that are read, and gives no more once an answer is full: anybody may ask, on the thread of the node.
+/// Records which blocks are read, up to a limit: any peer may ask, and the reads run on the node's event loop.
 private final class TouchedBlocks: ReadableLog {
   private static let limit = (reads: 4_096, bytes: 1 << 20)
 

@@ -4,7 +4,7 @@ import Corestore
 import Hypercore
 import Registry
 
-/// Asks the indexers how far they have got, on behalf of all calls that want a fresh state at one moment.
+/// Asks the indexers for their signing progress, once for all calls that are waiting for a fresh state.
 final class QuorumRead {
   /// Whether a quorum read can succeed. JavaScript indexers and those of early releases count toward the majority, but confirm no reads.
   enum Prospect: UInt64 {

@@ -17,7 +17,7 @@ public final class RegistryService {
     public var isLocal: Bool
     /// The right that the caller has proved in another way than by its key, such as a token; nil for none.
     public var provenRight: RegistryRights.Need?
-    /// What must hold for a call that writes; nil for nothing.
+    /// The precondition of a write, if it has one.
     public var condition: EntryCondition?
     /// Whether the caller has gone or given up. The node then drops a call that writes: the caller may have repeated it
     /// at another node, and made newer calls that it would undo.
@@ -25,7 +25,7 @@ public final class RegistryService {
     /// Set for a call that a ``RequestScheduler`` can suspend. Only then is a long read done in time slices.
     package var state: CallState?
     package var options = CallOptions()
-    /// Whether a write of records is to reply with them, if all members know how.
+    /// Whether a write should return its records, provided that all members support that.
     package var prefersRecords = false
     /// Whether the answer has the node's status. It then opens its own transactions, after it has heard from the other stages.
     package var isReport = false
@@ -78,7 +78,7 @@ public final class RegistryService {
   public let rights: RegistryRights
   /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
   package var presentRights: (() -> RegistryRights)?
-  /// Whether calls that write note in their ``CallState`` what they are about.
+  /// Whether writes record their names in their ``CallState``, for the audit log.
   package var notesNames = false
   /// Number of connected peers, reported by `status`.
   public var peerCount: UInt64 = 0
@@ -89,7 +89,7 @@ public final class RegistryService {
   /// Returns the members that may not know an operation, which is then refused. Nil when the caller checks this
   /// itself.
   public var membersInDoubt: ((RegistryOperation) throws -> MembersInDoubt?)?
-  /// The last card of a member. The store can be seconds behind, as when another process wrote to it.
+  /// Returns a member's last heartbeat. The stored one can be seconds old, as when another process held the lock.
   package var card: ((Fixed32) throws -> NodeCard?)?
   /// The index for reading, as the view was at a length; nil when the bee must answer.
   package var index: (UInt64) -> QueryIndex? = { _ in nil }
@@ -98,7 +98,7 @@ public final class RegistryService {
 
   /// How long the trash keeps what callers delete. Nil when no ``NodeDriver`` runs the node, which knows what members can apply.
   var trashMilliseconds: UInt64?
-  /// Nil when no ``NodeDriver`` runs the node.
+  /// Confirms fresh reads. Nil when no ``NodeDriver`` runs the node.
   var quorum: QuorumRead?
   /// Whether the other members do not let the node in, and so would never see its writes.
   var isShutOut: () -> Bool = { false }
@@ -207,8 +207,8 @@ public final class RegistryService {
     }
   }
 
-  /// Lends out the work that a caller may still cause in this batch, in the unit of ``RecordScan``: about 10 ms in all.
-  /// Callers without a key share one amount.
+  /// Runs `body` with the caller's remaining work budget for this batch, in the unit of ``RecordScan``: about 10 ms in
+  /// all. Callers without a key share one budget.
   package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
     var work = shares[caller] ?? 512
     defer { shares[caller] = work }
@@ -248,7 +248,7 @@ public final class RegistryService {
     let need = (call.handler == nil ? RegistryMethod.named(call.method)?.need : nil) ?? (call.writes ? .write : .read)
     guard right.includes(need) || NodeMethod(rawValue: call.method)?.isOpenToStrangers == true else {
       if notesNames, case .write(let operations, _) = handler, call.value.count <= Self.maximumOperationSize {
-        // The audit log says what the caller has tried. A batch that only tries refuses it at its first name.
+        // A dry run collects the name for the audit log. It is refused at the first name.
         var trial = WriteBatch(self, isReadingOnly: false, trying: node.records)
         trial.context = WriteBatch.CallContext(Grant(.read), notes: call.state)
         try? node.base.reading { try operations(&trial, call.value) }

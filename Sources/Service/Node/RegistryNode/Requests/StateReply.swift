@@ -5,12 +5,12 @@ package import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// The reply to `prove-state`: where a node is, and who it is (docs/formats/chain.md).
+/// The reply to `prove-state`: a node's signed state and its identity (docs/formats/chain.md).
 package struct StateReply: Sendable {
   package var offer: Offer
-  /// The length of its view with what is not signed yet, by its own word.
+  /// The length of the node's view, including the unsigned part. It is not proven.
   package var viewLength: UInt64
-  /// The public key of its log, and the signature with it of the server's key; empty for a node without secrets.
+  /// The public key of the node's log, and its signature over the server key; empty for a node without secrets.
   private var (publicKey, signature) = (Fixed32(), [UInt8]())
 
   init(_ node: RegistryNode) throws {

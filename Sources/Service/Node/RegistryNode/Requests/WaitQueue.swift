@@ -216,8 +216,8 @@ final class WaitQueue {
     return true
   }
 
-  /// An attempt is expensive, so none is made while the node fetches. But those may be the blocks of other requests, so there
-  /// is a last one at the deadline.
+  /// Whether to retry a request that lacked blocks. Attempts are expensive, so none is made while the node fetches,
+  /// except at the deadline: the node may be fetching only for other requests.
   private func mayHaveBlocks(_ request: Request) -> Bool {
     !driver.isFetching || now() >= request.start + timeoutMilliseconds
   }

@@ -5,10 +5,10 @@ import Registry
 
 /// Idempotent writes: each request counts once, and keeps its first outcome.
 extension WriteBatch {
-  /// Every write of records begins with this. It checks the caller's rights, and gives a new write its id.
+  /// Begins a write of records. For an idempotent write, checks the caller's rights and looks up or assigns its id.
   ///
-  /// - Returns: false for the repeat of a write that has held, which must do nothing more.
-  /// - Throws: the ``WriteRefusal`` of one that has not.
+  /// - Returns: false for the retry of a write that has taken effect, which must do nothing more.
+  /// - Throws: the stored ``WriteRefusal`` for the retry of a refused write.
   package mutating func isNew(_ request: WriteRequest) throws -> Bool {
     guard let consistency = context.consistency, consistency.call.options.countsOnce else { return true }
     try claim(request)
@@ -18,7 +18,7 @@ extension WriteBatch {
     if hasKey, keyed.contains(ids[0]) { try flush() }
     var seen = IdempotencyTable(records)
     guard let id = try ids.first(where: { try seen.outcome(of: $0) != nil }) else {
-      // The first one may be signed elsewhere.
+      // An earlier attempt may already be signed at other nodes.
       if hasKey { try requireFresh() }
       (context.id, context.request) = (ids[0], request)
       if hasKey { keyed.insert(ids[0]) }
@@ -38,27 +38,27 @@ extension WriteBatch {
     return false
   }
 
-  /// For a door whose answer says whether the record was there. Set it before the write; a repeat finds it as it was.
+  /// Whether the record was absent, which decides the HTTP status. Set it before the write; a retry reads it back.
   package var wasMissing: Bool {
     get { context.wasMissing }
     set { context.wasMissing = newValue }
   }
 
-  /// Keeps a new write from noting the records that its caller prefers, and so from getting a ticket for them.
+  /// Ignores the caller's preference for returned records, so that a new write needs no ticket for them.
   package mutating func declineRecords() { context.prefersRecords = false }
 
   var countsOnce: Bool { context.id != nil }
 
-  /// Whether a put of a record that is here already is needed all the same. A call with an id is noted at once, so no fresh state
-  /// would judge it again.
+  /// Whether to put a record even if an equal one is stored. A `settled` call with an id is logged at once, so it would
+  /// not be checked again against a fresh state.
   package var mustPutEqual: Bool { countsOnce && context.consistency?.call.options.consistency == .settled }
 
-  /// A call with an id is noted even if it has changed nothing, or its repeat at another node could undo newer writes.
+  /// Logs the id of a call that has changed nothing. Otherwise its retry at another node could undo newer writes.
   mutating func end() throws { if countsOnce, !context.hasAdded { try add([]) } }
 
   /// Stores the id of a write that the node has refused by itself, so that its repeats are refused, too.
   ///
-  /// - Returns: false if it has none.
+  /// - Returns: false unless the write has an id and exactly one change.
   mutating func noteRefusal() throws -> Bool {
     guard case .changes(let changes, _)? = context.request, changes.count == 1 else { return false }
     let (change, collection) = (changes[0], changes[0].collection)

@@ -25,13 +25,13 @@ package struct WriteBatch {
     var ticket: Ticket?
     /// Whether the call has added an operation.
     var hasAdded = false
-    /// Whether the call has added one that does not hold here, since its repeat at another node might.
+    /// Whether the call has added an operation that is refused here, since a retry at another node might succeed.
     var isLeftToOrder = false
     /// The id of a new idempotent write.
     var id: WriteID?
     var request: WriteRequest?
     var (isRepeat, wasMissing) = (false, false)
-    /// Whether the caller needs its ``WrittenRecords``, and whether it takes them if it can have them.
+    /// Whether the caller requires its ``WrittenRecords``, or only prefers to get them.
     var (needsRecords, prefersRecords) = (false, false)
     /// The reply of the write that is repeated.
     var reply: JSON?
@@ -48,7 +48,7 @@ package struct WriteBatch {
   /// Whether another process is writing. The records are then unknown until it has finished.
   let isReadingOnly: Bool
   let gate: FeatureGate
-  /// The ids that come from keys, of the writes that may be waiting.
+  /// The ids of waiting writes that have an idempotency key.
   var keyed: Set<WriteID> = []
   let service: RegistryService
   /// The operations that are not in the log yet.
@@ -59,7 +59,7 @@ package struct WriteBatch {
   private lazy var isShortOfRoom = !node.store.isReadOnly && node.store.tendReserve()
   /// The size of the last operation, if further writes of its series may join it.
   private var joinedSize: Int?
-  /// Another state than the node's, in which the batch only finds out what calls would do.
+  /// The state for a dry run; nil for a batch that really writes.
   private let trial: DatabaseView?
 
   private static let maximumJoinedSize = 256 << 10
@@ -128,13 +128,13 @@ package struct WriteBatch {
     return try all.filter { try gate.doubt(about: $0) == nil }.map(gate.admit)
   }
 
-  /// Lets a deletion take only what this node has seen, and keep that in the trash. A registry without versions, or with members
-  /// that do not know how, gets the operation as it is.
+  /// Limits a deletion to what this node has seen, and sends that to the trash. The operation stays unchanged if the
+  /// registry has no versions, or a member does not support the trash.
   private mutating func asSeen(_ operation: DatabaseOperation) throws -> DatabaseOperation {
     guard let lifetime = service.trashMilliseconds, let names = operation.modelsAtStake, !names.isEmpty else {
       return operation
     }
-    // A renaming loses nothing, so later work refuses it only where its caller is sure to learn of that.
+    // A rename loses nothing, so concurrent changes refuse it only if its caller is sure to learn of the refusal.
     if case .model(.renameModel) = operation, context.isOfEntry { return operation }
     guard try gate.allKnowTrash() else { return operation }
     try requireFresh()
@@ -147,7 +147,7 @@ package struct WriteBatch {
       .asSeen(AsSeen(try operation.encoded(), sights, time: time, expiry: lifetime > 0 ? time + lifetime : 0)))
   }
 
-  /// Runs a check that the common order will repeat. A refusal of a call with an id is left to that.
+  /// Runs a check that `apply` will repeat. A call with an id passes anyway, so that `apply` records its outcome.
   mutating func check(_ body: (inout WriteBatch) throws -> Void) throws {
     do { try body(&self) } catch is WriteRefusal where countsOnce { context.isLeftToOrder = true }
   }
@@ -158,7 +158,7 @@ package struct WriteBatch {
     if let text = context.grant.refusal(toWrite: name.string) { throw .refused(text, .notAuthorized) }
   }
 
-  /// The name of a record is the first field of its key.
+  /// Checks that the caller may write a record, whose name is the first field of its key.
   private func claim(_ record: Value, of collection: RecordCollection) throws(RegistryFailure) {
     guard notes != nil || context.grant.prefixes != nil else { return }
     let first = collection.key.first?.path.split(separator: ".") ?? []
@@ -264,7 +264,7 @@ package struct WriteBatch {
     try claim(.model(operation))
     let whole = DatabaseOperation.model(seen.map { .asSeen($0) } ?? operation)
     _ = try gate.admit(whole)
-    // A publisher asks like this whether it may write, before it reads its files.
+    // A publisher sends an empty move to test its permission, before it reads its files.
     if case .moveRefs(_, []) = operation {
       notes?.isTrial = true
       return
@@ -322,7 +322,7 @@ package struct WriteBatch {
 }
 
 extension DatabaseOperation {
-  /// Whether it gives space back, or is needed to move to a larger disk.
+  /// Whether the operation may use the disk reserve, as deletions and a move to a larger disk must.
   fileprivate var mayUseReserve: Bool {
     switch self {
     case .change(let change): change.kind == .delete

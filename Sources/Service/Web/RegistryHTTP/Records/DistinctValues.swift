@@ -12,7 +12,7 @@ struct DistinctValues: ListScan {
   private var values: [JSON] = []
   private var byteCount = 0
   private var checksLeft = RecordList.maximumCheckCount
-  /// The place before the next record.
+  /// The cursor from which the next page continues.
   private var place: JSON?
 
   /// What it costs to start a search in the tree.

@@ -36,7 +36,7 @@ enum ListKind: Sendable {
     }
   }
 
-  /// The parameter that asks for it again, if that has no value.
+  /// The flag that selects this kind in the link to the next page, if it needs one.
   var flag: String? {
     switch self {
     case .count: "only.count"

@@ -8,18 +8,18 @@ import Registry
 /// Lists the records of a selection by their last change, the newest first.
 ///
 /// It reads the log of the view backwards, and takes each change that is still the last one of its record. `next` is
-/// `{"seq":BLOCK}`. A page ends like that of a ``RecordScan``, with a block for a check.
+/// `{"seq":BLOCK}`. A page has the limits of a ``RecordScan``, where each block counts as one checked record.
 struct NewestRecords: ListScan {
   private let query: RecordRange
   /// The block before which to go on.
   private var end: UInt64
-  /// Only the thread of the node uses it.
+  /// Accessed only on the node's event loop.
   private nonisolated(unsafe) let past: HistoryIterator.Past
   private var records: [JSON] = []
   private var byteCount = 0
   private var blocksLeft = RecordList.maximumCheckCount
 
-  /// How many blocks it reads between two looks at its work.
+  /// The number of blocks to read between two checks of the work budget.
   private static let stride: UInt64 = 16
 
   init(_ query: RecordRange, before end: UInt64, _ past: HistoryIterator.Past) {

@@ -49,7 +49,7 @@ struct RecordForm: Sendable {
       .joined(separator: "/")
   }
 
-  /// The tag of a record depends on its content alone.
+  /// The ETag of a record, which depends on its content alone.
   func tag(_ record: Value) throws -> String { "\"\(ViewState.hash(Blake2b.hash(try collection.bytes(record))))\"" }
 
   /// A record in messages: `order 17`.

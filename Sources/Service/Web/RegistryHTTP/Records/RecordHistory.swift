@@ -10,8 +10,7 @@ import RegistryNode
 /// Answers `GET /COLLECTION/KEY/history`: the changes of one record, the newest first, like the lines of
 /// `hdb-view history --json`.
 ///
-/// One look reads a limited number of blocks. More looks follow, and after many of them the answer says where to
-/// continue.
+/// Each time slice reads a limited number of blocks. After many slices, the answer ends with a cursor.
 struct RecordHistory: Sendable {
   private let form: RecordForm
   private let key: Value

@@ -16,22 +16,22 @@ struct RecordList: Sendable {
   private enum Source {
     /// The state that the client has named.
     case named(ViewState)
-    /// The state at the first look; nil before it.
+    /// The state at the first time slice; nil before it.
     case first(ViewState?)
-    /// The newest state at each look, since the order has changed under the search.
+    /// The newest state at each time slice, since a reordering has replaced the first one.
     case newest
   }
 
   private let form: RecordForm
   private let selection: RecordSelection
-  /// Nil before the first look, which finds out what indexes are complete.
+  /// The running query; nil before the first time slice, which finds out which indexes are complete.
   private var executor: QueryExecutor?
   private var source = Source.first(nil)
   private let fields: HTTPFields
   private let consistency: Consistency
   /// Whether the node has made sure that it is not just behind the state that the client has named.
   private var hasCaughtUp = false
-  /// Nil once the bee is to answer.
+  /// The source of the query index; nil once the query must use the Hyperbee.
   private var index: Router.IndexSource?
   /// What the address of the next page repeats.
   private let parameters: [(name: String, value: String)]

@@ -45,7 +45,7 @@ struct RecordRequests: Sendable {
     }
   }
 
-  /// What the call found before it wrote. It is asked and answered on one thread.
+  /// Whether the record existed before the write. Set and read on the same thread.
   private final class Before: @unchecked Sendable {
     var exists = true
   }

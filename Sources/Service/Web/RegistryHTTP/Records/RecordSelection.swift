@@ -11,7 +11,7 @@ struct RecordSelection: Sendable {
       "only.where", "by.field",
     ]
 
-  /// The best first. There is at least one.
+  /// The possible plans, the best first. There is at least one.
   let plans: [QueryPlan]
   let kind: ListKind
   /// Whether `after` and `next` are the name of an entry. A name is no cursor in the orders that query options can select.

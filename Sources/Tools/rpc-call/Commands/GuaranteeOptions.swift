@@ -2,7 +2,7 @@ import ArgumentParser
 import RegistryCalls
 
 /// The options that say what a call must guarantee.
-struct TermOptions: ParsableArguments {
+struct GuaranteeOptions: ParsableArguments {
   @Flag(name: .customLong("wait-signed"), help: "Report a write as done only when it is final and signed.")
   var waitsUntilSigned = false
 

@@ -3,8 +3,8 @@ import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
 
-/// The terms under which one run makes its calls.
-struct RunTerms {
+/// The call options of one run, and their fallback for servers of earlier releases.
+struct RunOptions {
   private(set) var consistency = Consistency.local
   /// Whether the caller itself asks for the signatures of what a server has answered.
   private(set) var asksForSignatures = false
@@ -16,10 +16,10 @@ struct RunTerms {
   /// How often each request has come so far, by the hash of its meaning.
   private var counts: [Fixed32: UInt64] = [:]
   private var hasUnrepeatable = false
-  /// The connection up to which the servers were asked for terms that one of them did not know.
+  /// The last connection whose calls carried options that have since been dropped.
   private var outdatedConnection: Int?
 
-  /// For a call that only prepares those of the user.
+  /// The default options, for a call that only prepares the user's calls.
   init() {}
 
   init(_ settings: CallSettings, _ kind: CallKind) {
@@ -34,12 +34,12 @@ struct RunTerms {
   mutating func identify(_ request: CallRequest) -> CallRequest {
     guard let once, request.problem == nil || nextID != nil else { return request }
     var request = request
-    request.terms.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
-    nextID = request.terms.id
+    request.options.id = nextID ?? WriteID(key: Array(once.text.utf8), method: kind.method, request: request.body)
+    nextID = request.options.id
     nextID?.number += 1
     if let key = once.key, request.problem == nil {
       let hash = Blake2b.hash(kind.meaning(request.body))
-      request.terms.key = WriteKey(hash: key.hash, number: counts[hash, default: 0])
+      request.options.key = WriteKey(hash: key.hash, number: counts[hash, default: 0])
       counts[hash, default: 0] += 1
     }
     hasUnrepeatable = hasUnrepeatable || !request.isRepeatable
@@ -50,11 +50,11 @@ struct RunTerms {
   /// To be called when requests may reach a server.
   func sending() { if hasUnrepeatable { once?.isAtStake = true } }
 
-  /// Goes over to what an earlier release knows, which has done nothing.
+  /// Drops an option that a server of an earlier release has refused. That server has not run the call.
   ///
   /// - Returns: whether the calls must be made again.
   mutating func fallBack(after error: RPCError, on connection: Int) -> Bool {
-    guard mayBeOfTerms(error), !isOutdated(error, on: connection) else { return false }
+    guard mayBeCausedByOptions(error), !isOutdated(error, on: connection) else { return false }
     if sendsKey, CallOptions(leftIn: error.message).key != nil {
       sendsKey = false
     } else if consistency == .settled {
@@ -66,13 +66,13 @@ struct RunTerms {
     return true
   }
 
-  /// Whether a refusal is of the terms that were given up.
+  /// Whether an error refuses options that have since been dropped.
   func isOutdated(_ error: RPCError, on connection: Int) -> Bool {
-    mayBeOfTerms(error) && outdatedConnection.map { connection <= $0 } == true
+    mayBeCausedByOptions(error) && outdatedConnection.map { connection <= $0 } == true
   }
 
-  /// Release 0.2.0 knows terms, and refuses them for a change of the members.
-  private func mayBeOfTerms(_ error: RPCError) -> Bool {
+  /// Whether the options may have caused an error. Release 0.2.0 knows them, but refuses them for membership changes.
+  private func mayBeCausedByOptions(_ error: RPCError) -> Bool {
     error.code == .unknownMethod || kind.changesMembers && FailureCode(error.cause?.code) == .badRequest
   }
 }
