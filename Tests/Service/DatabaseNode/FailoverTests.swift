@@ -1,6 +1,7 @@
 import DatabaseNode
 import HypercoreCrypto
 import ProtomuxRPC
+import RegistryCalls
 import RegistryClient
 import TestSupport
 import Testing
@@ -15,7 +16,9 @@ import Transport
   private func start(_ index: Int, join: String? = nil, peers: [PeerAddress] = []) async throws -> DatabaseNode {
     let path = "\(folder.path)/\(index)"
     var configuration = DatabaseNode.Configuration(directory: path, schema: DatabaseNodeTests.schema(), join: join)
-    (configuration.listen, configuration.writers) = ([.unix(path: path + ".sock")], [writer.publicKey])
+    (configuration.listen, configuration.writers) = (
+      [.unix(path: path + ".sock"), .tcp(host: "127.0.0.1", port: 0)], [writer.publicKey]
+    )
     configuration.peers = peers
     configuration.operations["move@1"] = OperationHandler { (_: DatabaseNodeTests.Move, _) in [] }
     return try await DatabaseNode.start(configuration)

@@ -77,6 +77,19 @@ import Testing
     #expect(takeAnswers() == ["quorum": "ok", "signature": "ok"])
   }
 
+  @Test func aForcedChangeOfMembersDoesNotOvertakeOneThatWaits() throws {
+    let key = try #require(cluster.add().node.localKey)
+    for (method, isForced) in [("add-writer", false), ("remove-writer", true)] {
+      submit(method, .init(right: .admin, method: method, value: MemberRequest(key, isForced: isForced).encoded()))
+      try run(50)
+    }
+    #expect(takeAnswers() == [:])
+    cluster.connectAll()
+    try run(4_000)
+    #expect(answers["add-writer"] == "ok" && answers["remove-writer"] == "ok")
+    #expect(try cluster.members[0].node.base.member(key)?.isRemoved == true)
+  }
+
   @Test func aShutdownFirstEndsTheWaitsForOtherNodes() throws {
     scheduler.beginShutdown()
     #expect(takeAnswers() == ["quorum": "STOPPING", "signature": "NOT_SIGNED"])

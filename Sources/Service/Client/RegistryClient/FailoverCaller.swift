@@ -24,6 +24,8 @@ final class FailoverCaller: CallTarget, Sendable {
   private let timeoutMilliseconds: UInt64
   /// The writes that are not known to be signed, by the index of their server.
   private let unsigned = Mutex<[Int: StoredWrite]>([:])
+  /// The servers for which ``forgetSignedWrites(at:_:)`` is scheduled.
+  private let confirming = Mutex<Set<Int>>([])
 
   init(_ connections: ServerConnections, schema: JSONCalls, timeoutMilliseconds: UInt64) {
     (self.connections, self.schema, self.timeoutMilliseconds) = (connections, schema, timeoutMilliseconds)
@@ -68,7 +70,7 @@ final class FailoverCaller: CallTarget, Sendable {
       }
       guard !Task.isCancelled else { throw .cancelled }
       guard !connections.isClosed else { throw reason }
-      if failure.mayHaveBeenApplied { doubt = reason }
+      if failure.mayHaveBeenApplied, RegistryMethod.writes(method) { doubt = reason }
       let action = RetryPolicy.action(
         after: failure, repeatability, millisecondsLeft: left, hasUntriedServer: rotation.failureCount + 1 < count,
         waits: options.consistency == .settled || RegistryMethod.waits(method))
@@ -77,7 +79,7 @@ final class FailoverCaller: CallTarget, Sendable {
         rotation.failed(isFinal: false)
         try? await Task.sleep(for: .milliseconds(min(left, rotation.delayMilliseconds(using: &generator))))
       }
-      guard action != .done, left > 0 else { throw reason.kind == .unavailable ? doubt ?? reason : reason }
+      guard action != .done, left > 0 else { throw failure.concernsOnlyServer ? doubt ?? reason : reason }
     }
   }
 
@@ -92,7 +94,23 @@ final class FailoverCaller: CallTarget, Sendable {
       : (try await client.callUnlessCancelled(name, request, timeoutMilliseconds: limit), nil)
     // Tasks resume in any order, so of two statuses neither is known to cover both writes.
     if writes { unsigned.withLock { $0[server] = StoredWrite(status: $0[server] == nil ? status : nil) } }
+    if writes, confirming.withLock({ $0.insert(server).inserted }) {
+      Task { [weak self] in
+        try? await Task.sleep(for: .seconds(1))
+        await self?.forgetSignedWrites(at: server, client)
+      }
+    }
     return reply
+  }
+
+  /// Forgets a server's writes once they are signed, so that a later `wait-signed` does not depend on that server.
+  private func forgetSignedWrites(at server: Int, _ client: RPCClient) async {
+    _ = confirming.withLock { $0.remove(server) }
+    guard !connections.isClosed, let write = unsigned.withLock({ $0[server] }),
+      (try? await client.callUnlessCancelled(RegistryMethod.waitSigned, [], timeoutMilliseconds: timeoutMilliseconds))
+        != nil
+    else { return }
+    unsigned.withLock { if $0[server] === write { $0[server] = nil } }
   }
 
   /// Sends `status` together with a write, so that a stopping node answers both before it closes the connection.

@@ -18,6 +18,13 @@ package enum RetryPolicy {
     }
 
     package var mayHaveBeenApplied: Bool { self == .noAnswer || self == .answer(.notSigned) }
+
+    /// Whether the failure concerns only the server of this attempt. It must then not replace the failure of an earlier
+    /// attempt that may have been applied.
+    package var concernsOnlyServer: Bool {
+      guard case .answer(let code) = self else { return true }
+      return code?.kind == .temporary || code == .notWritable || code == .notAuthorized
+    }
   }
 
   package enum Action: Sendable {

@@ -320,7 +320,10 @@ final class CallRunner {
       hasUntriedServer: link.hasAlternative && question != .status, waits: true)
     {
     case .done: return false
-    case .retry: stored.askAgain(question)
+    case .retry:
+      // All servers were tried. Begin a new round, since this one may be the one that is cut off.
+      link.answered()
+      stored.askAgain(question)
     case .nextServer where error.code == .timeoutExceeded:
       try linkFailed("not signed within \(settings.attemptMilliseconds) ms", .timeout)
     // The end of the connection is a separate event.

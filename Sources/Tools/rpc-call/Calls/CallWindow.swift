@@ -1,5 +1,6 @@
 import ProtomuxRPC
 import RegistryCalls
+import RegistryClient
 
 /// The calls in progress. They are sent in order, answered in any order, and taken out in order.
 struct CallWindow {
@@ -17,6 +18,8 @@ struct CallWindow {
     /// When the call times out, including all attempts.
     let deadline: UInt64
     var state = State.open
+    /// The answer of an earlier server that has stored the write.
+    var storedError: RPCError?
 
     var isOpen: Bool { if case .open = state { true } else { false } }
     var result: Result<[UInt8], RPCError>? { if case .answered(let result) = state { result } else { nil } }
@@ -102,6 +105,7 @@ struct CallWindow {
   /// Keeps a failed call for the next ``rewind(marksRepeats:)``. It is no longer in doubt.
   mutating func scheduleRetry(_ number: Int, after error: RPCError) {
     slots[number - first].state = .awaitingRetry(error)
+    if RetryPolicy.Failure(error).mayHaveBeenApplied { slots[number - first].storedError = error }
   }
 
   /// Fails the calls that wait for a retry, each with its server's error.
@@ -131,7 +135,9 @@ struct CallWindow {
   /// Stores an answer. Returns false when the call has one already.
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {
     guard number >= first, number < first + slots.count, slots[number - first].result == nil else { return false }
-    slots[number - first].state = .answered(result)
+    let storedError = slots[number - first].storedError
+    slots[number - first].state = .answered(
+      result.mapError { RetryPolicy.Failure($0).concernsOnlyServer ? storedError ?? $0 : $0 })
     unansweredCount -= 1
     if case .success(let bytes) = result { byteCount += bytes.count }
     return true

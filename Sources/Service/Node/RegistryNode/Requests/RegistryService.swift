@@ -41,6 +41,9 @@ public final class RegistryService {
       }
     }
 
+    /// Whether the call adds or removes a member.
+    var changesMembers: Bool { RegistryMethod.named(method)?.need == .admin }
+
     public init(caller: Fixed32, isLocal: Bool = false, method: String, value: [UInt8]) {
       self.caller = caller
       self.isLocal = isLocal
@@ -102,6 +105,8 @@ public final class RegistryService {
   var quorum: QuorumRead?
   /// Whether the other members do not let the node in, and so would never see its writes.
   var isShutOut: () -> Bool = { false }
+  /// The callers whose change of the members from an earlier batch still waits for a quorum.
+  var memberChangers: () -> Set<Fixed32> = { [] }
 
   /// What each caller may still read in this batch; see ``share(of:_:)``.
   private var shares: [Fixed32: Int] = [:]
@@ -155,10 +160,12 @@ public final class RegistryService {
 
     func append() throws {
       var batch = WriteBatch(self, isReadingOnly: isReadingOnly)
+      lazy var changers = memberChangers()
       for (index, operations, grant) in writes {
         // Any other error fails all calls: skipping only this one would change the order of the operations.
         do {
           if calls[index].isAbandoned() { throw RegistryFailure.abandoned }
+          if calls[index].changesMembers, changers.contains(calls[index].caller) { throw Wait.earlierChange }
           results[index] = .reply(
             try ConsistencyGuard(service: self, call: calls[index]).write(operations, grant, to: &batch))
         } catch
@@ -166,6 +173,7 @@ public final class RegistryService {
           || error is MembersInDoubt || error is MemberRefusal || error is Wait
         {
           results[index] = Outcome(error)
+          if results[index] == .suspended(.quorum), calls[index].changesMembers { changers.insert(calls[index].caller) }
         }
       }
       try batch.flush()

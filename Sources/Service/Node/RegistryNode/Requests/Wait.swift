@@ -50,6 +50,8 @@ enum Wait: Error, Equatable {
   case blocks(String)
   /// A majority's confirmation that the node's signed state is current.
   case quorum
+  /// The same caller's earlier change of the members, which waits for a quorum and must not be overtaken.
+  case earlierChange
   /// The signatures of a majority: on stored writes, or on the records by which a write is to be judged.
   case signature(isStored: Bool)
   /// New signed changes, for a long poll.
@@ -64,7 +66,7 @@ enum Wait: Error, Equatable {
     switch self {
     case .writeLock(let reason): .busy(reason)
     case .blocks(let reason): .missingBlock(reason)
-    case .quorum:
+    case .quorum, .earlierChange:
       .refused("A majority of the indexers has not confirmed that the node's state is current", .noMajority)
     case .signature(isStored: true):
       .refused("The node has stored its writes, but a majority of the indexers has not signed them yet", .notSigned)

@@ -1,4 +1,5 @@
 import Autobase
+import ByteCoding
 import Corestore
 import Hypercore
 import Registry
@@ -50,6 +51,11 @@ final class WaitQueue {
       Rule(
         isOver: { $0.isQuorumDecided($1) }, pollTime: max(now, quorum.nextQuestionTime), onWake: .run,
         deadline: entry.since + Self.shortTimeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
+    case .earlierChange:
+      Rule(
+        isOver: { !$0.snapshot.memberChangers.contains($1.request.call.caller) },
+        pollTime: now + Self.lockPollMilliseconds, onWake: .run,
+        deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
     case .signature:
       Rule(
         isOver: { $0.isSigned($1.request.call) },
@@ -94,6 +100,7 @@ final class WaitQueue {
     private unowned let queue: WaitQueue
     lazy var mayWrite = queue.mayWrite(hasWrites: true)
     lazy var signedLength = try? queue.node.base.view(RegistryView.name).signedLength
+    lazy var memberChangers = queue.memberChangers
     lazy var prospect = queue.quorum.prospect
 
     init(_ queue: WaitQueue) { self.queue = queue }
@@ -142,13 +149,13 @@ final class WaitQueue {
     return finished
   }
 
-  /// Removes the writes that wait for the lock or for blocks. They must run before newer writes, or an old value would replace
+  /// Removes the writes that wait for the lock, for blocks or for an earlier change. They must run before newer writes, or an old value would replace
   /// a newer one.
   func takeWrites() -> [Request] {
     var writes: [Request] = []
     entries.removeAll { entry in
       switch entry.wait {
-      case .writeLock: break
+      case .writeLock, .earlierChange: break
       case .blocks where entry.request.call.writes: break
       default: return false
       }
@@ -207,6 +214,11 @@ final class WaitQueue {
 
   /// Whether a request waits for the right to append.
   var isLockAwaited: Bool { entries.contains { if case .writeLock = $0.wait { true } else { false } } }
+
+  /// The callers whose change of the members waits for a quorum.
+  var memberChangers: Set<Fixed32> {
+    Set(entries.lazy.filter { $0.wait == .quorum && $0.request.call.changesMembers }.map(\.request.call.caller))
+  }
 
   private var isQuorumAwaited: Bool { entries.contains { $0.wait == .quorum } }
 
