@@ -90,6 +90,13 @@ import Testing
     #expect(try cluster.members[0].node.base.member(key)?.isRemoved == true)
   }
 
+  @Test func aChangeOfMembersThatAppendsNothingNeedsAMajority() throws {
+    let key = try #require(cluster.members[1].node.localKey)
+    submit("again", .init(right: .admin, method: "add-writer", value: WriterKey(key).encoded()))
+    try run(3_000)
+    #expect(takeAnswers() == ["again": "NO_MAJORITY"])
+  }
+
   @Test func aShutdownFirstEndsTheWaitsForOtherNodes() throws {
     scheduler.beginShutdown()
     #expect(takeAnswers() == ["quorum": "STOPPING", "signature": "NOT_SIGNED"])

@@ -65,7 +65,7 @@ extension Definition {
     return try Definition(text: text(files, name: "registry", version: 0, description: description))
   }
 
-  /// The definition of a new database. The registry's own description gives the registry.
+  /// The definition of a new database. A description equal to the built-in registry's gives ``registry``.
   package static func first(_ description: Description) throws -> Definition {
     (try? description.build(after: nil)) == registry.specification ? registry : try Definition(description, after: nil)
   }

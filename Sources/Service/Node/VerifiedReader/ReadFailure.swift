@@ -15,7 +15,7 @@ package enum ReadFailure: Error {
   case olderIndexers(Fixed32, wereForced: Bool)
   case foreignCheckpoint(Fixed32)
   case severalViews([Fixed32])
-  /// None of these has proved to be one.
+  /// None of these nodes has proved that it is an indexer.
   case noIndexer([PeerAddress])
   case unknownIndexers(Fixed32)
   /// - Parameter claims: what the peers say instead.

@@ -20,10 +20,11 @@ struct BinaryCoding: MethodCoding {
   }
 
   /// Shared between the copies of a coding, which may be on the thread that reads the input.
-  final class Flag: Sendable { let isSet = Atomic(false) }
+  final class Flag: Sendable { let value = Mutex<Bool?>(nil) }
 
-  /// Set when a request of `list-entries` had query options, which only an ``EntryQueryCoding`` can send.
-  let sawQuery = Flag()
+  /// Whether the first request of `list-entries` had query options, which only an ``EntryQueryCoding`` can send. Later requests
+  /// do not count, or the form of the replies would depend on how fast the input arrives.
+  let beganWithQuery = Flag()
   let kind: CallKind
   let hasNamedTypes: Bool
   private let known: RegistryMethod?
@@ -108,9 +109,14 @@ struct BinaryCoding: MethodCoding {
   }
 
   private func encode(_ json: JSON?, _ isStrict: Bool) throws(FormError) -> [UInt8] {
-    if isOfRegistry, EntryQuery.isNeeded(kind.method, json) {
-      sawQuery.isSet.store(true, ordering: .relaxed)
-      throw FormError("query options need a node that has list-entry; in a batch, the first request must have one, too")
+    if isOfRegistry, kind.method == EntryQuery.method, let json {
+      let isQuery = EntryQuery.isNeeded(kind.method, json)
+      if isQuery, isStrict { _ = try EntryQuery.request(json) }
+      beganWithQuery.value.withLock { $0 = $0 ?? isQuery }
+      guard !isQuery else {
+        throw FormError(
+          "query options need a node that has list-entry; in a batch, the first request must have one, too")
+      }
     }
     var form = requestForm
     if let known, known.request != known.widestRequest {

@@ -46,7 +46,7 @@ final class MethodLookup {
   /// - Parameter fitsNothing: whether no valid request has come before or after it.
   /// - Returns: whether the coding has changed.
   func reconsider(fitsNothing: Bool) throws -> Bool {
-    if (coding as? BinaryCoding)?.sawQuery.isSet.load(ordering: .relaxed) == true, try adoptEntryQuery() { return true }
+    if (coding as? BinaryCoding)?.beganWithQuery.value.withLock({ $0 }) == true, try adoptEntryQuery() { return true }
     if isPresumed {
       // A mistake in a call of the registry is named even when no server runs.
       try describe(isQuiet: isOfRegistry || !fitsNothing)

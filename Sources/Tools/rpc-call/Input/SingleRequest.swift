@@ -38,7 +38,11 @@ struct SingleRequest {
     guard let text = try? reader.next(), text.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else {
       return try encode(.none, coding)
     }
-    if let json = try? JSON(parsingExactly: text), EntryQuery.isNeeded(method, json) { return try encode(json, coding) }
+    if let json = try? JSON(parsingExactly: text), EntryQuery.isNeeded(method, json),
+      (try? EntryQuery.request(json)) != nil
+    {
+      return try encode(json, coding)
+    }
     do { return try encode(JSON(parsingExactly: text), coding) } catch {
       // The file may be meant for a later command of a script.
       warning = "standard input is ignored: \(error)"

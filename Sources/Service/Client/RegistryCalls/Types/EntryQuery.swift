@@ -17,7 +17,7 @@ package enum EntryQuery {
 
   /// Whether a call needs the translation.
   package static func isNeeded(_ name: String, _ request: JSON?) -> Bool {
-    name == method && (options.contains { request?[$0] != nil } || request?["after"]?.object != nil)
+    name == method && (options.contains { request?[$0]?.isNull == false } || request?["after"]?.object != nil)
   }
 
   /// The request for `list-entry`. As in a ``ListRequest``, an empty text counts as none.

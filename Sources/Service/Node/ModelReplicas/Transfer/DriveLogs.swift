@@ -100,7 +100,7 @@ package final class DriveLogs {
     return peer.isNode || peer.named.contains(log) || peer.named.contains(discoveryKey(of: drive))
   }
 
-  /// Records that a peer has asked for a log. Returns whether the log was added to the peer's set.
+  /// Records that a peer has asked for a log. Returns false if that was known, or the peer has named too many logs.
   func heard(of log: Fixed32, on stream: ReplicationStream) -> Bool {
     let id = ObjectIdentifier(stream)
     if peers[id] == nil { peers[id] = Peer(stream) }

@@ -148,7 +148,7 @@ package final class HeartbeatService {
     answers = []
   }
 
-  /// Stores what other members confirm, and passes on what this node confirms.
+  /// Exchanges ``Confirmations``, which say what operations members without cards know: stores the indexers', and sends ours.
   private func exchangeConfirmations() {
     guard isWriteLockFree, let members = try? node.base.reading({ node.base.info.indexers.map(\.key) }) else { return }
     confirmAnswers()

@@ -215,7 +215,7 @@ public final class RegistryService {
     }
   }
 
-  /// Runs `body` with the caller's remaining work budget for this batch, in the unit of ``RecordScan``: about 10 ms in
+  /// Runs `body` with the caller's remaining work budget for this batch, in records and KiB read: about 10 ms in
   /// all. Callers without a key share one budget.
   package func share<R>(of caller: Fixed32 = Fixed32(), _ body: (inout Int) throws -> R) rethrows -> R {
     var work = shares[caller] ?? 512

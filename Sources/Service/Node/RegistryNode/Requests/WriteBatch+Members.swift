@@ -61,10 +61,16 @@ extension WriteBatch {
       LiveStatus.Node(key: $0, card: try service.card?($0) ?? service.node.card(of: $0))
     }
     (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
-    do { try self.change(change, key, check) } catch  where error is RegistryNodeError || error is LogError {
+    let hasChanged: Bool
+    do { hasChanged = try self.change(change, key, check) } catch  where error is RegistryNodeError || error is LogError
+    {
       // Other writes do not need the list of members, so they go on while it has not arrived.
       throw RegistryFailure(error)
     }
     guard node.base.isWritable else { throw AutobaseError.notWritable }
+    // A call that appends nothing is no repair, and its success would rest on a state that may be stale.
+    if !hasChanged, context.state?.hasGivenUpOnQuorum == true, service.quorum?.prospect == .good {
+      throw Wait.quorum.failure
+    }
   }
 }

@@ -49,8 +49,8 @@ extension WriteBatch {
 
   var countsOnce: Bool { context.id != nil }
 
-  /// Whether to put a record even if an equal one is stored. A `settled` call with an id is logged at once, so it would
-  /// not be checked again against a fresh state.
+  /// Whether to put a record even if an equal one is stored. The stored one may be stale, and a `settled` call with an
+  /// id gets no second attempt: its id would mark it as done without the put.
   package var mustPutEqual: Bool { countsOnce && context.consistency?.call.options.consistency == .settled }
 
   /// Logs the id of a call that has changed nothing. Otherwise its retry at another node could undo newer writes.

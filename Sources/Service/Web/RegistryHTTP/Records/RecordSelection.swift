@@ -26,7 +26,9 @@ struct RecordSelection: Sendable {
     let listsRecords = if case .records = kind { true } else { false }
     pagesByName =
       form.isEntries && listsRecords && given.all.allSatisfy { EntryPaths.basicParameters.contains($0.name) }
-    let collection = pagesByName ? form.collection : form.extendedCollection ?? form.collection
+    // The plan must be that of the same request without `only.plan`.
+    let isBasic = given.all.allSatisfy { EntryPaths.basicParameters.contains($0.name) || $0.name == "only.plan" }
+    let collection = form.isEntries && isBasic ? form.collection : form.extendedCollection ?? form.collection
     let limit = Int64(min(try given.number("limit") ?? 0, UInt64(Query.maximumLimit)))
     var request = JSONObject([("limit", .integer(limit)), ("reverse", .bool(try given.flag("reverse")))])
     for (member, parameter) in [
