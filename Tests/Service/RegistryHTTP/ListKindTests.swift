@@ -84,7 +84,7 @@ import Testing
   @Test(arguments: [
     "/entry?only.values=description", "/entry?only.values=type&index=by-owner", "/entry?only.count&by.change",
     "/entry?by.change&reverse", "/entry?by.change&index=by-type", "/entry?by.change&gt.name=a",
-    "/entry?by.change&after=%7B%7D", "/entry?only.count=many", "/entries?only.count",
+    "/entry?by.change&after=%7B%7D", "/entry?only.count=many", "/entries?only.sum",
   ])
   func wrongParametersAreRefused(target: String) throws {
     #expect(try Site().send("GET", target).status == .badRequest)
