@@ -227,7 +227,9 @@ final class CallRunner {
       // The signal is about to end the process.
       while Signals.termination != nil { pause() }
       let (text, cause) = link.ended(reason)
-      try linkFailed(text, cause == .hangUp && failoverReason != nil ? .timeout : cause)
+      // A stopping node hangs up right after its answer, which says more than the hang-up does.
+      guard cause == .hangUp, let error = failoverReason else { return try linkFailed(text, cause) }
+      try linkFailed(error.cause?.message ?? error.message, .timeout)
     }
   }
 
