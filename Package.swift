@@ -432,7 +432,7 @@ let package = Package(
         "GraphDrawing", "HypercoreArchive", "Hyperbee", "HyperDB", "JSON", "ProtomuxRPC", "Registry", "Replication",
         "Transport", "UDX",
       ], path: "Tests/Benchmarks/bench", swiftSettings: settings),
-    // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/fuzzing.md.
+    // Every decoder with what must hold for any input, for the tests and for the fuzzers; see docs/internals/fuzzing.md.
     .target(
       name: "FuzzTargets",
       dependencies: [
@@ -444,7 +444,7 @@ let package = Package(
     .testTarget(
       name: "FuzzTests", dependencies: ["TestSupport", "CompactEncoding", "FuzzTargets"], path: "Tests/Fuzz/KeptInputs",
       swiftSettings: settings),
-    // A cluster in one process, with a virtual clock, network and disks; see docs/simulation.md.
+    // A cluster in one process, with a virtual clock, network and disks; see docs/internals/simulation.md.
     .target(
       name: "SimulationKit",
       dependencies: [
@@ -465,7 +465,7 @@ let package = Package(
         "AutobaseClassic", "Protomux", "ProtomuxRPC", "DHTRPC", "HyperDHT", "Replication", "Transport", "Registry",
         "RegistryNode", "RegistryClient", "DatabaseNode",
       ], path: "Tests/Tools/Processes", swiftSettings: settings),
-    // The examples of docs/formats, and what comments cite of it.
+    // The examples of docs/reference/formats, and what comments cite of it.
     .testTarget(
       name: "FormatsTests",
       dependencies: [

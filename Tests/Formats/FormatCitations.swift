@@ -1,12 +1,12 @@
 import Glibc
 
-/// The sections of `docs/formats` that a source text names, as in "docs/formats/autobase.md §4.1, §4.2".
+/// The sections of `docs/reference/formats` that a source text names, as in "docs/reference/formats/autobase.md §4.1, §4.2".
 struct FormatCitations {
   /// Names of pages, each with the number of a section, or nil when only the page is named.
   private(set) var found: [(page: String, section: String?)] = []
 
   init(_ source: [UInt8]) {
-    let folder = "docs/formats/"
+    let folder = "docs/reference/formats/"
     // Most files cite nothing.
     guard (source + [0]).withUnsafeBytes({ strstr($0.bindMemory(to: CChar.self).baseAddress!, folder) }) != nil else {
       return

@@ -1,7 +1,7 @@
 import JSON
 import TestSupport
 
-/// A page of `docs/formats`: its headings, and its examples.
+/// A page of `docs/reference/formats`: its headings, and its examples.
 ///
 /// Examples are in blocks that begin with "```example". A line with a colon at its end names their type. Each other
 /// line is an example: a value as JSON, ` = `, and its bytes. Indented lines continue the line before; text after `#`

@@ -3,9 +3,9 @@ import Glibc
 import TestSupport
 import Testing
 
-/// The pages of `docs/formats` agree with the modules, and have the sections that comments name.
+/// The pages of `docs/reference/formats` agree with the modules, and have the sections that comments name.
 @Suite struct FormatTests {
-  @Test(arguments: files(in: "docs/formats"))
+  @Test(arguments: files(in: "docs/reference/formats"))
   func examplesMatchTheirBytes(page: String) throws {
     let examples = try load(page).examples
     #expect(!examples.isEmpty)
@@ -21,12 +21,12 @@ import Testing
 
   @Test func citedSectionsExist() throws {
     var pages: [String: FormatPage] = [:]
-    for name in Self.files(in: "docs/formats") { pages[name] = try load(name) }
+    for name in Self.files(in: "docs/reference/formats") { pages[name] = try load(name) }
     for file in Self.files(in: "Sources") + Self.files(in: "Tests") where file.hasSuffix(".swift") {
       // The names in this folder are examples of citations.
       guard !#filePath.hasSuffix(file) else { continue }
       for (name, section) in FormatCitations(try readFile("\(checkout)/\(file)")).found {
-        guard let page = pages["docs/formats/\(name)"] else {
+        guard let page = pages["docs/reference/formats/\(name)"] else {
           Issue.record("\(file) cites \(name), which is no page")
           continue
         }
@@ -36,14 +36,17 @@ import Testing
   }
 
   @Test(arguments: [
-    ("(docs/formats/autobase.md §4.1)", ["autobase.md 4.1"]),
-    ("Source: docs/formats/hypercore.md §3, §7 to §13.", ["hypercore.md 3", "hypercore.md 7", "hypercore.md 13"]),
-    ("(docs/formats/autobase.md §10.2–10.3)", ["autobase.md 10.2", "autobase.md 10.3"]),
+    ("(docs/reference/formats/autobase.md §4.1)", ["autobase.md 4.1"]),
     (
-      "docs/formats/wire.md §2; docs/formats/hypercore.md\n  /// §5.1, and others (§9)",
+      "Source: docs/reference/formats/hypercore.md §3, §7 to §13.",
+      ["hypercore.md 3", "hypercore.md 7", "hypercore.md 13"]
+    ),
+    ("(docs/reference/formats/autobase.md §10.2–10.3)", ["autobase.md 10.2", "autobase.md 10.3"]),
+    (
+      "docs/reference/formats/wire.md §2; docs/reference/formats/hypercore.md\n  /// §5.1, and others (§9)",
       ["wire.md 2", "hypercore.md 5.1"]
     ),
-    ("see docs/formats/databases.md.", ["databases.md -"]),
+    ("see docs/reference/formats/databases.md.", ["databases.md -"]),
   ])
   func citationsAreFound(text: String, citations: [String]) {
     #expect(FormatCitations(Array(text.utf8)).found.map { "\($0.page) \($0.section ?? "-")" } == citations)

@@ -11,7 +11,7 @@ const refs = ['main', 'v', '\u00fc', 'u\u0308']
 // Few, so that deletions meet at one place.
 const times = [0, 7, 2 ** 53 - 1]
 
-// Made here from docs/formats/models.md, since the handler is what is being tested.
+// Made here from docs/reference/formats/models.md, since the handler is what is being tested.
 const idOf = (version) => crypto.hash([Buffer.from('hypertools/version'), version]).subarray(0, 20)
 const placeOf = ({ name, time }) =>
   `\0${crypto.hash(Buffer.from(name)).toString('hex', 0, 16)}${time.toString(16).padStart(14, '0')}`

@@ -45,7 +45,7 @@
 /// A structure known at compile time is a type that conforms to these two protocols. A structure known only at run time
 /// is a ``Value``, which a ``Codec`` or ``Primitive`` found by name reads and writes.
 ///
-/// Source: docs/formats/hypercore.md §1, docs/formats/databases.md §1.
+/// Source: docs/reference/formats/hypercore.md §1, docs/reference/formats/databases.md §1.
 public enum ByteCodingOverview {}
 
 /// A value that can be written in the compact encoding.

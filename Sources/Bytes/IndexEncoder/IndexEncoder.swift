@@ -25,7 +25,7 @@
 /// confined to the prefix: a missing lower bound is `gte` prefix, a missing upper bound `lt` the prefix with its last
 /// byte `00` replaced by `01`.
 ///
-/// Source: docs/formats/databases.md §2.
+/// Source: docs/reference/formats/databases.md §2.
 public struct IndexEncoder: Sendable, Hashable {
   /// The types of the fields, in key order.
   public let types: [IndexType]

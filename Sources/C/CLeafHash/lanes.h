@@ -1,6 +1,6 @@
 /* Hashes four leaves of a Merkle log at once: BLAKE2b-256 (RFC 7693), with one leaf in each lane of an AVX2 register.
  *
- * This is C because Swift cannot compile a single function for a newer processor. See docs/adr/0028. */
+ * This is C because Swift cannot compile a single function for a newer processor. See docs/internals/adr/0028. */
 #if defined(__x86_64__)
 
 typedef unsigned long long hypertools_lanes __attribute__((vector_size(32)));

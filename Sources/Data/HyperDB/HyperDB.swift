@@ -48,7 +48,7 @@ public import Hypercore
 /// itself. With more than one change, only the first operation on an index key is carried out, so the newest change
 /// decides.
 ///
-/// Source: docs/formats/databases.md §5, §6.
+/// Source: docs/reference/formats/databases.md §5, §6.
 public final class HyperDB {
   /// The definition in use.
   public let schema: DatabaseSchema

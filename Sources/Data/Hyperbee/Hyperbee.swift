@@ -42,7 +42,7 @@ public import Hypercore
 /// call again. Blocks may come from untrusted peers: every length is checked, a walk is bounded by the maximum height
 /// of a tree, and an iteration by the number of blocks.
 ///
-/// Source: docs/formats/databases.md §3.
+/// Source: docs/reference/formats/databases.md §3.
 public final class Hyperbee {
   /// The underlying log. A snapshot reads from a snapshot of the log.
   public let log: any ReadableLog

@@ -19,7 +19,7 @@
 /// `uint` id, followed by the request in the schema's encoding for a value at the top, without a frame. Trailing bytes
 /// are ignored. The message carries no version.
 ///
-/// Source: docs/formats/databases.md §7.
+/// Source: docs/reference/formats/databases.md §7.
 public enum HyperdispatchOverview {}
 
 /// Why an operation, a message or a definition was refused. The text is that of the reference implementation where it

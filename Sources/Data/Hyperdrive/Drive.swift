@@ -34,7 +34,7 @@ import HypercoreCrypto
 /// Nothing is ever rewritten: a changed file gets new blocks and a new entry. There are no folders; a folder exists as
 /// long as a file below it does.
 ///
-/// Source: docs/formats/hyperdrive.md.
+/// Source: docs/reference/formats/hyperdrive.md.
 public final class Drive {
   /// The log that lists the files. Its key is the drive's, and its length the version.
   public let log: Hypercore

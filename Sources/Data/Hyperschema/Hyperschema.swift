@@ -49,5 +49,5 @@
 /// and it reads the flags only when bytes remain. A field that was not written becomes 0 (numbers, numeric enums, big
 /// integers), false, or null (everything else).
 ///
-/// Source: docs/formats/databases.md §4. ``Dialect`` describes the flags and nulls of older releases.
+/// Source: docs/reference/formats/databases.md §4. ``Dialect`` describes the flags and nulls of older releases.
 public enum HyperschemaOverview {}

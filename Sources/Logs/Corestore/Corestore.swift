@@ -77,7 +77,7 @@ public import HypercoreCrypto
 /// Invariants after any crash: the roots of every head are stored and hash to `root_hash`; the signature of a default
 /// state is valid; no block or node lies beyond the end of its log.
 ///
-/// Source: docs/formats/hypercore.md §6, §12, §14.
+/// Source: docs/reference/formats/hypercore.md §6, §12, §14.
 public final class Corestore {
   /// The transactions of the store, and the logs in use.
   public let context: StoreContext

@@ -65,7 +65,7 @@ public import HypercoreCrypto
 ///
 /// Numbers from peers and files are at most 2^53 − 1. Larger sums are refused.
 ///
-/// Source: docs/formats/hypercore.md §3, §4, §7 to §13.
+/// Source: docs/reference/formats/hypercore.md §3, §4, §7 to §13.
 public final class Hypercore {
   /// The largest size of a block, padding included: 15 MiB.
   public static let maximumBlockSize = 15_728_640

@@ -22,7 +22,7 @@ internal import CSodium
 ///
 /// `H` is BLAKE2b-256 without key and `‖` concatenates.
 ///
-/// Source: docs/formats/hypercore.md §2, §3, §6; docs/formats/wire.md §2, §3, §5, §12.3.
+/// Source: docs/reference/formats/hypercore.md §2, §3, §6; docs/reference/formats/wire.md §2, §3, §5, §12.3.
 public enum HypercoreCryptoOverview {}
 
 /// Initialising libsodium selects the fastest implementations for this processor. It also works without, but slowly.

@@ -1,7 +1,7 @@
 public import ByteCoding
 internal import CSodium
 
-/// The hashes of a Merkle log (docs/formats/hypercore.md §3). None of them allocates on the heap.
+/// The hashes of a Merkle log (docs/reference/formats/hypercore.md §3). None of them allocates on the heap.
 public enum MerkleHash {
   /// `H( 00 ‖ u64le(size) ‖ block )`, the hash of a leaf.
   public static func leaf(_ block: [UInt8]) -> Fixed32 { block.withUnsafeBytes { leaf($0) } }

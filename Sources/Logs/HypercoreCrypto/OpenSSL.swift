@@ -4,7 +4,7 @@ internal import Glibc
 /// libsodium, and encrypts three times as fast.
 ///
 /// It is loaded at its first use, because that takes longer than most tools run. Where it is missing, libsodium gives
-/// the same results. See docs/adr/0032.
+/// the same results. See docs/internals/adr/0032.
 struct OpenSSL: @unchecked Sendable {
   typealias Bytes = UnsafeRawPointer?
   typealias Result = UnsafeMutableRawPointer?

@@ -54,7 +54,7 @@
 /// asked in a query, 10 checks after hints, 3 pings for places in the table, 256 delayed answers, and for each host the
 /// bytes of answers that are longer than their requests.
 ///
-/// Source: docs/formats/dht.md.
+/// Source: docs/reference/formats/dht.md.
 public enum DHTRPC {
   /// The time between two ticks, in which a node looks after its table, in milliseconds.
   public static let tickMilliseconds = TickCounters.milliseconds

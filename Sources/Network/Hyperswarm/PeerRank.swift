@@ -1,4 +1,5 @@
-/// How soon a peer is dialled again, and before which others, by the reference's rules (docs/formats/hyperdht.md §10.1).
+/// How soon a peer is dialled again, and before which others, by the reference's rules
+/// (docs/reference/formats/hyperdht.md §10.1).
 package struct PeerRank {
   /// Whether the program has named the peer. Otherwise a search has found it.
   package var isNamed: Bool

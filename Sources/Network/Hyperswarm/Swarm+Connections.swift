@@ -1,6 +1,6 @@
 package import ByteCoding
 
-/// Which of two connections with a peer stays. Both sides must choose the same (docs/formats/hyperdht.md §10.2).
+/// Which of two connections with a peer stays. Both sides must choose the same (docs/reference/formats/hyperdht.md §10.2).
 extension Swarm {
   /// Decides whether a new connection may stay, and closes it if not. One that it replaces is closed before this returns.
   package func admits(_ new: Connection, with key: Fixed32, now: UInt64) -> Bool {

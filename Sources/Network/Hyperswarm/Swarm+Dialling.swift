@@ -1,6 +1,6 @@
 package import ByteCoding
 
-/// When peers are dialled (docs/formats/hyperdht.md §10.1).
+/// When peers are dialled (docs/reference/formats/hyperdht.md §10.1).
 extension Swarm {
   /// Takes note that an attempt has ended without a connection.
   package func failed(_ key: Fixed32, because reason: Connection.Failure, now: UInt64) {

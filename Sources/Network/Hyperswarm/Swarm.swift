@@ -13,7 +13,7 @@ package import ByteCoding
 /// at swarm.nextDeadline          for key in swarm.advance(to: now) { dial it }
 /// ```
 ///
-/// Times are in milliseconds. Source: docs/formats/hyperdht.md §10.
+/// Times are in milliseconds. Source: docs/reference/formats/hyperdht.md §10.
 package final class Swarm<Connection: SwarmConnection> {
   package typealias Peer = SwarmPeer<Connection>
 

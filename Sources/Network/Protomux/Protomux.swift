@@ -35,7 +35,7 @@ internal import ByteCoding
 /// Unlike in the reference implementation, a CLOSE for an unpaired OPEN is not lost. The side that answers that OPEN
 /// later receives the waiting messages and then the CLOSE, and the opener gets the answer that it needs to free its id.
 ///
-/// Source: docs/formats/wire.md §4.
+/// Source: docs/reference/formats/wire.md §4.
 public struct Protomux: Sendable {
   /// How much the peer may make this side store.
   public struct Limits: Sendable {

@@ -24,7 +24,7 @@
 /// ``RPCEndpoint`` is one end of a channel, without I/O and without a clock: it reports its next deadline, and its
 /// owner passes in the time.
 ///
-/// Source: docs/formats/wire.md §12.
+/// Source: docs/reference/formats/wire.md §12.
 public enum ProtomuxRPC {
   /// The protocol name of RPC channels.
   public static let protocolName = "protomux-rpc"

@@ -14,7 +14,7 @@ public enum RPCValue {
 /// The handshake of a channel whose ends prove to each other that they know a secret: `uint flags (1 = has a
 /// capability) ‖ [32 bytes]`.
 ///
-/// Source: docs/formats/wire.md §12.3; the capability itself is `SharedCapability`.
+/// Source: docs/reference/formats/wire.md §12.3; the capability itself is `SharedCapability`.
 public struct CapabilityHandshake: Hashable, Sendable, CompactCodable {
   /// The proof; nil when the sender has no secret.
   public let capability: Fixed32?

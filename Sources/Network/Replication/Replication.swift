@@ -83,7 +83,7 @@
 /// stored answers and bytes on a carrier (``ReplicationSettings``). Anything above a limit waits, is dropped, or
 /// ends the connection. ``CoreReplicationStatus/Wait`` names what a log waits for.
 ///
-/// Source: docs/formats/wire.md §5 to §11.
+/// Source: docs/reference/formats/wire.md §5 to §11.
 public enum Replication {
   /// The protocol's name in a muxer. The id is the log's discovery key.
   public static let protocolName = "hypercore/alpha"

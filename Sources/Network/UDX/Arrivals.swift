@@ -1,4 +1,4 @@
-/// Packets that arrived after a gap (docs/formats/udx.md §4.2).
+/// Packets that arrived after a gap (docs/reference/formats/udx.md §4.2).
 struct Arrivals {
   /// The number of the next packet that the stream needs.
   private(set) var expected: UInt32

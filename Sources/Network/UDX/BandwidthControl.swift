@@ -1,4 +1,4 @@
-/// Fills the slowest link of the path and keeps the queue before it short (docs/formats/udx.md §7.4).
+/// Fills the slowest link of the path and keeps the queue before it short (docs/reference/formats/udx.md §7.4).
 ///
 /// It measures the rate at which packets arrive, and the shortest time of an answer. Their product is what fits onto the
 /// path; a little more keeps the link busy. That little grows more slowly than the rate, so that of two streams on one link

@@ -1,4 +1,4 @@
-/// Decides how many packets of a stream may be on their way, and how fast they leave (docs/formats/udx.md §7.4).
+/// Decides how many packets of a stream may be on their way, and how fast they leave (docs/reference/formats/udx.md §7.4).
 protocol CongestionControl: AnyObject {
   /// Packets arrived.
   func delivered(_ report: DeliveryReport)

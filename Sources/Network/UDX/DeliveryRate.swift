@@ -1,4 +1,4 @@
-/// Measures how fast packets arrive (docs/formats/udx.md §7.4).
+/// Measures how fast packets arrive (docs/reference/formats/udx.md §7.4).
 struct DeliveryRate {
   /// What was known when a packet left.
   struct Mark {

@@ -1,4 +1,4 @@
-/// The packets on their way: which of them arrived, and which were lost (docs/formats/udx.md §7).
+/// The packets on their way: which of them arrived, and which were lost (docs/reference/formats/udx.md §7).
 struct Flight {
   /// What an acknowledgement said that was not known before.
   struct Delivery {

@@ -1,4 +1,4 @@
-/// How long an answer takes, from samples in milliseconds (docs/formats/udx.md §7.1).
+/// How long an answer takes, from samples in milliseconds (docs/reference/formats/udx.md §7.1).
 struct RoundTrip {
   /// The smoothed time and its variation, in microseconds; nil before the first sample.
   private var smoothed: UInt64?

@@ -28,7 +28,7 @@ public import ByteCoding
 ///
 /// Time is in milliseconds and never goes back.
 ///
-/// Source: docs/formats/udx.md.
+/// Source: docs/reference/formats/udx.md.
 public final class UDXEndpoint {
   private let agenda: Agenda
 

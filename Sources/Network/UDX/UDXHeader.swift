@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The 20 bytes that every datagram of a stream begins with (docs/formats/udx.md §2).
+/// The 20 bytes that every datagram of a stream begins with (docs/reference/formats/udx.md §2).
 public struct UDXHeader: Sendable, Equatable {
   /// What the datagram holds.
   public var flags: UDXFlags

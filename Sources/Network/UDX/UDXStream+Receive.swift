@@ -5,7 +5,7 @@ extension UDXStream {
   /// is 0.
   static let slackByteCount = 64 << 10
 
-  /// Handles a datagram (docs/formats/udx.md §4).
+  /// Handles a datagram (docs/reference/formats/udx.md §4).
   func receive(_ header: UDXHeader, _ payload: UnsafeRawBufferPointer, at now: UInt64) {
     remoteWindow.unansweredCount = 0
     if header.flags.contains(.heartbeat) {
@@ -40,7 +40,7 @@ extension UDXStream {
     if !isClosed { agenda.addReady(self) }
   }
 
-  /// Passes a datagram on to the peer of another stream (docs/formats/udx.md §10).
+  /// Passes a datagram on to the peer of another stream (docs/reference/formats/udx.md §10).
   func relay(_ header: UDXHeader, _ payload: UnsafeRawBufferPointer, to target: UDXStream) {
     if let path = target.path, agenda.datagrams.hasRoomForOther {
       var header = header

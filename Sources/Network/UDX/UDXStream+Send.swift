@@ -1,5 +1,5 @@
 extension UDXStream {
-  /// The bytes of a stream or a message that fit into one datagram (docs/formats/udx.md §6).
+  /// The bytes of a stream or a message that fit into one datagram (docs/reference/formats/udx.md §6).
   static let payloadByteCount = 1152
   /// Most packets on their way and after them, so that the peer can keep them all.
   private static let packetCount = 8192

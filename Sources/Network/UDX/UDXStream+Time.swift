@@ -12,7 +12,7 @@ struct Recovery {
   }
 }
 
-/// The state of a stream's single timer (docs/formats/udx.md §7.3).
+/// The state of a stream's single timer (docs/reference/formats/udx.md §7.3).
 struct RetransmissionTimer {
   /// When the timeout began to run.
   private var start: UInt64 = 0
@@ -53,7 +53,7 @@ struct RetransmissionTimer {
   }
 }
 
-/// How much the peer will take (docs/formats/udx.md §5).
+/// How much the peer will take (docs/reference/formats/udx.md §5).
 struct RemoteWindow {
   private(set) var byteCount = 4 << 20
   /// The numbers in the datagram that said so.

@@ -91,7 +91,7 @@ import HypercoreCrypto
 /// A base that is at least 16 system blocks behind the signed state does not apply all nodes up to there. It
 /// fetches the signed heads of the system core and of the views, the info, the records of indexers and heads, and
 /// the last block of every core, then moves its views there in one transaction (``Autobase/fastForward(now:)``). In
-/// the same way it reaches a later system core, and the first one if it knows only its key (docs/formats/chain.md).
+/// the same way it reaches a later system core, and the first one if it knows only its key (docs/reference/formats/chain.md).
 /// A base that does not write fetches the other blocks of views afterwards; until they are stored,
 /// ``Autobase/advance()`` may have to wait for one that `apply` reads. ``Autobase/orderHistory(keptBytes:)`` also
 /// begins after such a state if older nodes are not stored.
@@ -103,7 +103,7 @@ import HypercoreCrypto
 /// indexers. The last flush of the system view is written again with version 2, the new indexers and an entropy
 /// `H(ENTROPY ‖ u64le(length) ‖ last entropy ‖ indexers)`. From then on, the entropy replaces the namespace of the
 /// first indexer and changes with the set of indexers. Its hash goes into `_encryption`, and the keys of later
-/// blocks are derived from it (docs/formats/autobase.md §15).
+/// blocks are derived from it (docs/reference/formats/autobase.md §15).
 ///
 /// ## Recovery after data loss
 ///
@@ -145,7 +145,7 @@ import HypercoreCrypto
 /// * An error in `apply` undoes the call that led to it, and the base continues from the previous state. The
 ///   reference closes the base; ``Options/closesOnError`` does the same here.
 ///
-/// Source: docs/formats/autobase.md.
+/// Source: docs/reference/formats/autobase.md.
 public final class Autobase {
   /// The base's key: the core key of the bootstrap writer.
   public let key: Fixed32
@@ -260,7 +260,7 @@ public final class Autobase {
   }
 }
 
-/// Keys of the local values that a base keeps in its logs' user data (docs/formats/autobase.md §1.1).
+/// Keys of the local values that a base keeps in its logs' user data (docs/reference/formats/autobase.md §1.1).
 package enum UserDataKey {
   package static let referrer = "referrer"
   package static let local = "autobase/local"

@@ -165,5 +165,5 @@
 ///
 /// ``LinearizedView`` describes how to use views.
 ///
-/// Source: docs/formats/autobase-classic.md.
+/// Source: docs/reference/formats/autobase-classic.md.
 public enum AutobaseClassicOverview {}

@@ -13,7 +13,7 @@ struct RegistryAdmin: ToolCommand {
       CommandGroup(
         name: "Setup",
         subcommands: [
-          InitCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self, ConfigCommand.self,
+          InitCommand.self, KeyCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self, ConfigCommand.self,
           StageOptionsCommand.self,
         ]),
       CommandGroup(

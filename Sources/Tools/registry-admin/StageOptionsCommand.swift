@@ -13,7 +13,7 @@ struct StageOptionsCommand: ParsableCommand {
   var words: [String] = []
 
   private static let ofInit: Set = [
-    "-b", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex",
+    "-b", "--base", "--bootstrap", "--schema", "--join", "--join-file", "--private", "--system", "--hex",
   ]
 
   func run() throws {

@@ -1,7 +1,7 @@
 /// A decoder, or a state machine that reads messages, with the rules that must hold for any input.
 ///
 /// The same list serves two programs: the fuzzers of the package `Fuzz`, which search for inputs that break a target,
-/// and the tests, which try every kept input on every run. See docs/fuzzing.md.
+/// and the tests, which try every kept input on every run. See docs/internals/fuzzing.md.
 public struct FuzzTarget: Sendable {
   /// The name on the command line, and of the folder with the inputs that are kept.
   public let name: String

@@ -67,7 +67,7 @@ import Testing
     }
   }
 
-  /// The reference leaves out the seek nodes when the target is not under the first root (docs/formats/hypercore.md
+  /// The reference leaves out the seek nodes when the target is not under the first root (docs/reference/formats/hypercore.md
   /// §10.5), because its byte offsets are then not numbers.
   private static func lacksSeek(
     _ request: ProofRequest, of writer: TestCore, _ expected: Proof, _ made: Proof

@@ -4,7 +4,7 @@ import Testing
 
 @testable import DHTRPC
 
-/// The memory and work that other nodes can cause is limited (docs/formats/dht.md §10).
+/// The memory and work that other nodes can cause is limited (docs/reference/formats/dht.md §10).
 @Suite struct LimitTests {
   @Test func tableHasTwentyNodesInABucket() throws {
     var node = Node.make()

@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  /// Blocks are taken under any head that the writer signed (docs/adr/0013-blocks-under-an-older-head.md).
+  /// Blocks are taken under any head that the writer signed (docs/internals/adr/0013-blocks-under-an-older-head.md).
   @Test(arguments: liveSeeds) func blocksAreFetchedUnderAnOlderHead(seed: UInt64) throws {
     let world = try World(seed: seed)
     let (network, ahead, behind) = (world.network, world.ahead, world.behind)

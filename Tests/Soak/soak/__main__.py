@@ -44,7 +44,7 @@ def parse() -> argparse.Namespace:
     events, operations = [event.name for event in EVENTS], [operation.name for operation in OPERATIONS]
     parser = argparse.ArgumentParser(
         "scripts/soak", allow_abbrev=False,
-        description="Runs clusters under load and faults, and checks what they answered; see docs/soak.md.",
+        description="Runs clusters under load and faults, and checks what they answered; see docs/internals/soak.md.",
         epilog="Exit status: 0 all checks passed, 1 one failed, 2 wrong usage, 7 a file is missing or cannot be written.")
     add = parser.add_argument
     add("--seed", type=seeds, default=str(int.from_bytes(os.urandom(3), "big")), metavar="N[..LAST]",

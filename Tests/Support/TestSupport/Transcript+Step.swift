@@ -6,6 +6,8 @@ extension Transcript {
     public var output: [String] = []
     /// The lines of standard error; nil when they are among ``output``, as on a terminal.
     public var errors: [String]?
+    /// Lines that a command in the background must write before the next step begins, in any order.
+    var awaited: [String] = []
     /// Nil for any status.
     public var status: Int? = 0
     /// Where the step is written, for the report of a failure.

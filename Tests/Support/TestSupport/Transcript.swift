@@ -66,10 +66,15 @@ public struct Transcript: Sendable {
       where step.command.hasSuffix("&") && !lines.isEmpty {
         script += "await has_lines \(lines.count { $0 != "..." }) '\(file).\(kind)'\n"
       }
+      for line in step.awaited {
+        let pattern = line.replacing(/[\\\[.*^$]/) { "\\\($0.0)" }.replacing("…", with: ".*").replacing(
+          "'", with: "'\\''")
+        script += "await grep -qx -e '\(pattern)' '\(file).out'\n"
+      }
       script += "echo $_last >'\(file).status'\n"
     }
     // Stop the servers that the steps leave running.
-    return script + "jobs -p >'\(folder.path)/jobs'; kill $(cat '\(folder.path)/jobs') 2>/dev/null; wait\n"
+    return script + "jobs -p >'\(folder.path)/jobs'; command kill $(cat '\(folder.path)/jobs') 2>/dev/null; wait\n"
   }
 
   /// - Parameter shellSaid: nil if the shell ran too long.

@@ -1,4 +1,4 @@
-// Runs one script, and shows its failures. `scripts/test` calls it, with the folder of the tools in HYPERTOOLS_BIN.
+// Runs one script or the examples of one page, and shows its failures. `scripts/test` calls it, with the folder of the tools in HYPERTOOLS_BIN.
 // Usage: run-script [--update] PATH [PART OF A CASE'S TITLE]
 // Exit status: 0 when all cases passed, 1 when not, 2 when the script cannot be run.
 import Glibc
@@ -10,6 +10,11 @@ if updates { arguments.removeFirst() }
 do {
   guard let path = arguments.popFirst(), arguments.count < 2 else {
     throw CommandError("usage: run-script [--update] PATH [CASE]")
+  }
+  guard path.hasSuffix(".txt") else {
+    let failures = try PageExamples.failures(of: path)
+    for failure in failures { print("✘ \(path):\(failure)") }
+    exit(failures.isEmpty ? 0 : 1)
   }
   let script = try Script(path)
   let failures = try script.failures(ofCases: arguments.first ?? "")

@@ -5,7 +5,7 @@ import IndexEncoder
 /// How a field is written in a key.
 enum KeyType: Sendable {
   case plain(IndexType)
-  // The reference has none of these (docs/formats/databases.md §10.9). They begin with 0 for none, and else with 1.
+  // The reference has none of these (docs/reference/formats/databases.md §10.9). They begin with 0 for none, and else with 1.
   case nullable(IndexType)
   case number, date
 

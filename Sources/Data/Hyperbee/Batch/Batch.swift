@@ -23,7 +23,7 @@ import Hypercore
 ///
 /// An operation that throws closes the batch. Start again with a new batch, for example after fetching a missing block.
 ///
-/// Source: docs/formats/databases.md §3.3, §3.4.
+/// Source: docs/reference/formats/databases.md §3.3, §3.4.
 public final class Batch {
   /// An operation whose block ``flush()`` will encode.
   struct Pending {

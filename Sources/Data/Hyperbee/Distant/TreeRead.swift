@@ -1,7 +1,8 @@
 package import ByteCoding
 package import IndexEncoder
 
-/// One read of a range, as a value, so that whoever has the log can say which blocks it needs (docs/formats/chain.md §7).
+/// One read of a range, as a value, so that whoever has the log can say which blocks it needs
+/// (docs/reference/formats/chain.md §7).
 package struct TreeRead: Equatable {
   /// The most entries that one read takes, and skips before them.
   static let (maximumCount, maximumSkippedCount) = (256, 4_096)

@@ -3,7 +3,7 @@
 /// The last 64 bytes are a polynomial over GF(2), the first byte highest, modulo one of degree 53. A piece ends after a
 /// byte at which the low 20 bits of the remainder are zero, from 512 KiB on, and at 8 MiB at the latest.
 ///
-/// Source: docs/formats/hyperdrive.md §5.5.
+/// Source: docs/reference/formats/hyperdrive.md §5.5.
 public struct PieceCutter {
   static let minimum = 524_288
   static let maximum = 8_388_608

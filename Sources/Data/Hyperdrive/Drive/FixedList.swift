@@ -3,7 +3,7 @@ package import Corestore
 import Hyperbee
 import Hypercore
 
-/// A drive that shows one state of another drive for ever, and shares its contents (docs/formats/models.md §5).
+/// A drive that shows one state of another drive for ever, and shares its contents (docs/reference/formats/models.md §5).
 ///
 /// Its manifest has the hash of all blocks, and no signers. So whoever has that state makes the same drive, without a secret.
 package struct FixedList {

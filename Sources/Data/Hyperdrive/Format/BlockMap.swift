@@ -10,7 +10,7 @@ import ByteCoding
 ///
 /// The content is the blocks named, in this order. A block may occur more than once.
 ///
-/// Source: docs/formats/hyperdrive.md §5.4.
+/// Source: docs/reference/formats/hyperdrive.md §5.4.
 struct BlockMap: Hashable, Sendable {
   struct Piece: Hashable, Sendable {
     var block: UInt64

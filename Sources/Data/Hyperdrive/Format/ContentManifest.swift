@@ -10,7 +10,7 @@ extension Manifest {
   ///
   /// The same key pairs sign both logs. Their namespaces differ, so that no signature fits the other log.
   ///
-  /// Source: docs/formats/hyperdrive.md §2.2.
+  /// Source: docs/reference/formats/hyperdrive.md §2.2.
   public var ofDriveContents: Manifest? {
     guard version >= 1 else { return nil }
     let key = key

@@ -8,7 +8,7 @@ public import JSON
 ///
 /// A reader takes the members in any order, ignores others, and takes a missing one as null or false.
 ///
-/// Source: docs/formats/hyperdrive.md §3.
+/// Source: docs/reference/formats/hyperdrive.md §3.
 public struct DriveEntry: Hashable, Sendable {
   /// Whether the file may be run.
   public var isExecutable: Bool

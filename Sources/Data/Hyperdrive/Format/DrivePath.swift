@@ -2,7 +2,7 @@
 ///
 /// Paths are compared by their bytes. Two spellings of one text, such as `é` as one or two characters, are two paths.
 ///
-/// Source: docs/formats/hyperdrive.md §4.
+/// Source: docs/reference/formats/hyperdrive.md §4.
 public struct DrivePath: Hashable, Sendable {
   /// The bytes, with a slash before each part.
   public let bytes: [UInt8]

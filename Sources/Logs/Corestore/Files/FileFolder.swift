@@ -3,7 +3,7 @@ import Glibc
 package import Hypercore
 package import SystemPackage
 
-/// The folder `files` of a store: large contents, each once, in files that never change (docs/adr/0032).
+/// The folder `files` of a store: large contents, each once, in files that never change (docs/internals/adr/0032).
 ///
 /// | name | file |
 /// |---|---|

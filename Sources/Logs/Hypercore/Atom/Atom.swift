@@ -12,7 +12,7 @@
 /// store. If one of its logs changes meanwhile, ``flush()`` throws
 /// ``SessionError/atomConflict(length:fork:foundLength:foundFork:)`` and writes nothing.
 ///
-/// Source: docs/formats/hypercore.md §12.2.
+/// Source: docs/reference/formats/hypercore.md §12.2.
 public final class Atom {
   /// The context of the sessions inside the atom.
   public let context: StoreContext

@@ -1,7 +1,7 @@
 /// Converts blocks to the form that is stored and hashed, and back.
 ///
 /// Blocks are encrypted before they are hashed: tree, sizes and signatures cover `padding ‖ ciphertext`. There is no
-/// authentication tag, because the tree authenticates the blocks (docs/formats/hypercore.md §13).
+/// authentication tag, because the tree authenticates the blocks (docs/reference/formats/hypercore.md §13).
 public protocol BlockEncryption: Sendable {
   /// Number of bytes before the contents of every stored block.
   var padding: Int { get }

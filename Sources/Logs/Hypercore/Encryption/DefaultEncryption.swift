@@ -12,7 +12,7 @@ internal import HypercoreCrypto
 /// The blinding key is `H(blockKey)`; the initialisers tell how the block key is derived. Decryption does not need the
 /// fork, because the pad is stored.
 ///
-/// Source: docs/formats/hypercore.md §13.1.
+/// Source: docs/reference/formats/hypercore.md §13.1.
 public struct DefaultEncryption: BlockEncryption, Hashable {
   /// The key that encrypts the contents.
   public let blockKey: Fixed32

@@ -12,7 +12,7 @@ internal import HypercoreCrypto
 /// After a pad that starts with 0 the contents are not encrypted. The pad depends on the contents, not on the fork, so
 /// a block at the same index always encrypts to the same bytes.
 ///
-/// Source: docs/formats/hypercore.md §13.2.
+/// Source: docs/reference/formats/hypercore.md §13.2.
 public struct RotatingEncryption: BlockEncryption {
   /// An encryption key and the keys derived from it.
   public struct Key: Hashable, Sendable {

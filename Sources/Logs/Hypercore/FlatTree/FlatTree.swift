@@ -19,7 +19,7 @@
 ///
 /// Indexes should be below 2^60. With larger ones the results wrap around instead of trapping.
 ///
-/// Source: docs/formats/hypercore.md §8.
+/// Source: docs/reference/formats/hypercore.md §8.
 public enum FlatTree {
   /// The index of the node at a depth and offset.
   @inlinable

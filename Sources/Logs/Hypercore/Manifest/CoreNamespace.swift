@@ -2,7 +2,7 @@ public import ByteCoding
 internal import HypercoreCrypto
 
 /// Constants that separate the hashes and signatures for different purposes: `namespace("hypercore", n)`
-/// (docs/formats/hypercore.md §3).
+/// (docs/reference/formats/hypercore.md §3).
 public enum CoreNamespace {
   /// Begins the signed bytes of a tree.
   public static let tree = namespace("hypercore", 0)

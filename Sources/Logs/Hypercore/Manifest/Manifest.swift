@@ -21,7 +21,7 @@ internal import HypercoreCrypto
 /// | 1 | one signer, quorum 1, no patches | signer |
 /// | 2 | all others | `uint flags (1 = allowPatch) ‖ uint quorum ‖ array(signer)` |
 ///
-/// Source: docs/formats/hypercore.md §4.1.
+/// Source: docs/reference/formats/hypercore.md §4.1.
 public struct Manifest: Hashable, Sendable {
   /// A key that may sign the log.
   public struct Signer: Hashable, Sendable {

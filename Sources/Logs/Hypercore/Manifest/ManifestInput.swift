@@ -53,7 +53,7 @@ public struct ManifestInput: Hashable, Sendable {
 }
 
 extension Manifest {
-  /// Checks the user's description and fills in the defaults (docs/formats/hypercore.md §4.2).
+  /// Checks the user's description and fills in the defaults (docs/reference/formats/hypercore.md §4.2).
   public init(_ input: ManifestInput) throws(ManifestError) {
     let count = UInt64(input.signers.count)
     if let quorum = input.quorum {

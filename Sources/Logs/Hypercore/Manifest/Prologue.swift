@@ -1,4 +1,4 @@
-/// The rules for a log with a prologue (docs/formats/hypercore.md §12.1, §12.4).
+/// The rules for a log with a prologue (docs/reference/formats/hypercore.md §12.1, §12.4).
 extension Manifest.Prologue {
   /// Refuses an append that would leave the log shorter than its prologue. A prologue is only ever copied as a whole.
   public func checkAppend(to newLength: UInt64) throws(MerkleError) {

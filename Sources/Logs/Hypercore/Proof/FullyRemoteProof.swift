@@ -2,7 +2,7 @@ public import ByteCoding
 internal import HypercoreCrypto
 
 /// A proof that a reader can check without any stored state: head, manifest and optionally one block
-/// (docs/formats/hypercore.md §10.6).
+/// (docs/reference/formats/hypercore.md §10.6).
 ///
 /// ```
 /// discoveryKey(32) ‖ data message with request 0, an upgrade from 0, and the manifest

@@ -1,6 +1,6 @@
 internal import ByteCoding
 
-/// Checks proofs (docs/formats/hypercore.md §11).
+/// Checks proofs (docs/reference/formats/hypercore.md §11).
 extension MerkleBatch {
   /// Applies a proof to a batch that has no changes yet.
   ///

@@ -1,7 +1,7 @@
 public import ByteCoding
 
 /// A peer's answer to a ``ProofRequest``: the nodes that connect the requested parts to a hash that the reader already
-/// trusts, or to a signed head (docs/formats/hypercore.md §10.3).
+/// trusts, or to a signed head (docs/reference/formats/hypercore.md §10.3).
 public struct Proof: Hashable, Sendable {
   /// A block and the siblings on its path up.
   public struct Block: Hashable, Sendable {

@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// Decides whether a proof is valid and may be stored (docs/formats/hypercore.md §11.3, §4.6).
+/// Decides whether a proof is valid and may be stored (docs/reference/formats/hypercore.md §11.3, §4.6).
 public struct ProofChecker<Nodes: NodeReader> {
   /// The core key.
   public let key: Fixed32

@@ -10,7 +10,7 @@ enum ProofPart {
   static let priority: UInt64 = 32
 }
 
-/// The message that carries a ``ProofRequest`` (docs/formats/hypercore.md §10.6).
+/// The message that carries a ``ProofRequest`` (docs/reference/formats/hypercore.md §10.6).
 ///
 /// ```
 /// uint flags ‖ uint id ‖ uint fork ‖ [1: uint index ‖ uint nodes] ‖ [2: same] ‖ [4: uint bytes ‖ uint padding]
@@ -64,7 +64,7 @@ extension RequestMessage: CompactEncodable, CompactDecodable {
   }
 }
 
-/// The message that carries a ``Proof`` (docs/formats/hypercore.md §10.6).
+/// The message that carries a ``Proof`` (docs/reference/formats/hypercore.md §10.6).
 ///
 /// ```
 /// uint flags ‖ uint request ‖ uint fork ‖ [1: uint index ‖ buffer value ‖ array(node)] ‖ [2: uint index ‖ array(node)]

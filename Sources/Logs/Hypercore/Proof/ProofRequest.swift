@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The parts that a reader asks a peer to prove, in any combination (docs/formats/hypercore.md §10.1).
+/// The parts that a reader asks a peer to prove, in any combination (docs/reference/formats/hypercore.md §10.1).
 public struct ProofRequest: Hashable, Sendable {
   /// A requested block or node, and how far up the proof must reach.
   public struct Target: Hashable, Sendable {

@@ -1,6 +1,6 @@
 internal import ByteCoding
 
-/// Makes the proofs that peers request, from a log's tree (docs/formats/hypercore.md §10.2).
+/// Makes the proofs that peers request, from a log's tree (docs/reference/formats/hypercore.md §10.2).
 public struct Prover<Nodes: NodeReader> {
   /// The head of the log.
   public let tree: MerkleTree

@@ -1,6 +1,6 @@
 internal import ByteCoding
 
-/// The result of comparing our log with a peer's log of the same fork (docs/formats/hypercore.md §11.4).
+/// The result of comparing our log with a peer's log of the same fork (docs/reference/formats/hypercore.md §11.4).
 public enum ConflictVerdict: Hashable, Sendable {
   /// The logs agree, or cannot be compared.
   case none

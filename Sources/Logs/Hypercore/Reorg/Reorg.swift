@@ -1,5 +1,5 @@
 /// Follows a log that its writer truncated and extended again. Compares hashes from the roots down to find how many
-/// leading blocks our log shares with the new one (docs/formats/hypercore.md §12.3).
+/// leading blocks our log shares with the new one (docs/reference/formats/hypercore.md §12.3).
 ///
 /// The search starts with a peer's answer to an upgrade {0, length} at the new fork. While ``want`` is not nil, the
 /// caller requests the hash of any leaf in its range with its number of nodes, and passes the answers to

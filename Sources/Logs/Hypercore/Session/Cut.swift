@@ -1,7 +1,7 @@
 package import ByteCoding
 
-/// How much of a log's past a store has given up on purpose (docs/adr/0045). Of the earlier blocks it keeps those that the
-/// log's owner still needs, and misses no others.
+/// How much of a log's past a store has given up on purpose (docs/internals/adr/0045). Of the earlier blocks it keeps
+/// those that the log's owner still needs, and misses no others.
 package struct Cut: Hashable, Sendable {
   package static let none = Cut(start: 0, state: 0)
   package static let userDataKey = "hypertools/cut"

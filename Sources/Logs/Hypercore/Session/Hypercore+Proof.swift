@@ -1,6 +1,6 @@
 internal import ByteCoding
 
-/// Makes proofs from a log and stores proofs into it (docs/formats/hypercore.md §10–§12.3). They always concern the
+/// Makes proofs from a log and stores proofs into it (docs/reference/formats/hypercore.md §10–§12.3). They always concern the
 /// default state.
 extension Hypercore {
   /// Answers a peer's request.

@@ -19,7 +19,7 @@ public import ByteCoding
 /// where `length` is the patch, `start` the signed length (ignored when read), and the positions select from the shared
 /// nodes.
 ///
-/// Source: docs/formats/hypercore.md §4.4.
+/// Source: docs/reference/formats/hypercore.md §4.4.
 public struct MultiSignature: Hashable, Sendable {
   /// The part of one signer.
   public struct Proof: Hashable, Sendable {

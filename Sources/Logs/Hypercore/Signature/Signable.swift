@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The bytes that a signer of a log signs (docs/formats/hypercore.md §4.3).
+/// The bytes that a signer of a log signs (docs/reference/formats/hypercore.md §4.3).
 ///
 /// ```
 /// [TREE(32) ‖ [context(32)]] ‖ treeHash(32) ‖ u64le(length) ‖ u64le(fork)

@@ -1,7 +1,7 @@
 public import ByteCoding
 public import HypercoreCrypto
 
-/// Decides whether a signature makes a tree the head of a core (docs/formats/hypercore.md §4.5).
+/// Decides whether a signature makes a tree the head of a core (docs/reference/formats/hypercore.md §4.5).
 public struct Verifier: Hashable, Sendable {
   /// The core key.
   public let key: Fixed32

@@ -13,7 +13,7 @@ public import ByteCoding
 /// A default area belongs to the core itself. A named area is a *draft*: it holds the blocks written on top of the
 /// first ``Dependency/length`` blocks of another area. The storage does not resolve that layering; its callers do.
 ///
-/// Source: docs/formats/hypercore.md §7, §14.
+/// Source: docs/reference/formats/hypercore.md §7, §14.
 public protocol Storage: AnyObject {
   // MARK: Transactions
 

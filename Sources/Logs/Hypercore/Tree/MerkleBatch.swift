@@ -4,7 +4,7 @@
 /// state. A batch that truncates (``ancestors`` < ``baseLength``) first deletes the nodes from index `2·ancestors` to
 /// `2·baseLength`, the nodes of ``FlatTree/innerNodes(across:)``, and the blocks from `ancestors` on.
 ///
-/// Source: docs/formats/hypercore.md §9.
+/// Source: docs/reference/formats/hypercore.md §9.
 public struct MerkleBatch: Sendable {
   /// The tree after the change.
   public internal(set) var tree: MerkleTree

@@ -3,7 +3,7 @@ internal import HypercoreCrypto
 
 /// A node of a log's Merkle tree.
 ///
-/// Its encoding in messages and in storage is `uint index ‖ uint size ‖ hash(32)` (docs/formats/hypercore.md §10.6).
+/// Its encoding in messages and in storage is `uint index ‖ uint size ‖ hash(32)` (docs/reference/formats/hypercore.md §10.6).
 @frozen
 public struct TreeNode: Hashable, Sendable {
   /// The position in the flat tree. Block i is leaf 2i.

@@ -5,7 +5,7 @@ public import ByteCoding
 /// `BLAKE2b-256(key = handshake hash, role constant ‖ core key)`, where the role is the sender's role on the secure
 /// stream. The role constants are `namespace("hypercore", 1)` for the initiator and `2` for the responder.
 ///
-/// Source: docs/formats/hypercore.md §3, docs/formats/wire.md §5.
+/// Source: docs/reference/formats/hypercore.md §3, docs/reference/formats/wire.md §5.
 public enum ReplicationCapability {
   private static let initiator = namespace("hypercore", 1)
   private static let responder = namespace("hypercore", 2)
@@ -27,7 +27,7 @@ public enum ReplicationCapability {
 /// `BLAKE2b-256(key = handshake hash, namespace("hyperswarm-capability", 0) ‖ role byte ‖ secret)`. The role byte is 1
 /// when the initiator of the stream sends it and 0 when the responder does.
 ///
-/// Source: docs/formats/wire.md §12.3.
+/// Source: docs/reference/formats/wire.md §12.3.
 public enum SharedCapability {
   /// The constant that separates these hashes from others.
   public static let constant = namespace("hyperswarm-capability", 0)

@@ -3,7 +3,7 @@ public import ByteCoding
 /// A position in a log: the first ``length`` blocks of the core ``key``. As an element of a clock, or of a node's
 /// heads, it names the node at that 1-based position.
 ///
-/// Encoded as `key fixed32, length uint` (docs/formats/autobase.md §2.1).
+/// Encoded as `key fixed32, length uint` (docs/reference/formats/autobase.md §2.1).
 public struct Checkout: Sendable, Hashable {
   /// The core key.
   public var key: Fixed32

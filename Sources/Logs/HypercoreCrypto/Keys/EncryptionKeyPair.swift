@@ -7,7 +7,7 @@ internal import CSodium
 /// (16 bytes), then the ciphertext. The nonce is BLAKE2b-192 of both public keys. A box is 48 bytes longer than its
 /// message.
 ///
-/// Source: docs/formats/hypercore.md §3.
+/// Source: docs/reference/formats/hypercore.md §3.
 public struct EncryptionKeyPair: Sendable, Hashable {
   /// 32 bytes: a point on the Montgomery curve.
   public let publicKey: Fixed32

@@ -3,7 +3,7 @@ public import ByteCoding
 /// Reads and writes the texts that name a 32-byte key: z-base-32 (52 characters), hex (64 digits in either case), or a
 /// URL `pear://KEY/…` or `hyper://KEY/…` around either. Everything after the key in a URL is ignored.
 ///
-/// Source: docs/formats/hypercore.md §2. The `hyper` scheme is our addition; the reference refuses it.
+/// Source: docs/reference/formats/hypercore.md §2. The `hyper` scheme is our addition; the reference refuses it.
 public enum KeyIdentifier {
   /// The z-base-32 text of a key: 52 characters, the last of them `y` or `o`.
   public static func encode(_ key: Fixed32) -> String { ZBase32.encode(key.bytes) }

@@ -10,7 +10,7 @@ public import ByteCoding
 ///
 /// Names are bytes; a text stands for its UTF-8 bytes.
 ///
-/// Source: docs/formats/hypercore.md §6.
+/// Source: docs/reference/formats/hypercore.md §6.
 public enum StoreDerivation {
   /// The namespace of a store that has no parent.
   public static let rootNamespace = Fixed32()

@@ -3,7 +3,7 @@
 /// Each character stands for five bits, most significant first. Zeros pad the last group. The alphabet, for the values
 /// 0 to 31, is `ybndrfg8ejkmcpqxot1uwisza345h769`.
 ///
-/// Source: docs/formats/hypercore.md §2.
+/// Source: docs/reference/formats/hypercore.md §2.
 public enum ZBase32 {
   /// The characters for the values 0 to 31.
   public static let alphabet = "ybndrfg8ejkmcpqxot1uwisza345h769"

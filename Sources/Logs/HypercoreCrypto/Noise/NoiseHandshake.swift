@@ -26,7 +26,7 @@ public import ByteCoding
 /// (second). Each message ends with its payload through encryptAndHash. At the end `HKDF(ck, empty)` gives the sending
 /// keys of the initiator and of the responder, 32 bytes each, and `h` identifies the connection.
 ///
-/// Source: docs/formats/wire.md §2.
+/// Source: docs/reference/formats/wire.md §2.
 public struct NoiseHandshake: Sendable {
   /// Which static keys the sides know before the handshake.
   public enum Pattern: Sendable, Hashable {

@@ -5,7 +5,7 @@ internal import CSodium
 ///
 /// The scalar of an Ed25519 key pair is the first half of the SHA-512 hash of its seed, clamped but not reduced.
 ///
-/// Source: docs/formats/wire.md §2.1.
+/// Source: docs/reference/formats/wire.md §2.1.
 public struct NoiseKeyPair: Sendable, Hashable {
   /// 32 bytes: a compressed point.
   public let publicKey: Fixed32

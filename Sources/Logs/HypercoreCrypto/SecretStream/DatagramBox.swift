@@ -9,7 +9,7 @@ public import ByteCoding
 ///
 /// The key is `BLAKE2b-256(key = handshake hash, role constant ‖ send constant)`, with the role of the sender.
 ///
-/// Source: docs/formats/wire.md §3.6.
+/// Source: docs/reference/formats/wire.md §3.6.
 public struct DatagramBox: Sendable {
   private let key: Fixed32
   private let start: UInt64

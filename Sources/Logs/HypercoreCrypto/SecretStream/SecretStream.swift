@@ -16,7 +16,7 @@ internal import CSodium
 ///
 /// The header is 24 random bytes. The sender chooses them and sends them unencrypted.
 ///
-/// Source: docs/formats/wire.md §3.3.
+/// Source: docs/reference/formats/wire.md §3.3.
 public struct SecretStream: Sendable {
   private var state: crypto_secretstream_xchacha20poly1305_state
 

@@ -20,7 +20,7 @@ public import ByteCoding
 /// ``maximumFrameCount``. So a peer without valid keys can make this side hold at most 96 bytes. Errors are final, and
 /// the peer is not told about them.
 ///
-/// Source: docs/formats/wire.md §3.
+/// Source: docs/reference/formats/wire.md §3.
 public struct SecureStream: Sendable {
   enum Phase: Sendable {
     case handshake(NoiseHandshake)

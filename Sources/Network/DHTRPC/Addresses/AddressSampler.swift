@@ -1,6 +1,6 @@
 import ByteCoding
 
-/// Learns this node's own address from what others say (docs/formats/dht.md §8).
+/// Learns this node's own address from what others say (docs/reference/formats/dht.md §8).
 struct AddressSampler: Sendable {
   /// What the samples agree on.
   enum Verdict: Hashable, Sendable {

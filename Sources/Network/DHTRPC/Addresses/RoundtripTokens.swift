@@ -1,7 +1,7 @@
 import ByteCoding
 import HypercoreCrypto
 
-/// The tokens that this node gives out: a sender that returns one has proved its address (docs/formats/dht.md §4).
+/// The tokens that this node gives out: a sender that returns one has proved its address (docs/reference/formats/dht.md §4).
 struct RoundtripTokens: Sendable {
   /// The older and the newer secret.
   private(set) var secrets: (Fixed32, Fixed32)

@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The datagram of a request (docs/formats/dht.md §2).
+/// The datagram of a request (docs/reference/formats/dht.md §2).
 public struct DHTRequest: Hashable, Sendable {
   /// Repeated by the response.
   public var transaction: UInt16

@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// The datagram of a response (docs/formats/dht.md §3).
+/// The datagram of a response (docs/reference/formats/dht.md §3).
 public struct DHTResponse: Hashable, Sendable {
   /// That of the request.
   public var transaction: UInt16

@@ -13,7 +13,7 @@ struct FirewallCheck: Sendable {
 }
 
 /// How a node learns its own address, whether strangers can reach it, and so whether it can have an id
-/// (docs/formats/dht.md §8).
+/// (docs/reference/formats/dht.md §8).
 extension DHTNode {
   /// Nodes that are asked in a firewall check.
   static let firewallCheckSize = 5

@@ -1,6 +1,6 @@
 import ByteCoding
 
-/// How nodes are added to the table, checked and removed (docs/formats/dht.md §6).
+/// How nodes are added to the table, checked and removed (docs/reference/formats/dht.md §6).
 extension DHTNode {
   /// After so many tries without an answer a node counts as down.
   static let sendsToBeDown = 4

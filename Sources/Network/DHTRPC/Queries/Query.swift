@@ -1,7 +1,7 @@
 import ByteCoding
 
-/// One search for the nodes that are closest to a target: which node to ask next, and when it ends (docs/formats/dht.md
-/// §7).
+/// One search for the nodes that are closest to a target: which node to ask next, and when it ends
+/// (docs/reference/formats/dht.md §7).
 struct Query: Sendable {
   /// The state of a node that an answer has named.
   private enum Mark: Sendable {

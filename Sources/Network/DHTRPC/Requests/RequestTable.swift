@@ -1,4 +1,4 @@
-/// The requests that have not ended: when they are sent, again and for the last time (docs/formats/dht.md §9).
+/// The requests that have not ended: when they are sent, again and for the last time (docs/reference/formats/dht.md §9).
 struct RequestTable: Sendable {
   private var requests: [UInt16: PendingRequest] = [:]
   private var transactions: [DHTTask: UInt16] = [:]

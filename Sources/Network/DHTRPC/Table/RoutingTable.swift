@@ -18,7 +18,7 @@ struct TableNode: Sendable {
   var order: UInt64 = 0
 }
 
-/// The nodes that this one knows: many of those that are close to it, few of the others (docs/formats/dht.md §6).
+/// The nodes that this one knows: many of those that are close to it, few of the others (docs/reference/formats/dht.md §6).
 struct RoutingTable: Sendable {
   /// The place in the id space from which the table is seen: this node's id, or a random one.
   let center: Fixed32

@@ -1,4 +1,4 @@
-/// Judges from the answers of each tick whether the network works (docs/formats/dht.md §9).
+/// Judges from the answers of each tick whether the network works (docs/reference/formats/dht.md §9).
 struct HealthMeter: Sendable {
   private(set) var health = DHTHealth.online
   private var answers = 0

@@ -1,4 +1,4 @@
-/// Counts the ticks that regular tasks of a node depend on (docs/formats/dht.md §9).
+/// Counts the ticks that regular tasks of a node depend on (docs/reference/formats/dht.md §9).
 struct TickCounters: Sendable {
   /// The number of this tick. It begins anywhere, so that nodes that start together do not ask together.
   private(set) var number: Int

@@ -3,7 +3,7 @@ public import DHTRPC
 public import HypercoreCrypto
 internal import UDX
 
-/// How a client finds a server and shakes hands with it (docs/formats/hyperdht.md §5.3).
+/// How a client finds a server and shakes hands with it (docs/reference/formats/hyperdht.md §5.3).
 extension HyperNode {
   /// Connects to the server of a key. ``HyperEvent/connected(_:_:)`` or ``HyperEvent/failed(_:_:)`` follows.
   ///

@@ -3,7 +3,7 @@ internal import DHTRPC
 internal import HypercoreCrypto
 internal import UDX
 
-/// How a client reaches a server that has answered its handshake (docs/formats/hyperdht.md §5.4).
+/// How a client reaches a server that has answered its handshake (docs/reference/formats/hyperdht.md §5.4).
 extension HyperNode {
   /// For how long a client looks for a way to the server.
   private static let reachPeriod: UInt64 = 10_000

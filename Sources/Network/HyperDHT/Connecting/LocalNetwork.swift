@@ -1,7 +1,7 @@
 package import ByteCoding
 internal import DHTRPC
 
-/// Which addresses are valid only in a part of the network (docs/formats/hyperdht.md §5.4).
+/// Which addresses are valid only in a part of the network (docs/reference/formats/hyperdht.md §5.4).
 extension IPv4Address {
   /// Whether the address belongs to a private network, or to this machine.
   package var isPrivate: Bool {

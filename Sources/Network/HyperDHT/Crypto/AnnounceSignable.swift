@@ -9,7 +9,7 @@ public import HypercoreCrypto
 ///
 /// So a signature is good for one node, for as long as the node accepts the token.
 ///
-/// Source: docs/formats/hyperdht.md §2.4.
+/// Source: docs/reference/formats/hyperdht.md §2.4.
 public struct AnnounceSignable: Sendable, Hashable {
   /// The key's or topic's place in the DHT.
   public var target: Fixed32

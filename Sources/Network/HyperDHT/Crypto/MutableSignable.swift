@@ -12,7 +12,7 @@ extension MutableValue {
     verifySignature(signature, of: Self.signable(seq: seq, value: value), publicKey: publicKey)
   }
 
-  /// `namespace ‖ H( uint seq ‖ buffer value )` (docs/formats/hyperdht.md §3.1).
+  /// `namespace ‖ H( uint seq ‖ buffer value )` (docs/reference/formats/hyperdht.md §3.1).
   static func signable(seq: UInt64, value: [UInt8]) -> [UInt8] {
     var size = Size()
     size.uint(seq)

@@ -7,7 +7,7 @@ internal import HypercoreCrypto
 /// nonce (24 random bytes) ‖ crypto_secretbox( HolepunchPayload )
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §6.2.
+/// Source: docs/reference/formats/hyperdht.md §6.2.
 public struct PayloadBox: Sendable {
   private let key: Fixed32
 

@@ -4,7 +4,7 @@ public import HypercoreCrypto
 /// The Noise handshake that travels in PEER_HANDSHAKE messages: the pattern IK, with a ``HandshakePayload`` in each of
 /// its two messages. The client knows the server's key.
 ///
-/// Source: docs/formats/hyperdht.md §4.2.
+/// Source: docs/reference/formats/hyperdht.md §4.2.
 public struct PeerHandshake: Sendable {
   private var noise: NoiseHandshake
 

@@ -4,7 +4,7 @@ internal import HypercoreCrypto
 /// The constants that make a signature or hash for one command invalid for any other. Their numbers are
 /// those of the commands.
 ///
-/// Source: docs/formats/hyperdht.md §1.1.
+/// Source: docs/reference/formats/hyperdht.md §1.1.
 enum PeerNamespace {
   static let handshake = of(.handshake)
   static let holepunch = of(.holepunch)
@@ -17,7 +17,7 @@ enum PeerNamespace {
 
 /// The place of a public key, or of a value, in the DHT: its hash.
 ///
-/// Source: docs/formats/hyperdht.md §1.1.
+/// Source: docs/reference/formats/hyperdht.md §1.1.
 public enum DHTTarget {
   /// Where a peer announces its key.
   public static func of(_ publicKey: Fixed32) -> Fixed32 {

@@ -9,7 +9,7 @@ public import ByteCoding
 ///
 /// With a refresh value alone it renews an earlier announcement.
 ///
-/// Source: docs/formats/hyperdht.md §2.3.
+/// Source: docs/reference/formats/hyperdht.md §2.3.
 public struct AnnounceMessage: Sendable, Hashable {
   /// The announced peer.
   public var peer: PeerRecord?

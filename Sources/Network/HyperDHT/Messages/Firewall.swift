@@ -1,6 +1,6 @@
 /// How a peer can be reached from outside, as it says itself.
 ///
-/// Source: docs/formats/hyperdht.md §4.3.
+/// Source: docs/reference/formats/hyperdht.md §4.3.
 public struct Firewall: RawRepresentable, Sendable, Hashable {
   public var rawValue: UInt64
 
@@ -18,7 +18,7 @@ public struct Firewall: RawRepresentable, Sendable, Hashable {
 
 /// Why a peer refuses to continue, inside the encrypted payloads.
 ///
-/// Source: docs/formats/hyperdht.md §4.3.
+/// Source: docs/reference/formats/hyperdht.md §4.3.
 public struct PeerError: RawRepresentable, Sendable, Hashable {
   public var rawValue: UInt64
 

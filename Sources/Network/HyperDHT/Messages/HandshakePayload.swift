@@ -15,7 +15,7 @@ public import DHTRPC
 ///
 /// Lists without items are left out. Of another version only the number is read.
 ///
-/// Source: docs/formats/hyperdht.md §4.3.
+/// Source: docs/reference/formats/hyperdht.md §4.3.
 public struct HandshakePayload: Sendable, Hashable {
   /// The version that the sender speaks.
   public var version: UInt64 = 1

@@ -9,7 +9,7 @@ public import DHTRPC
 /// [array(ipv4Address) addresses] ‖ [ipv4Address remoteAddress] ‖ [fixed32 token] ‖ [fixed32 remoteToken]
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §6.2.
+/// Source: docs/reference/formats/hyperdht.md §6.2.
 public struct HolepunchPayload: Sendable, Hashable {
   /// Why the sender gives up.
   public var error = PeerError.none

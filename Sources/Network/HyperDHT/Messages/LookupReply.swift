@@ -8,7 +8,7 @@ public import ByteCoding
 ///
 /// Nodes from before 2025-09 leave the bump out; it reads as 0.
 ///
-/// Source: docs/formats/hyperdht.md §2.2.
+/// Source: docs/reference/formats/hyperdht.md §2.2.
 public struct LookupReply: Sendable, Hashable {
   /// At most ``maximumPeerCount`` of the peers that the node knows.
   public var peers: [PeerRecord]

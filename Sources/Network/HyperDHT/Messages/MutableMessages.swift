@@ -6,7 +6,7 @@ public import ByteCoding
 /// uint seq ‖ buffer value ‖ fixed64 signature
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §3.1.
+/// Source: docs/reference/formats/hyperdht.md §3.1.
 public struct MutableValue: Sendable, Hashable {
   /// The version: a later value has a higher one.
   public var seq: UInt64
@@ -49,7 +49,7 @@ extension MutableValue: CompactCodable {
 /// fixed32 publicKey ‖ MutableValue
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §3.1.
+/// Source: docs/reference/formats/hyperdht.md §3.1.
 public struct MutablePutMessage: Sendable, Hashable {
   /// The key that signed the value.
   public var publicKey: Fixed32

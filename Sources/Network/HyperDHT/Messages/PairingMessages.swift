@@ -7,7 +7,7 @@ public import ByteCoding
 /// u8 flags {1: isInitiator} ‖ fixed32 token ‖ uint id ‖ uint seq = 0
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §8.
+/// Source: docs/reference/formats/hyperdht.md §8.
 public struct PairMessage: Sendable, Hashable {
   /// Whether the sender named the relay to the other side.
   public var isInitiator: Bool
@@ -54,7 +54,7 @@ extension PairMessage: CompactCodable {
 /// u8 flags = 0 ‖ fixed32 token
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §8.
+/// Source: docs/reference/formats/hyperdht.md §8.
 public struct UnpairMessage: Sendable, Hashable {
   /// The token of the pairing.
   public var token: Fixed32

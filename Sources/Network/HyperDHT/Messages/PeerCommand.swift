@@ -1,6 +1,6 @@
 /// The commands that HyperDHT adds to the DHT's own ones.
 ///
-/// Source: docs/formats/hyperdht.md §1.
+/// Source: docs/reference/formats/hyperdht.md §1.
 public enum PeerCommand: UInt64, Sendable, CaseIterable {
   /// Carries a handshake to the server of a key.
   case handshake = 0

@@ -8,7 +8,7 @@ public import DHTRPC
 /// [ipv4Address peerAddress] ‖ [ipv4Address relayAddress]
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §4.1.
+/// Source: docs/reference/formats/hyperdht.md §4.1.
 public struct PeerHandshakeMessage: Sendable, Hashable {
   /// Who sent it.
   public var mode: RelayMode

@@ -7,7 +7,7 @@ public import DHTRPC
 /// uint flags {1: peerAddress} ‖ uint mode ‖ uint id ‖ buffer payload ‖ [ipv4Address peerAddress]
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §6.1.
+/// Source: docs/reference/formats/hyperdht.md §6.1.
 public struct PeerHolepunchMessage: Sendable, Hashable {
   /// Who sent it.
   public var mode: RelayMode

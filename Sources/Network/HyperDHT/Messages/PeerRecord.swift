@@ -7,7 +7,7 @@ public import DHTRPC
 /// fixed32 publicKey ‖ array(ipv4Address) relayAddresses
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §2.1.
+/// Source: docs/reference/formats/hyperdht.md §2.1.
 public struct PeerRecord: Sendable, Hashable {
   /// The key that the peer proves in a handshake.
   public var publicKey: Fixed32

@@ -6,7 +6,7 @@ public import ByteCoding
 /// string plugin ‖ uint version ‖ uint command ‖ uint flags {1: value} ‖ [buffer value]
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §7.
+/// Source: docs/reference/formats/hyperdht.md §7.
 public struct PluginMessage: Sendable, Hashable {
   /// The name of the extension.
   public var plugin: String

@@ -1,6 +1,6 @@
 /// The sender of a message that nodes carry between a client and a server.
 ///
-/// Source: docs/formats/hyperdht.md §4.1.
+/// Source: docs/reference/formats/hyperdht.md §4.1.
 public enum RelayMode: UInt64, Sendable, CaseIterable {
   /// The client, to a node that knows the server, or to the server itself.
   case fromClient = 0

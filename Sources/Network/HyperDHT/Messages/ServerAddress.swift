@@ -7,7 +7,7 @@ public import DHTRPC
 /// fixed32 publicKey ‖ uint flags ‖ [1] array(ipv4Address) nodes
 /// ```
 ///
-/// Source: docs/formats/hyperdht.md §5.3.
+/// Source: docs/reference/formats/hyperdht.md §5.3.
 public struct ServerAddress: Sendable, Hashable {
   public var publicKey: Fixed32
   public var nodes: [DHTAddress]?

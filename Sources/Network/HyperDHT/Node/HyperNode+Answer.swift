@@ -2,7 +2,7 @@ internal import ByteCoding
 internal import DHTRPC
 internal import HypercoreCrypto
 
-/// How a node answers the commands of others (docs/formats/hyperdht.md §1 to §4).
+/// How a node answers the commands of others (docs/reference/formats/hyperdht.md §1 to §4).
 extension HyperNode {
   /// What a signature check or a forwarded message costs its sender, and what a handshake with a server does.
   private static let cost = 1

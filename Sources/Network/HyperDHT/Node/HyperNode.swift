@@ -40,7 +40,7 @@ public import UDX
 ///
 /// The time is in milliseconds, on a clock that never goes back and continues while the machine sleeps.
 ///
-/// Source: docs/formats/hyperdht.md.
+/// Source: docs/reference/formats/hyperdht.md.
 public final class HyperNode {
   /// The node's part in the DHT: its id, its address, and the nodes that it knows.
   public internal(set) var dht: DHTNode

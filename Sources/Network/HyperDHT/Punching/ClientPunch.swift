@@ -3,7 +3,7 @@ internal import DHTRPC
 internal import HypercoreCrypto
 internal import UDX
 
-/// A client's side of the talk about holes with a server (docs/formats/hyperdht.md §6.4).
+/// A client's side of the talk about holes with a server (docs/reference/formats/hyperdht.md §6.4).
 ///
 /// A probe does not say whom it is from, so each attempt has a socket of its own. The first probe that arrives there
 /// ends the attempt with a connection, at any step.

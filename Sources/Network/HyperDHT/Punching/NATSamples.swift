@@ -1,7 +1,8 @@
 internal import ByteCoding
 internal import DHTRPC
 
-/// What nodes say about the address of one socket, and so about the NAT in front of it (docs/formats/hyperdht.md §6.3).
+/// What nodes say about the address of one socket, and so about the NAT in front of it
+/// (docs/reference/formats/hyperdht.md §6.3).
 struct NATSamples {
   /// The kind of a NAT, and the addresses that it shows. Those of a random one have the port 0.
   struct Verdict: Hashable {

@@ -1,7 +1,7 @@
 internal import ByteCoding
 internal import DHTRPC
 
-/// The probes that one side sends until a stream is connected (docs/formats/hyperdht.md §6.5).
+/// The probes that one side sends until a stream is connected (docs/reference/formats/hyperdht.md §6.5).
 struct ProbeSeries {
   /// How the two NATs can be opened.
   enum Plan {

@@ -3,7 +3,7 @@ internal import DHTRPC
 internal import HypercoreCrypto
 internal import UDX
 
-/// A server's side of the talk about holes with one client (docs/formats/hyperdht.md §6.4).
+/// A server's side of the talk about holes with one client (docs/reference/formats/hyperdht.md §6.4).
 ///
 /// It uses the socket at which the server is announced, whose NAT is known already. So a handshake costs no socket.
 /// Nothing here ends the stream: the client may still come through the local network.

@@ -3,7 +3,7 @@ public import DHTRPC
 public import HypercoreCrypto
 internal import UDX
 
-/// How servers make themselves known (docs/formats/hyperdht.md §5.1).
+/// How servers make themselves known (docs/reference/formats/hyperdht.md §5.1).
 extension HyperNode {
   /// Lets clients reach this node under a key. ``HyperEvent/announced(_:)`` follows when they can find it.
   ///

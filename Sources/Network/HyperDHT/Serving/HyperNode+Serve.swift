@@ -3,7 +3,7 @@ internal import DHTRPC
 internal import HypercoreCrypto
 internal import UDX
 
-/// How a server takes handshakes (docs/formats/hyperdht.md §5.2).
+/// How a server takes handshakes (docs/reference/formats/hyperdht.md §5.2).
 extension HyperNode {
   /// For how long the same handshake gets the same answer, at least. A client sends it for 4 seconds, through several
   /// nodes.

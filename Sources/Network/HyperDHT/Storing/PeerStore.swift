@@ -7,7 +7,7 @@ internal import DHTRPC
 /// All of it is in memory, and bounded. Commands that store something need a token, and take no more than one signature
 /// check each.
 ///
-/// Source: docs/formats/hyperdht.md §2, §3.
+/// Source: docs/reference/formats/hyperdht.md §2, §3.
 struct PeerStore: Sendable {
   /// What the node does with a command.
   enum Answer: Equatable, Sendable {
@@ -173,7 +173,7 @@ struct PeerStore: Sendable {
 
 /// The error numbers of HyperDHT in responses.
 ///
-/// Source: docs/formats/hyperdht.md §3.1.
+/// Source: docs/reference/formats/hyperdht.md §3.1.
 public enum ValueErrorCode {
   /// Another value with the same version is stored.
   public static let versionReused: UInt64 = 16

@@ -2,7 +2,7 @@ public import ByteCoding
 internal import DHTRPC
 public import HypercoreCrypto
 
-/// How peers of a topic find each other (docs/formats/hyperdht.md §2.2).
+/// How peers of a topic find each other (docs/reference/formats/hyperdht.md §2.2).
 extension HyperNode {
   /// Looks for the peers of a topic, again and again: ``HyperEvent/found(_:topic:)`` names them, and
   /// ``HyperEvent/searched(topic:_:)`` follows each round.

@@ -1,6 +1,6 @@
 import Hypercore
 
-/// Requests for blocks (docs/formats/wire.md §8.3), and their cancellation.
+/// Requests for blocks (docs/reference/formats/wire.md §8.3), and their cancellation.
 extension CorePeer {
   /// Whether this side may send requests to the peer.
   var canBeAsked: Bool {

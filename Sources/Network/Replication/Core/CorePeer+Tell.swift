@@ -2,7 +2,7 @@ import ByteCoding
 import Hypercore
 import Protomux
 
-/// Announces local blocks and heads to the peer (docs/formats/wire.md §6.2, §6.4), and sends unrequested messages.
+/// Announces local blocks and heads to the peer (docs/reference/formats/wire.md §6.2, §6.4), and sends unrequested messages.
 extension CorePeer {
   /// Sends the local state once both sides have opened the channel.
   func greet() {

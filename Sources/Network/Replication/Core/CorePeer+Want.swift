@@ -1,4 +1,4 @@
-/// Asks the peer which blocks it has (docs/formats/wire.md §6.4).
+/// Asks the peer which blocks it has (docs/reference/formats/wire.md §6.4).
 extension CorePeer {
   /// Asks which blocks of a range the peer has, unless that was asked before.
   func want(_ range: Range<UInt64>, any: Bool = false) {

@@ -1,7 +1,7 @@
 import Hypercore
 import Protomux
 
-/// Announces changes of the log to peers (docs/formats/wire.md §6.2, §6.4).
+/// Announces changes of the log to peers (docs/reference/formats/wire.md §6.2, §6.4).
 extension CoreReplicator {
   /// A range of blocks that was stored or dropped.
   struct Change: Hashable {

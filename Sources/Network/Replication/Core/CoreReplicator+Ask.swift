@@ -148,7 +148,7 @@ extension CoreReplicator {
     asks.updates = open
   }
 
-  /// Whether no peer has, or may have, a newer head (docs/formats/wire.md §8.8).
+  /// Whether no peer has, or may have, a newer head (docs/reference/formats/wire.md §8.8).
   private var isUpToDate: Bool {
     guard upgrade == nil, reorg == nil else { return false }
     if peers.contains(where: { !$0.isOpen }) && peers.count(where: \.isActive) < 3 { return false }

@@ -1,6 +1,6 @@
 import Hypercore
 
-/// Follows higher forks (docs/formats/wire.md §8.6), and handles conflicting histories (§8.7).
+/// Follows higher forks (docs/reference/formats/wire.md §8.6), and handles conflicting histories (§8.7).
 extension CoreReplicator {
   /// Requests the head of the highest fork that a peer has, then hashes until the common history is known.
   func scheduleReorg() {

@@ -1,6 +1,6 @@
 import Hypercore
 
-/// Decides which requests to send to which peer (docs/formats/wire.md §8.3, §8.4).
+/// Decides which requests to send to which peer (docs/reference/formats/wire.md §8.3, §8.4).
 extension CoreReplicator {
   /// Sends requests. Call it inside a read transaction.
   func schedule() throws {

@@ -8,7 +8,7 @@ struct LogCondition {
   /// Number of blocks that the manifest fixes.
   var prologueLength: UInt64 = 0
   var isFrozen = false
-  /// The store has given up the blocks before this one (docs/adr/0045).
+  /// The store has given up the blocks before this one (docs/internals/adr/0045).
   var keptStart: UInt64 = 0
   var version: Hypercore.ContentVersion?
 

@@ -1,5 +1,5 @@
 /// How many bytes to ask of a peer at once: enough to fill the way to it, and little more. The rest would only wait in a
-/// queue, and so would every vote and call behind it (docs/adr/0049).
+/// queue, and so would every vote and call behind it (docs/internals/adr/0049).
 ///
 /// All logs on a connection share one, since they share that queue.
 final class Pace {

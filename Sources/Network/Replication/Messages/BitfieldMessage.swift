@@ -6,7 +6,7 @@ public import ByteCoding
 /// uint start (a multiple of 32) ‖ uint word count ‖ words, each 32 bits little-endian
 /// ```
 ///
-/// Source: docs/formats/wire.md §5.1.
+/// Source: docs/reference/formats/wire.md §5.1.
 public struct BitfieldMessage: Hashable, Sendable {
   /// Index of the first block.
   public var start: UInt64

@@ -3,7 +3,7 @@ public import ByteCoding
 /// A message of the application: `string name ‖ payload (the rest)`. An empty name repeats the name in the sender's
 /// previous extension message on the channel.
 ///
-/// Source: docs/formats/wire.md §5.1.
+/// Source: docs/reference/formats/wire.md §5.1.
 public struct ExtensionMessage: Hashable, Sendable {
   /// The name of the extension; empty to repeat the previous one.
   public var name: String

@@ -6,7 +6,7 @@ public import ByteCoding
 /// uint flags (1 seeks with padding) ‖ fixed32 capability
 /// ```
 ///
-/// Source: docs/formats/wire.md §5.
+/// Source: docs/reference/formats/wire.md §5.
 public struct HandshakeMessage: Hashable, Sendable {
   /// Whether the sender understands seek requests with padding.
   public var seeks: Bool

@@ -15,7 +15,7 @@
 ///
 /// All scalars are `uint`. Bytes after the known fields are ignored.
 ///
-/// Source: docs/formats/wire.md §5.1.
+/// Source: docs/reference/formats/wire.md §5.1.
 public enum MessageType: UInt64, Sendable, CaseIterable {
   case sync, request, cancel, data, noData, want, unwant, bitfield, range, `extension`
 }

@@ -2,7 +2,7 @@ public import ByteCoding
 
 /// Cancels a request: `uint request`. The answer may still arrive if it is already on its way.
 ///
-/// Source: docs/formats/wire.md §5.1.
+/// Source: docs/reference/formats/wire.md §5.1.
 public struct CancelMessage: Hashable, Sendable {
   /// The id of the request.
   public var request: UInt64
@@ -20,7 +20,7 @@ extension CancelMessage: CompactEncodable, CompactDecodable {
 ///
 /// Old implementations, which know no reasons, omit the flags as well.
 ///
-/// Source: docs/formats/wire.md §5.1.
+/// Source: docs/reference/formats/wire.md §5.1.
 public struct NoDataMessage: Hashable, Sendable {
   /// Why the sender refuses the request.
   public struct Reason: Hashable, Sendable, RawRepresentable {

@@ -6,7 +6,7 @@ public import ByteCoding
 /// uint flags (1 drop, 2 the length is 1 and left out) ‖ uint start ‖ [uint length]
 /// ```
 ///
-/// Source: docs/formats/wire.md §5.1, §6.4.
+/// Source: docs/reference/formats/wire.md §5.1, §6.4.
 public struct RangeMessage: Hashable, Sendable {
   /// Whether the sender has dropped the blocks.
   public var drop: Bool

@@ -9,7 +9,7 @@ import Hypercore
 /// 2 section   id ‖ count ‖ array node ‖ count × size ‖ the blocks
 /// ```
 ///
-/// Source: docs/formats/wire.md §8.10.
+/// Source: docs/reference/formats/wire.md §8.10.
 enum SectionMessage {
   struct Request {
     let id: UInt64

@@ -7,7 +7,7 @@ public import ByteCoding
 ///   ‖ uint remoteLength
 /// ```
 ///
-/// Source: docs/formats/wire.md §6.2.
+/// Source: docs/reference/formats/wire.md §6.2.
 public struct SyncMessage: Hashable, Sendable {
   /// Number of truncations of the log.
   public var fork: UInt64

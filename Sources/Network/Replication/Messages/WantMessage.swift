@@ -6,7 +6,7 @@ public import ByteCoding
 /// uint start ‖ uint length ‖ [uint flags (1 any), only when not zero]
 /// ```
 ///
-/// Source: docs/formats/wire.md §5.1, §6.4.
+/// Source: docs/reference/formats/wire.md §5.1, §6.4.
 public struct WantMessage: Hashable, Sendable {
   /// Index of the first block.
   public var start: UInt64

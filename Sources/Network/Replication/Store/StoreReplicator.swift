@@ -27,7 +27,7 @@ public import Protomux
 /// * calls ``flush()`` at the end of each read, ``expire(at:)`` no later than ``nextDeadline``, and
 ///   ``logsChanged()`` after each commit to the store, by any process.
 ///
-/// Source: docs/formats/wire.md §10.
+/// Source: docs/reference/formats/wire.md §10.
 public final class StoreReplicator {
   /// The store from which logs are opened when a peer asks for them.
   public let store: any LogStore

@@ -80,7 +80,7 @@ extension WakeupMessage: CompactEncodable {
 /// namespace("wakeup", role) ‖ secret ‖ handshake hash )`, where the role is 0 for the initiator of the stream and
 /// 1 for the responder. This is not a keyed hash.
 ///
-/// Source: docs/formats/wire.md §11.
+/// Source: docs/reference/formats/wire.md §11.
 public enum WakeupCapability {
   /// The namespace constant of a role.
   public static func constant(of role: StreamRole) -> Fixed32 { role == .initiator ? initiator : responder }

@@ -9,7 +9,7 @@ public import Protomux
 /// and the topic's identifier as id. Both sides open them with a ``WakeupHandshake``, which proves that they know
 /// the topic's secret. Without a valid proof, the channel is closed.
 ///
-/// Source: docs/formats/wire.md §11.
+/// Source: docs/reference/formats/wire.md §11.
 public final class WakeupTopic {
   /// The protocol's name in a muxer.
   public static let protocolName = "wakeup"

@@ -9,7 +9,7 @@ internal import NIOPosix
 /// Attempts to connect to each peer continue until there is a connection, whichever side started it. After each failure
 /// the wait doubles (``Backoff``); a connection that lasted ten seconds resets it. Peers that were only found have
 /// shorter waits, and are forgotten in the end. Of two connections with one peer, both sides keep the same. The rules are
-/// in docs/formats/hyperdht.md §10.
+/// in docs/reference/formats/hyperdht.md §10.
 ///
 /// Everything belongs to the event loop, except the functions marked "From any thread".
 public final class PeerKeeper: @unchecked Sendable {

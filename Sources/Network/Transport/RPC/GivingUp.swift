@@ -4,7 +4,7 @@ internal import ByteCoding
 ///
 /// protomux-rpc has the types 0 and 1, and a muxer ignores the messages of all others.
 ///
-/// Source: docs/formats/wire.md §12.
+/// Source: docs/reference/formats/wire.md §12.
 struct GivingUp: CompactDecodable {
   static let type: UInt64 = 2
 

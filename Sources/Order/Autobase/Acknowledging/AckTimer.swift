@@ -1,4 +1,4 @@
-/// Decides when an indexer should check whether it has something to acknowledge (docs/formats/autobase.md §10.3). A
+/// Decides when an indexer should check whether it has something to acknowledge (docs/reference/formats/autobase.md §10.3). A
 /// state machine: the caller passes in the time and asks for the next deadline.
 ///
 /// Two indexers that always answer at the same moment create concurrent branches again and again and never

@@ -1,6 +1,6 @@
 import Hypercore
 
-/// Lets an indexer acknowledge the nodes of other writers, at random times (docs/formats/autobase.md §10.2–10.3).
+/// Lets an indexer acknowledge the nodes of other writers, at random times (docs/reference/formats/autobase.md §10.2–10.3).
 ///
 /// The rules for answering can leave values open for good: after a burst of writes by several indexers, each may
 /// have seen all votes of the others. No vote is then missing by the rules, yet no majority has confirmed the

@@ -1,7 +1,7 @@
 package import AutobaseOrder
 package import ByteCoding
 
-/// Makes the moment of silence without which no value becomes final (docs/adr/0040-indexers-take-turns.md).
+/// Makes the moment of silence without which no value becomes final (docs/internals/adr/0040-indexers-take-turns.md).
 ///
 /// A node becomes final only if no indexer has written beside it, which never happens while they write more often than
 /// blocks travel. That shows in the graph: all indexers have seen a value, and it is still open. They then take turns

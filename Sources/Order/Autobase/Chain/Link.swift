@@ -4,7 +4,7 @@ import Hyperbee
 package import Hypercore
 
 /// The proof that a writer has named a system core: the block of its log with that digest, and the core's manifest
-/// (docs/formats/chain.md).
+/// (docs/reference/formats/chain.md).
 package struct Link {
   package let core: Manifest
   package let key: Fixed32

@@ -1,7 +1,7 @@
 package import ByteCoding
 package import Hypercore
 
-/// Where a node is, with the proof of it (docs/formats/chain.md).
+/// Where a node is, with the proof of it (docs/reference/formats/chain.md).
 package struct Offer: Hashable, Sendable {
   /// The most bytes that the links of one offer may have, which is about 3,000 changes of the indexers.
   package static let maximumByteCount = 4 << 20

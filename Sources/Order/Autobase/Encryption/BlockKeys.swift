@@ -2,7 +2,7 @@ import ByteCoding
 import Hypercore
 import HypercoreCrypto
 
-/// Derives the keys for the blocks of a base's cores (docs/formats/autobase.md §15). Blocks are encrypted before
+/// Derives the keys for the blocks of a base's cores (docs/reference/formats/autobase.md §15). Blocks are encrypted before
 /// they are hashed, so the rules for trees and signatures stay the same.
 ///
 /// ```

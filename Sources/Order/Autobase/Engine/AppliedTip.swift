@@ -1,7 +1,7 @@
 import ByteCoding
 
 /// The applied nodes that are not indexed yet, and the final state before them. There is one record for each flush
-/// of the system view, in applied order (docs/formats/autobase.md §6.2). The stored copy lets a restart keep the
+/// of the system view, in applied order (docs/reference/formats/autobase.md §6.2). The stored copy lets a restart keep the
 /// tip.
 ///
 /// The cost of every operation depends on the size of the change, not on the length of the tip.

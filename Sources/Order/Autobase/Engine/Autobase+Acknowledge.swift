@@ -4,7 +4,7 @@ import Hypercore
 
 extension Autobase {
   /// Whether the local writer should append a node without a value: to be linked as a new indexer, to make open
-  /// values final, or to publish signatures (docs/formats/autobase.md §10.2).
+  /// values final, or to publish signatures (docs/reference/formats/autobase.md §10.2).
   ///
   /// - Parameter isStalled: whether values stay open although nothing changes any more. Then every vote that the
   ///   others lack counts, not only votes for values, as it does while the set of indexers changes: see

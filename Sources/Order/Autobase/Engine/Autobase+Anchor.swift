@@ -4,7 +4,7 @@ import HypercoreCrypto
 
 extension Autobase {
   /// Creates the core that pins a position of the graph, and adds it as a member. Every peer creates the same core
-  /// (docs/formats/autobase.md §11.5).
+  /// (docs/reference/formats/autobase.md §11.5).
   func createAnchor(at head: Checkout) throws -> Checkout {
     var hasher = Blake2b()
     hasher.update(head.key)

@@ -16,7 +16,7 @@ struct AppliedRound {
 }
 
 extension Autobase {
-  /// Applies the changes of a linearizer update, and stores them (docs/formats/autobase.md §6.2).
+  /// Applies the changes of a linearizer update, and stores them (docs/reference/formats/autobase.md §6.2).
   ///
   /// - Returns: whether the set of indexers changed, so that the linearizer must be rebuilt.
   func apply(_ update: Linearizer.Update, _ localNodes: [Node]) throws -> Bool {

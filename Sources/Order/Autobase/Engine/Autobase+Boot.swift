@@ -92,7 +92,7 @@ extension Autobase {
   // MARK: Catching up
 
   /// Puts the nodes of the stored tip back into the graph. If the tip does not fit the indexed state, drops it, so
-  /// that it is applied again (docs/formats/autobase.md §13.2).
+  /// that it is applied again (docs/reference/formats/autobase.md §13.2).
   func catchUp() throws {
     do {
       try takeState()
@@ -199,7 +199,7 @@ extension Autobase {
   }
 
   /// Truncates the system view, and every other view to the length that the system view then gives
-  /// (docs/formats/autobase.md §6.2, §7.4).
+  /// (docs/reference/formats/autobase.md §6.2, §7.4).
   ///
   /// - Parameter isForking: whether signed blocks may be dropped, because the views move to new cores.
   func truncate(to length: UInt64, isForking: Bool = false) throws {

@@ -3,7 +3,7 @@ import ByteCoding
 
 extension Autobase {
   /// Stores the results of one round in the open transaction: the local nodes, the views, signatures, the boot
-  /// record and the records of the tip (docs/formats/autobase.md §6.3).
+  /// record and the records of the tip (docs/reference/formats/autobase.md §6.3).
   ///
   /// - Parameters:
   ///   - next: the key of the system core that replaces the current one after this flush, if the indexers changed.

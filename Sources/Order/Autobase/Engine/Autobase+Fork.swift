@@ -11,7 +11,7 @@ struct PendingFork {
 }
 
 /// Replaces the indexers without their consent, for a base that has lost its quorum for good
-/// (docs/formats/autobase.md §11.6).
+/// (docs/reference/formats/autobase.md §11.6).
 ///
 /// All views move to cores of the new indexers, which start with the content of the old cores at one system length.
 /// The system view gets version 2 and its own entropy. A descriptor with a hash of the entropy is appended to

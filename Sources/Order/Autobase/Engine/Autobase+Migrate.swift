@@ -21,7 +21,7 @@ extension Autobase {
   }
 
   /// Stores a round whose last indexed node changed the set of indexers, and moves all views to the cores of the
-  /// new set. Drops everything applied after that node: it is ordered and applied again (docs/formats/autobase.md
+  /// new set. Drops everything applied after that node: it is ordered and applied again (docs/reference/formats/autobase.md
   /// §9).
   func migrate(_ localNodes: [Node]) throws {
     try truncate(to: indexedLength)

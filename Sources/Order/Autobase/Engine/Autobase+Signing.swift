@@ -92,7 +92,7 @@ extension Autobase {
   }
 
   /// Combines the signatures of a quorum, for the longest system length that a quorum has signed. The next flush
-  /// stores the result (docs/formats/autobase.md §8.3).
+  /// stores the result (docs/reference/formats/autobase.md §8.3).
   ///
   /// - Returns: whether there are new signatures to store.
   func assemble() throws -> Bool {

@@ -2,7 +2,7 @@ public import ByteCoding
 public import Corestore
 public import HypercoreCrypto
 
-/// Determines which base a store belongs to, and which log is the local writer's (docs/formats/autobase.md §1.1).
+/// Determines which base a store belongs to, and which log is the local writer's (docs/reference/formats/autobase.md §1.1).
 struct BaseIdentity {
   let key: Fixed32
   let local: (any LocalLog)?

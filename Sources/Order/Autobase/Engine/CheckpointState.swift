@@ -1,7 +1,7 @@
 import ByteCoding
 
 /// The system core and the signatures that a writer's newest block names, with pointers resolved
-/// (docs/formats/autobase.md §8.2–8.3).
+/// (docs/reference/formats/autobase.md §8.2–8.3).
 struct CheckpointState {
   /// A value, and the length of the block that carries it.
   struct Mark<Value> {

@@ -3,7 +3,7 @@ import Hypercore
 import HypercoreCrypto
 
 /// The signatures over the views, by the local writer and by all signers of the current system core
-/// (docs/formats/autobase.md §8).
+/// (docs/reference/formats/autobase.md §8).
 struct Signatures {
   /// The signatures that the local writer's newest block names.
   var own = CheckpointState()

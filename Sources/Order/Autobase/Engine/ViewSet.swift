@@ -1,7 +1,7 @@
 import ByteCoding
 import Hypercore
 
-/// The view cores of a base, found in the store when the base is opened (docs/formats/autobase.md §7.6, §13.1).
+/// The view cores of a base, found in the store when the base is opened (docs/reference/formats/autobase.md §7.6, §13.1).
 struct ViewSet {
   static let encryptionName = "_encryption"
 

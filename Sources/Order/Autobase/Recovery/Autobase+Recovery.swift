@@ -2,7 +2,7 @@ import ByteCoding
 import Hypercore
 
 /// Keeps a writer that may have lost the end of its own log from writing before it knows where the log ends. A
-/// second block at an index that peers already have would split the log for good (docs/formats/hypercore.md §12.5).
+/// second block at an index that peers already have would split the log for good (docs/reference/formats/hypercore.md §12.5).
 ///
 /// The writer downloads its own log like any other. It may write again once no peer has reported a longer log for a
 /// while.

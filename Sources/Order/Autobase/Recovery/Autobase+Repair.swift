@@ -3,7 +3,7 @@ import Hyperbee
 import Hypercore
 import HypercoreCrypto
 
-/// Returns to a complete state when the data stored next to the logs is damaged (docs/formats/autobase.md §13).
+/// Returns to a complete state when the data stored next to the logs is damaged (docs/reference/formats/autobase.md §13).
 /// Nothing is lost: the writers' logs hold everything after that state, and it is ordered and applied again.
 extension Autobase {
   /// Drops everything that is not final, and applies it again.

@@ -2,7 +2,8 @@ import ByteCoding
 package import Hypercore
 import HypercoreCrypto
 
-/// A change of the indexers after which no majority is known to have the same views (docs/adr/0041-views-that-differ.md).
+/// A change of the indexers after which no majority is known to have the same views
+/// (docs/internals/adr/0041-views-that-differ.md).
 ///
 /// The new cores begin with what this base has computed, and a prologue needs no signature. So each core keeps the key and the
 /// signed length of the one before (``View/former``), and the rest of its prologue counts as unsigned, until a majority of

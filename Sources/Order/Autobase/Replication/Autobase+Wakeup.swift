@@ -3,7 +3,7 @@ public import ByteCoding
 import Hypercore
 
 /// Lets peers tell each other which writers have new nodes, so that they need not replicate all logs all the time
-/// (docs/formats/autobase.md §14.3–14.4). The driver connects this to the topic of the wakeup protocol whose secret
+/// (docs/reference/formats/autobase.md §14.3–14.4). The driver connects this to the topic of the wakeup protocol whose secret
 /// is the base's key.
 extension Autobase {
   /// What a peer announces about a writer.

@@ -4,7 +4,7 @@ import Hyperbee
 package import Hypercore
 import HypercoreCrypto
 
-/// The signed state of a database from which logs go on that lack their beginning (docs/adr/0018).
+/// The signed state of a database from which logs go on that lack their beginning (docs/internals/adr/0018).
 ///
 /// It is never before the last forced replacement of the indexers, so the operations on members decide all later indexers.
 package final class SignedStart {

@@ -1,6 +1,6 @@
 import ByteCoding
 
-/// The system view in memory: its info, and the changes made by the current node (docs/formats/autobase.md
+/// The system view in memory: its info, and the changes made by the current node (docs/reference/formats/autobase.md
 /// §5.2–5.3). Keep the order of all lists, because it determines the content of blocks.
 struct SystemState {
   var info: SystemInfo

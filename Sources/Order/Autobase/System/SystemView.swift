@@ -7,7 +7,7 @@ extension SystemInfo {
   func length(of view: View) -> UInt64 { view.mappedIndex.map { $0 < views.count ? views[$0].length : 0 } ?? 0 }
 }
 
-/// The system view, which lists members, heads and views (docs/formats/autobase.md §5).
+/// The system view, which lists members, heads and views (docs/reference/formats/autobase.md §5).
 ///
 /// A Hyperbee with the keys `00 00 "info"` and `01 00 ‖ writer key`. Every applied node ends with one flush, whose
 /// last block is the info. So the info at system length L is the value of block L − 1.
@@ -196,7 +196,7 @@ final class SystemView {
       after: info.entropy, length: lengthAfterFlush(), indexers: info.indexers.map { $0.key })
   }
 
-  /// Repeats the last flush with other indexers (docs/formats/autobase.md §11.6).
+  /// Repeats the last flush with other indexers (docs/reference/formats/autobase.md §11.6).
   func replaceIndexers(_ keys: [Fixed32], views: [Checkout], encryptionLength: UInt64) throws {
     var next = info
     next.version = SystemInfo.maximumVersion

@@ -2,7 +2,7 @@ public import ByteCoding
 internal import HypercoreCrypto
 
 /// Constants that separate the different uses of hashes: `namespace("autobase", n)` and
-/// `namespace("autobase/entropy", n)` (docs/formats/autobase.md, constants).
+/// `namespace("autobase/entropy", n)` (docs/reference/formats/autobase.md, constants).
 public enum AutobaseNamespace {
   /// Hash prefix for the namespace of a view's signers.
   public static let signer = namespace("autobase", 0)

@@ -2,7 +2,7 @@ public import ByteCoding
 public import Hypercore
 internal import HypercoreCrypto
 
-/// The constant inputs from which the keys of a base's view cores are derived (docs/formats/autobase.md §7.1).
+/// The constant inputs from which the keys of a base's view cores are derived (docs/reference/formats/autobase.md §7.1).
 ///
 /// ```
 /// no indexer:   no signers, prologue = { hash: H(base key ‖ name), length: 0 }

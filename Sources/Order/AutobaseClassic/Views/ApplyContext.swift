@@ -23,5 +23,5 @@ public struct ApplyContext {
 /// only the entries and the earlier blocks of the view may determine what it appends. A call may append nothing. When a
 /// call throws, its blocks are dropped and the update ends after the previous call.
 ///
-/// Source: docs/formats/autobase-classic.md §7.2.
+/// Source: docs/reference/formats/autobase-classic.md §7.2.
 public typealias ApplyFunction = (_ batch: [CausalNode], _ context: ApplyContext) throws -> Void

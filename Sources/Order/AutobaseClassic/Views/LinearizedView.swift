@@ -40,7 +40,7 @@ public import Hypercore
 /// is written inside the apply function, where ``append(_:)`` works and appended blocks can be read back, and can be
 /// read anywhere.
 ///
-/// Source: docs/formats/autobase-classic.md §7.
+/// Source: docs/reference/formats/autobase-classic.md §7.
 public final class LinearizedView {
   let core: ViewCore
   /// Whether ``block(at:)`` returns the value of an entry instead of the whole entry.

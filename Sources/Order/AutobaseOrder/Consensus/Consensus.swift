@@ -1,4 +1,4 @@
-/// Decides which nodes of indexers are final (docs/formats/autobase.md §4.2).
+/// Decides which nodes of indexers are final (docs/reference/formats/autobase.md §4.2).
 ///
 /// A node is final when a majority of indexers acknowledge it and a majority of indexers each have a node that knows a
 /// majority of those acknowledgements (a double quorum), or when all indexers have written something strictly newer.

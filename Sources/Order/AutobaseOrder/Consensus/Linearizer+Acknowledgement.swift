@@ -1,7 +1,7 @@
 package import ByteCoding
 
 extension Linearizer {
-  /// Whether an active indexer should acknowledge, so that open values become final (docs/formats/autobase.md §4.5).
+  /// Whether an active indexer should acknowledge, so that open values become final (docs/reference/formats/autobase.md §4.5).
   ///
   /// - Parameters:
   ///   - key: the indexer.

@@ -9,7 +9,7 @@ public import ByteCoding
 /// version 0: key fixed32 · systemLength uint · heads clock
 /// ```
 ///
-/// Source: docs/formats/autobase.md §2.6. We write version 3.
+/// Source: docs/reference/formats/autobase.md §2.6. We write version 3.
 public struct BootRecord: Sendable, Hashable {
   /// The version of a decoded record; 3 in a new one.
   public var version: UInt64

@@ -2,7 +2,7 @@ public import ByteCoding
 
 /// A signature over the first ``length`` blocks of a view core.
 ///
-/// Encoded as `signature fixed64, length uint` (docs/formats/autobase.md §2.1).
+/// Encoded as `signature fixed64, length uint` (docs/reference/formats/autobase.md §2.1).
 public struct IndexCheckpoint: Sendable, Hashable {
   /// The 64 bytes of the Ed25519 signature of the tree at ``length``.
   public var signature: [UInt8]
@@ -30,7 +30,7 @@ extension IndexCheckpoint: CompactCodable {
 
 /// A checkpoint of one view core, either inline or as a pointer to an earlier block of the same writer.
 ///
-/// Encoded as `flags u8 {1: pointer, 2: inline} [pointer uint] [checkpoint]` (docs/formats/autobase.md §2.1).
+/// Encoded as `flags u8 {1: pointer, 2: inline} [pointer uint] [checkpoint]` (docs/reference/formats/autobase.md §2.1).
 public struct Checkpointer: Sendable, Hashable {
   /// How many blocks back the inline checkpoint is; 0 when it is in this block.
   public var pointer: UInt64
@@ -70,7 +70,7 @@ extension Checkpointer: CompactCodable {
   }
 }
 
-/// An indexer's signatures: one ``Checkpointer`` for each signed core (docs/formats/autobase.md §2.2).
+/// An indexer's signatures: one ``Checkpointer`` for each signed core (docs/reference/formats/autobase.md §2.2).
 ///
 /// Encoded as `flags uint {1: system, 2: encryption, 4: user} [system] [encryption] [user array]`, framed in messages.
 public struct Checkpoint: Sendable, Hashable {

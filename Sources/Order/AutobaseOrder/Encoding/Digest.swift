@@ -2,7 +2,7 @@ public import ByteCoding
 
 /// Tells which system core a writer uses: the core's key, or a pointer to the writer's block with the key.
 ///
-/// Encoded as `flags uint {1: pointer, 2: key} [pointer uint] [key fixed32]` (docs/formats/autobase.md §2.1).
+/// Encoded as `flags uint {1: pointer, 2: key} [pointer uint] [key fixed32]` (docs/reference/formats/autobase.md §2.1).
 public struct Digest: Sendable, Hashable {
   /// How many blocks back the key is; 0 when it is in this block.
   public var pointer: UInt64

@@ -4,7 +4,7 @@ public import ByteCoding
 /// need not apply it again.
 ///
 /// Encoded as `key fixed32 · length uint · batch uint · systemLength uint · flags uint {1: indexers}`
-/// (docs/formats/autobase.md §2.6).
+/// (docs/reference/formats/autobase.md §2.6).
 public struct LinearizerUpdate: Sendable, Hashable {
   /// The writer's key.
   public var key: Fixed32

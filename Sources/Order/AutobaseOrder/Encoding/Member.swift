@@ -2,7 +2,7 @@ public import ByteCoding
 
 /// The record of one writer in the system view.
 ///
-/// Encoded as `flags uint {1: isIndexer, 2: isRemoved} · length uint` (docs/formats/autobase.md §2.5).
+/// Encoded as `flags uint {1: isIndexer, 2: isRemoved} · length uint` (docs/reference/formats/autobase.md §2.5).
 public struct Member: Sendable, Hashable {
   /// Whether the writer's nodes are votes.
   public var isIndexer: Bool

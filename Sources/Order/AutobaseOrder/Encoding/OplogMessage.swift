@@ -1,6 +1,6 @@
 public import ByteCoding
 
-/// One block of a writer's log: a node of the graph, and the writer's signatures of views (docs/formats/autobase.md
+/// One block of a writer's log: a node of the graph, and the writer's signatures of views (docs/reference/formats/autobase.md
 /// §2.2–2.4).
 ///
 /// We write version 2:

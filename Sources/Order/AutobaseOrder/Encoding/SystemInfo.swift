@@ -8,7 +8,7 @@ public import ByteCoding
 /// version 2: · encryptionLength uint · flags uint {1: entropy} [entropy fixed32]
 /// ```
 ///
-/// Source: docs/formats/autobase.md §2.5.
+/// Source: docs/reference/formats/autobase.md §2.5.
 public struct SystemInfo: Sendable, Hashable {
   /// 1, or 2 after a fork.
   public var version: UInt64

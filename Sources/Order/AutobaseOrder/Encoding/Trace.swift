@@ -3,7 +3,7 @@ public import ByteCoding
 /// The view blocks that a writer read while it applied a node. Readers may use it as a hint to prefetch blocks.
 ///
 /// Encoded as `system array(uint), encryption array(uint), user array(view uint, blocks array(uint))`, framed in
-/// messages (docs/formats/autobase.md §2.2).
+/// messages (docs/reference/formats/autobase.md §2.2).
 public struct Trace: Sendable, Hashable {
   /// The blocks read of one user view.
   public struct View: Sendable, Hashable {

@@ -2,7 +2,7 @@ public import ByteCoding
 
 /// A block of the encryption view: entropy from which block keys are derived.
 ///
-/// Encoded as `type uint · payload optBuffer` (docs/formats/autobase.md §2.7).
+/// Encoded as `type uint · payload optBuffer` (docs/reference/formats/autobase.md §2.7).
 public struct EncryptionDescriptor: Sendable, Hashable {
   /// The type; always 0.
   public var type: UInt64
@@ -30,7 +30,7 @@ extension EncryptionDescriptor: CompactCodable {
 /// The user data of a manifest of version 2.
 ///
 /// Encoded as `version uint · flags uint {1: legacyBlocks, 2: namespace} [legacyBlocks uint] [namespace fixed32]`
-/// (docs/formats/autobase.md §2.7).
+/// (docs/reference/formats/autobase.md §2.7).
 public struct ManifestData: Sendable, Hashable {
   /// The version; always 0.
   public var version: UInt64

@@ -3,7 +3,7 @@ public import ByteCoding
 /// The writers whose logs grew while the base was not reading them, kept in the user data `autobase/wakeup` of the
 /// local log.
 ///
-/// Encoded as `count uint`, then `key fixed32, length uint` for each (docs/formats/autobase.md §2.6): a clock.
+/// Encoded as `count uint`, then `key fixed32, length uint` for each (docs/reference/formats/autobase.md §2.6): a clock.
 public struct WakeupList: Sendable, Hashable {
   /// The writers, with the lengths that were seen.
   public var writers: [Checkout]
@@ -23,7 +23,7 @@ extension WakeupList: CompactCodable {
 /// info: version 1: clock · version 0: array(fixed32), lengths unknown
 /// ```
 ///
-/// Source: docs/formats/autobase.md §18, vectors `03-encodings`.
+/// Source: docs/reference/formats/autobase.md §18, vectors `03-encodings`.
 public struct LegacyWakeup: Sendable, Hashable {
   /// A writer whose log grew.
   public struct Writer: Sendable, Hashable {

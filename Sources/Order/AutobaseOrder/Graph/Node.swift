@@ -1,7 +1,7 @@
 import ByteCoding
 
 /// One node of the graph. It is in memory from the time it and all nodes it references are available until it is
-/// indexed and processed (docs/formats/autobase.md §3.1).
+/// indexed and processed (docs/reference/formats/autobase.md §3.1).
 ///
 /// A node is owned by its writer's window. Edges to indexed nodes are dropped, so the graph in memory holds only what
 /// follows the indexed prefix.
@@ -83,7 +83,7 @@ package final class Node {
 
 extension Node {
   /// The order of two adjacent nodes in a topological list: a node that follows the other comes later, else the lower
-  /// writer key comes first, then the lower length (docs/formats/autobase.md §4.1).
+  /// writer key comes first, then the lower length (docs/reference/formats/autobase.md §4.1).
   static func precedes(_ a: Node, _ b: Node) -> Bool {
     if b.follows(a) { return true }
     if a.follows(b) { return false }

@@ -1,6 +1,6 @@
 package import ByteCoding
 
-/// The nodes of one writer in the graph, with the lengths `offset + 1 … length` (docs/formats/autobase.md §3.1).
+/// The nodes of one writer in the graph, with the lengths `offset + 1 … length` (docs/reference/formats/autobase.md §3.1).
 package final class WriterWindow {
   /// The key of the writer's log, which also breaks ties.
   package let key: Fixed32

@@ -1,7 +1,7 @@
 package import ByteCoding
 
 /// Orders the nodes of any number of writers. The list of *indexed* nodes only grows, and its order is the same for all
-/// peers; the order of the *tip* after it may still change (docs/formats/autobase.md §3.4, §4).
+/// peers; the order of the *tip* after it may still change (docs/reference/formats/autobase.md §3.4, §4).
 ///
 /// A node must be added after all nodes that it references. Apart from that, the sequence of additions does not affect
 /// the order.

@@ -1,4 +1,4 @@
-/// Nodes in a deterministic topological order (docs/formats/autobase.md §4.1).
+/// Nodes in a deterministic topological order (docs/reference/formats/autobase.md §4.1).
 ///
 /// Without optimistic nodes, it is the lexicographically smallest order: of the nodes whose predecessors are all
 /// placed, the one with the smallest (writer key, length) comes next. A new node is inserted without sorting the list

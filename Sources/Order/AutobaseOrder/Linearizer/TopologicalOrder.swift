@@ -1,7 +1,7 @@
 import HeapModule
 
 /// Computes the smallest topological order of nodes that are not optimistic: of those whose predecessors are placed,
-/// the one with the smallest (writer key, length) comes next (docs/formats/autobase.md §4.1).
+/// the one with the smallest (writer key, length) comes next (docs/reference/formats/autobase.md §4.1).
 enum TopologicalOrder {
   /// Sorts nodes. In the input, each node must come after its dependencies.
   ///

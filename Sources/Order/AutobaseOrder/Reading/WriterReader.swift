@@ -9,7 +9,7 @@ package protocol MessageSource {
   func message(_ length: UInt64) throws -> OplogMessage
 }
 
-/// Adds one writer's log to the graph, one atomic batch at a time (docs/formats/autobase.md §3.2).
+/// Adds one writer's log to the graph, one atomic batch at a time (docs/reference/formats/autobase.md §3.2).
 package final class WriterReader {
   package let key: Fixed32
   package let source: any MessageSource

@@ -1,4 +1,4 @@
-/// Which state of the database a read shows (docs/consistency.md).
+/// Which state of the database a read shows (docs/06-consistency.md).
 public struct Consistency: Hashable, Sendable, CustomStringConvertible {
   /// All that the node has applied. What is not signed yet may still change.
   public static let local = Consistency(kind: .local)

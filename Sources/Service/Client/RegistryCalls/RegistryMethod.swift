@@ -4,7 +4,7 @@ import Hyperschema
 package import JSON
 package import SchemaJSON
 
-/// A method of a registry (docs/formats/databases.md §8.5, §9.4): a row of the table ``all``.
+/// A method of a registry (docs/reference/formats/databases.md §8.5, §9.4): a row of the table ``all``.
 public struct RegistryMethod: Sendable {
   public enum Content: Sendable, Hashable {
     case nothing

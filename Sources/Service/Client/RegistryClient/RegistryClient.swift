@@ -42,7 +42,7 @@ public struct RegistryClient: Sendable {
   }
 
   /// Connects to the first reachable one of several nodes of a database. The client then reconnects and fails over by
-  /// itself, and retries each call that is safe to repeat (docs/consistency.md, "Retries").
+  /// itself, and retries each call that is safe to repeat (docs/06-consistency.md, "Retries").
   ///
   /// - Parameter timeoutMilliseconds: how long a call may take, with all its attempts.
   /// - Throws: the error of the first node, if none can be reached.

@@ -1,7 +1,7 @@
 package import ProtomuxRPC
 package import RegistryCalls
 
-/// Decides what every client does after a failed attempt (docs/consistency.md, "Retries"). The clients add only their
+/// Decides what every client does after a failed attempt (docs/06-consistency.md, "Retries"). The clients add only their
 /// own limit on the number of attempts, and the pauses between them.
 package enum RetryPolicy {
   package enum Failure: Sendable, Equatable {

@@ -1,6 +1,6 @@
 /// Chooses the server to call: one stays in use until it fails, then the next in the list follows.
 ///
-/// Source: docs/formats/wire.md §12.4.
+/// Source: docs/reference/formats/wire.md §12.4.
 package struct ServerRotation: Sendable {
   package private(set) var current: Int
   /// Failures since the last answer.

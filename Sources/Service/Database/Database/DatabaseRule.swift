@@ -5,7 +5,7 @@ import HyperDB
 import Hyperbee
 import IndexEncoder
 
-/// The rule that turns ordered operations into the view of any database (docs/formats/databases.md).
+/// The rule that turns ordered operations into the view of any database (docs/reference/formats/databases.md).
 ///
 /// Its result depends only on the operations before, so that all members compute the same view. What makes no sense is
 /// ignored: an error would stop every member, since all of them apply the same bytes.

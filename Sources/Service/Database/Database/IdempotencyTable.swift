@@ -3,7 +3,8 @@ package import Definitions
 import Hyperbee
 import HypercoreCrypto
 
-/// The ids of the writes that a view has applied, and why some of them did not hold (docs/formats/databases.md §10.8).
+/// The ids of the writes that a view has applied, and why some of them did not hold
+/// (docs/reference/formats/databases.md §10.8).
 ///
 /// Members have no common clock, so ids expire by the length of the view, which is divided into *generations*. Only the
 /// ids of the current and the previous generation count.

@@ -2,7 +2,7 @@ package import ByteCoding
 package import Definitions
 import HypercoreCrypto
 
-/// The programs that a node has, short enough for its card (docs/formats/members.md).
+/// The programs that a node has, short enough for its card (docs/reference/formats/members.md).
 package struct ProgramList: Hashable, Sendable {
   /// The beginning of the hash of each name, with that of the file's SHA-256, or with 0 if the program fits every pin.
   private var marks: [UInt64: UInt64] = [:]

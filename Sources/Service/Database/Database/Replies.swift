@@ -7,8 +7,8 @@ import IndexEncoder
 package import JSON
 import SchemaJSON
 
-/// What programs and `merge-edit` have replied to their callers (docs/formats/databases.md §10.6). Like the ids of ``IdempotencyTable``, replies are
-/// kept for two generations.
+/// What programs and `merge-edit` have replied to their callers (docs/reference/formats/databases.md §10.6). Like the
+/// ids of ``IdempotencyTable``, replies are kept for two generations.
 package struct Replies {
   /// Of the encoded reply of a program, in bytes.
   static let maximumSize = 4_096

@@ -5,7 +5,7 @@ import Hyperschema
 package import JSON
 import SchemaJSON
 
-/// What a writer appends to its log: `uint` id ‖ request (docs/formats/databases.md).
+/// What a writer appends to its log: `uint` id ‖ request (docs/reference/formats/databases.md).
 package enum DatabaseOperation: Sendable {
   /// The operations that all databases have, by their ids. The others are listed in the ``Definition``.
   package enum Common: UInt64, CaseIterable, Sendable {

@@ -4,7 +4,7 @@ import Hyperschema
 import JSON
 import SchemaJSON
 
-/// JSON merge patches (RFC 7396) for `json`, structs and maps (docs/formats/databases.md §10.12).
+/// JSON merge patches (RFC 7396) for `json`, structs and maps (docs/reference/formats/databases.md §10.12).
 ///
 /// A struct cannot be encoded in part, and a map cannot hold null. So a patch travels as *values* of the field's type, and a
 /// *mask* with the names of the members that count.

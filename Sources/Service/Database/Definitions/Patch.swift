@@ -4,7 +4,7 @@ import Hyperschema
 package import JSON
 package import SchemaJSON
 
-/// One thing that a patch does with a field, or demands of it (docs/formats/databases.md §10.10).
+/// One thing that a patch does with a field, or demands of it (docs/reference/formats/databases.md §10.10).
 package struct PatchStep: Sendable {
   enum Action: Equatable {
     case set, add, subtract, merge

@@ -1,7 +1,7 @@
 package import ByteCoding
 import HypercoreCrypto
 
-/// Names a write that must count once, however often and wherever it is sent (docs/formats/databases.md §10.8).
+/// Names a write that must count once, however often and wherever it is sent (docs/reference/formats/databases.md §10.8).
 package struct WriteID: Sendable, Hashable {
   package static let seriesSize = 16
   /// JavaScript members would round a larger number.

@@ -11,7 +11,8 @@ package enum WriteRequest: Sendable {
   case program(Definition.Program, request: [UInt8], of: Definition)
   case model(ModelOperation)
 
-  /// The same for all requests that mean the same, also after the schema has gained fields (docs/formats/databases.md §10.7).
+  /// The same for all requests that mean the same, also after the schema has gained fields
+  /// (docs/reference/formats/databases.md §10.7).
   package func meaning() throws -> [UInt8] {
     switch self {
     case .changes(let changes, let precondition):

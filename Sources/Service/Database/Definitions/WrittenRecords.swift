@@ -2,7 +2,7 @@ import CompactEncoding
 package import JSON
 package import SchemaJSON
 
-/// The reply of a write whose caller asks for the records as it has stored them (docs/formats/databases.md §10.12).
+/// The reply of a write whose caller asks for the records as it has stored them (docs/reference/formats/databases.md §10.12).
 package enum WrittenRecords {
   /// The member of a `write` that asks for it.
   package static let flag = "return"

@@ -5,7 +5,7 @@ import IndexEncoder
 
 /// # QueryIndex
 ///
-/// Answers lists and searches of any database without its bee, and from any thread (docs/adr/0038).
+/// Answers lists and searches of any database without its bee, and from any thread (docs/internals/adr/0038).
 ///
 /// The index stores the keys of the bee in sorted files, the ``Run``s. Beside each record it keeps its JSON, its
 /// searchable text, and an ``AbbreviatedKey`` of each field. An ``IndexBuilder`` makes the runs from the signed part of

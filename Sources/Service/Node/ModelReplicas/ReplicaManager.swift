@@ -13,7 +13,7 @@ package import Replication
 /// # ModelReplicas
 ///
 /// Keeps the files of models on a node: it fetches them, tells the other members which versions it has, scrubs them,
-/// and deletes what the registry no longer needs (docs/adr/0033).
+/// and deletes what the registry no longer needs (docs/internals/adr/0033).
 ///
 /// | folder | job |
 /// |---|---|
@@ -340,7 +340,7 @@ package final class ReplicaManager {
 
   // MARK: Calls
 
-  /// Answers the RPC methods for holds, read-through leases, ages and last uses (docs/formats/models.md §4).
+  /// Answers the RPC methods for holds, read-through leases, ages and last uses (docs/reference/formats/models.md §4).
   ///
   /// - Parameters:
   ///   - caller: identifies the connection. A public key would not, since many readers may share one.

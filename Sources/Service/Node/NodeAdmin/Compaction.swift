@@ -8,7 +8,8 @@ import IndexEncoder
 import Registry
 package import RegistryNode
 
-/// Deletes the history that a node's store has before a signed state (docs/adr/0045). It can be interrupted, and run again.
+/// Deletes the history that a node's store has before a signed state (docs/internals/adr/0045). It can be interrupted,
+/// and run again.
 ///
 /// An old block may hold a value that was overwritten, and a tree node that is still in use. Such a block can go only after the
 /// operation `rewrite` has given that node another one.

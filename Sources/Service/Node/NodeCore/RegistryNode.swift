@@ -27,7 +27,7 @@ public import Registry
 /// applies them to the view and commits. Then it answers the reads of the batch, and only after that does it send any
 /// reply. So acknowledged writes are on disk, and a caller that reads after an acknowledgement sees its own write.
 ///
-/// Source: docs/formats/databases.md §8.5, §9.4.
+/// Source: docs/reference/formats/databases.md §8.5, §9.4.
 public final class RegistryNode {
   public let store: Corestore
   public let base: Autobase
@@ -165,7 +165,7 @@ public final class RegistryNode {
     case tooFewLeft(silent: [Fixed32], needed: Int)
   }
 
-  /// Why a writer cannot be removed; nil when it can be (docs/formats/databases.md §9.4).
+  /// Why a writer cannot be removed; nil when it can be (docs/reference/formats/databases.md §9.4).
   ///
   /// - Parameters:
   ///   - leaving: writers whose removal is decided but not applied yet.

@@ -17,5 +17,5 @@
 /// The rule is that of every database, `DatabaseRule`: *put-entry* and *delete-entry* are a transaction each, and append
 /// nothing to the view when they change nothing. Invalid bytes and unknown operations are ignored and counted.
 ///
-/// Source: docs/formats/databases.md §8, §9. The JavaScript workshop knows only the ids 0 and 1 and stops at others.
+/// Source: docs/reference/formats/databases.md §8, §9. The JavaScript workshop knows only the ids 0 and 1 and stops at others.
 public enum RegistryOverview {}

@@ -5,7 +5,8 @@ package import Hypercore
 import HypercoreCrypto
 package import RegistryNode
 
-/// A signed view as far as one question needs it, with all that ties it to the key of its registry (docs/formats/chain.md).
+/// A signed view as far as one question needs it, with all that ties it to the key of its registry
+/// (docs/reference/formats/chain.md).
 package struct ProofFile {
   /// The texts are the name of the proof.
   package enum Failure: Error {

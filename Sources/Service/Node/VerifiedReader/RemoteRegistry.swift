@@ -8,7 +8,8 @@ import RegistryClient
 import RegistryNode
 package import Transport
 
-/// A registry as a reader finds it by a key alone: the newest state that nodes prove, and its view (docs/formats/chain.md).
+/// A registry as a reader finds it by a key alone: the newest state that nodes prove, and its view
+/// (docs/reference/formats/chain.md).
 package final class RemoteRegistry {
   /// How the user has named the registry.
   package enum Name {

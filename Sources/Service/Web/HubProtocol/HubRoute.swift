@@ -1,4 +1,4 @@
-/// What a request of a hub's client asks for (docs/formats/hub.md).
+/// What a request of a hub's client asks for (docs/reference/formats/hub.md).
 package enum HubRoute: Equatable, Sendable {
   package enum Action: Equatable, Sendable {
     case information(revision: String)

@@ -11,7 +11,8 @@ import RegistryNode
 
 /// # ModelHub
 ///
-/// Answers the clients of the Hugging Face Hub for the registry of a store (docs/formats/hub.md, docs/adr/0034).
+/// Answers the clients of the Hugging Face Hub for the registry of a store (docs/reference/formats/hub.md,
+/// docs/internals/adr/0034).
 ///
 /// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by
 /// calling the node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.

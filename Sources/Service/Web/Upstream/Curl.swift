@@ -2,7 +2,7 @@ import Basics
 import Glibc
 import HTTP
 
-/// Makes requests through the program `curl`, which knows TLS, certificates and proxies (docs/adr/0046).
+/// Makes requests through the program `curl`, which knows TLS, certificates and proxies (docs/internals/adr/0046).
 package struct Curl: Sendable {
   package typealias Sink = (UnsafeRawBufferPointer) throws -> Void
   /// Runs ``command`` with an input, and gives its output to a sink.

@@ -4,7 +4,7 @@ package import JSON
 package import Registry
 package import RegistryNode
 
-/// One commit of an upstream: what it says of the model, and the list of all files (docs/formats/models.md §6).
+/// One commit of an upstream: what it says of the model, and the list of all files (docs/reference/formats/models.md §6).
 package struct HubSnapshot: Sendable {
   static let maximumFileCount = 100_000
   package static let maximumByteCount: UInt64 = 64 << 20

@@ -6,7 +6,7 @@ extension MembersInDoubt: ToolErrorConvertible {
     ToolError(
       .refused, "\(self)",
       hints: [
-        "docs/javascript.md shows what a JavaScript node needs to know it",
+        "docs/11-javascript.md shows what a JavaScript node needs to know it",
         "when they know it, or never run again, run `\(remedy)`",
       ])
   }

@@ -6,8 +6,8 @@ import ToolKit
 /// What a new store is to hold; by default a new registry.
 struct FoundingOptions: ParsableArguments {
   @Option(
-    name: .shortAndLong,
-    help: ArgumentHelp("The key of a registry or database: join it instead of creating one.", valueName: "key"))
+    name: [.short, .customLong("base"), .long],
+    help: ArgumentHelp("Join the database with this base key, instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
   @Option(help: ArgumentHelp("Join with the token that `registry-admin invite` has printed.", valueName: "token"))

@@ -1,7 +1,8 @@
 import Autobase
 import CompactEncoding
 
-/// The rules of the order word by word, over sets: see the head comment of `Autobase`, and docs/formats/autobase.md §4.
+/// The rules of the order word by word, over sets: see the head comment of `Autobase`, and
+/// docs/reference/formats/autobase.md §4.
 ///
 /// It has no clocks and remembers nothing: every question looks at all nodes again. So it is for small graphs, and for
 /// graphs without optimistic nodes.

@@ -3,7 +3,7 @@ import CompactEncoding
 import Registry
 import RegistryNode
 
-/// Knows all versions that were put, and checks what is promised of them (docs/simulation.md).
+/// Knows all versions that were put, and checks what is promised of them (docs/internals/simulation.md).
 final class VersionChecker {
   final class Version {
     let id: VersionID

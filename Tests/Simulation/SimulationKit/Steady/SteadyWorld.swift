@@ -7,7 +7,7 @@ import RegistryNode
 import TestSupport
 
 /// A cluster whose nodes take writes without a pause, over slow links, in a database with a program. Unlike a ``World`` with faults,
-/// it demands that writes are signed *while* others come (docs/simulation.md).
+/// it demands that writes are signed *while* others come (docs/internals/simulation.md).
 package final class SteadyWorld {
   package let world: World
   private let plan: SteadyPlan

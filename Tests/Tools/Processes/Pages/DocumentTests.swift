@@ -4,37 +4,44 @@ import Testing
 
 /// The examples in README and in the pages under docs/ run as a reader would type them, from the root of the checkout.
 @Suite struct DocumentTests {
-  static let pages =
-    ["README.md", "CONTRIBUTING.md"] + files(in: "docs").filter { $0.hasSuffix(".md") }.map { "docs/" + $0 }
+  static let pages = ["README.md", "CONTRIBUTING.md"] + pages(in: "docs", "docs/reference", "docs/internals")
+
+  private static func pages(in folders: String...) -> [String] {
+    folders.flatMap { folder in files(in: folder).filter { $0.hasSuffix(".md") }.map { "\(folder)/\($0)" } }
+  }
+
+  private func text(of page: String) throws -> String {
+    String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self)
+  }
 
   @Test(arguments: pages)
   func examplesRunAsWritten(page: String) throws {
-    let examples = Transcript(document: String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self))
-    // The folders that the examples use, with the tools of this build.
-    let folder = TemporaryDirectory()
-    #expect(symlink(Command.toolFolder, folder.file("bin")) == 0)
-    for name in ["examples", "scripts"] { #expect(symlink("\(checkout)/\(name)", folder.file(name)) == 0) }
-    for failure in try examples.failures(in: folder) { Issue.record("\(page):\(failure)") }
+    for failure in try PageExamples.failures(of: page) { Issue.record("\(page):\(failure)") }
   }
 
-  @Test(arguments: pages + files(in: "docs/adr").map { "docs/adr/" + $0 })
-  func linksLeadToFiles(page: String) throws {
-    let text = String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self)
-    let folder = ([Substring(checkout)] + page.split(separator: "/").dropLast()).joined(separator: "/")
-    for part in text.split(separator: "](").dropFirst() {
-      let target = part.prefix { $0 != ")" && $0 != "#" }
-      guard !target.isEmpty, !target.contains("://") else { continue }
-      #expect(access("\(folder)/\(target)", F_OK) == 0, "\(page) links to \(target)")
+  @Test(arguments: pages + ["CHANGELOG.md"] + pages(in: "docs/internals/adr", "docs/reference/formats"))
+  func linksLeadToFilesAndHeadings(page: String) throws {
+    let folder = page.split(separator: "/").dropLast().map { $0 + "/" }.joined()
+    for link in try text(of: page).split(separator: "](").dropFirst().map({ $0.prefix { $0 != ")" } })
+    where !link.contains("://") {
+      let parts = link.split(separator: "#", omittingEmptySubsequences: false)
+      let target = parts[0].isEmpty ? page : folder + parts[0]
+      try #require(access("\(checkout)/\(target)", F_OK) == 0, "\(page) links to \(link)")
+      guard parts.count > 1 else { continue }
+      let anchors = try text(of: target).split(separator: "\n").filter { $0.hasPrefix("#") }.map { heading in
+        heading.drop { $0 != " " }.dropFirst().lowercased().replacing(" ", with: "-")
+          .filter { $0.isLetter || $0.isNumber || "-_".contains($0) }
+      }
+      #expect(anchors.contains(String(parts[1])), "\(page) links to \(link)")
     }
   }
 
   /// Swift code on a page must be a file of the package that `scripts/test-libraries` builds and runs.
   @Test(arguments: pages)
   func codeIsTested(page: String) throws {
-    let text = String(decoding: try readFile("\(checkout)/\(page)"), as: UTF8.self)
-    for introduction in text.split(separator: "```swift\n", omittingEmptySubsequences: false).dropLast() {
+    for introduction in try text(of: page).split(separator: "```swift\n", omittingEmptySubsequences: false).dropLast() {
       let paragraph = introduction.split(separator: "\n\n").last ?? ""
-      #expect(page == "docs/libraries.md" && paragraph.contains(".swift`"), "\(page): \(paragraph)")
+      #expect(page == "docs/09-swift.md" && paragraph.contains(".swift`"), "\(page): \(paragraph)")
     }
   }
 }

@@ -21,7 +21,7 @@ func files(in folder: String) -> [String] {
     let text = String(decoding: try readFile("\(checkout)/man/\(page)"), as: UTF8.self)
     let examples = Transcript(page: text)
     if page.hasSuffix(".1") { #expect(!examples.steps.isEmpty, "\(page) has no examples") }
-    for failure in try examples.failures() { Issue.record("\(page):\(failure)") }
+    for failure in try PageExamples.failures(of: "man/\(page)") { Issue.record("\(page):\(failure)") }
   }
 
   @Test(arguments: files(in: "bin"))

@@ -1,7 +1,7 @@
 import TestSupport
 import Testing
 
-/// docs/machines.md, in name spaces.
+/// docs/05-clusters.md, in name spaces.
 @Suite(.enabled(if: hasLab, "a laboratory needs root or user name spaces, ip and nft"))
 struct MachineTests {
   private static let functions = """

@@ -1,7 +1,7 @@
 import ByteCoding
 package import Definitions
 
-/// How the registry keeps what was fetched from another hub, its *upstream* (docs/formats/models.md §6).
+/// How the registry keeps what was fetched from another hub, its *upstream* (docs/reference/formats/models.md §6).
 ///
 /// Each of the upstream's commits is a branch. Its version has the files that were fetched so far, and the list of all.
 package enum Mirror {

@@ -4,7 +4,7 @@ package import Definitions
 import HyperDB
 import Hyperbee
 
-/// Applies the operations about versions to the view of the registry (docs/formats/models.md §3).
+/// Applies the operations about versions to the view of the registry (docs/reference/formats/models.md §3).
 package struct ModelRule {
   private let view: DatabaseView
   private let notes: VersionTable

@@ -1,7 +1,7 @@
 import ByteCoding
 package import Definitions
 
-/// The former names of a model follow it into the trash and back (docs/formats/models.md §3).
+/// The former names of a model follow it into the trash and back (docs/reference/formats/models.md §3).
 extension VersionTable {
   /// What must follow an operation for that, by this state before it.
   package func redirects(after operation: ModelOperation) throws -> [ModelOperation] {

@@ -2,7 +2,7 @@ package import ByteCoding
 package import Definitions
 import HypercoreCrypto
 
-/// What one deletion has taken of a model (docs/formats/models.md §2).
+/// What one deletion has taken of a model (docs/reference/formats/models.md §2).
 ///
 /// The versions are notes under a name that no door shows, so nodes keep, count and scrub their copies like any others.
 package struct TrashItem: Sendable, Hashable {

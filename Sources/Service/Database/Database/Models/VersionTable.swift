@@ -3,7 +3,7 @@ package import Definitions
 package import Hyperbee
 package import IndexEncoder
 
-/// The versions, branches and tags of the registry's models in one state of its view (docs/formats/models.md §2).
+/// The versions, branches and tags of the registry's models in one state of its view (docs/reference/formats/models.md §2).
 package struct VersionTable {
   /// What a key of the table refers to, within one model.
   package enum Subject: Hashable {

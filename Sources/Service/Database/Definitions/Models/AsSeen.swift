@@ -1,7 +1,7 @@
 package import ByteCoding
 
 /// A deletion with what its node had seen. A node that is cut off can put it into the order long after others have published
-/// more, and that must stay (docs/formats/models.md §3).
+/// more, and that must stay (docs/reference/formats/models.md §3).
 package struct AsSeen: Sendable, Hashable {
   /// The versions, branches and tags of one model.
   package struct Sight: Sendable, Hashable {

@@ -1,7 +1,7 @@
 package import ByteCoding
 package import JSON
 
-/// An operation of the registry about the versions of a model (docs/formats/models.md §3).
+/// An operation of the registry about the versions of a model (docs/reference/formats/models.md §3).
 package enum ModelOperation: Sendable, Hashable {
   package enum Kind: UInt64, CaseIterable, Sendable {
     case putVersion = 9

@@ -1,6 +1,6 @@
 package import ByteCoding
 
-/// The files of a model at one time, and the state of the drive that has them (docs/formats/models.md §1).
+/// The files of a model at one time, and the state of the drive that has them (docs/reference/formats/models.md §1).
 package struct ModelVersion: Sendable, Hashable {
   /// The first blocks of a log.
   package struct Pin: Sendable, Hashable {

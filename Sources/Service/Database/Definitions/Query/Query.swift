@@ -4,7 +4,7 @@ package import JSON
 package import SchemaJSON
 
 /// A query on one collection, shared by calls, HTTP, `hdb-view` and Swift programs. ``plans`` finds the ways to run it
-/// (docs/queries.md).
+/// (docs/03-tables.md).
 package struct Query: Sendable {
   package let collection: RecordCollection
   package var conditions: [Criterion] = []

@@ -2,7 +2,7 @@ import ByteCoding
 package import JSON
 package import Registry
 
-/// The reply to `hold-version` (docs/formats/models.md §4).
+/// The reply to `hold-version` (docs/reference/formats/models.md §4).
 package struct HoldReply: Sendable, Equatable {
   package let moved: UInt64
   package let needed: Int

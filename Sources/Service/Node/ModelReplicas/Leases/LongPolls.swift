@@ -2,7 +2,7 @@ import ByteCoding
 import NodeCore
 import Registry
 
-/// Long polls: `hold-version` and `lend-blocks` calls that wait for a final answer (docs/formats/models.md §4).
+/// Long polls: `hold-version` and `lend-blocks` calls that wait for a final answer (docs/reference/formats/models.md §4).
 struct LongPolls {
   typealias Answer = Result<[UInt8], RegistryFailure>
 

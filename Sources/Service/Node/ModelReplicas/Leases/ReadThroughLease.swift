@@ -4,7 +4,7 @@ import Hypercore
 import Hyperdrive
 import Replication
 
-/// A reader's request that a node fetch blocks which it lacks (docs/formats/models.md §4).
+/// A reader's request that a node fetch blocks which it lacks (docs/reference/formats/models.md §4).
 package struct ReadThroughRequest: Equatable, Sendable {
   package static let maximumRangeCount = 1_024
 

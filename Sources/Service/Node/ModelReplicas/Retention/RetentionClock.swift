@@ -7,7 +7,7 @@ import IndexEncoder
 import NodeCore
 import Registry
 
-/// Measures how long ago the node saw a deletion signed, and a branch or tag leave a version (docs/adr/0044).
+/// Measures how long ago the node saw a deletion signed, and a branch or tag leave a version (docs/internals/adr/0044).
 ///
 /// An age is the node's uptime since the event, or the elapsed time that the members' clocks agree on, if that is more.
 /// Events that the node has not seen count from when it began to measure. So an age can be too low, but no single wrong

@@ -3,7 +3,7 @@ package import ByteCoding
 import Corestore
 import HypercoreCrypto
 
-/// All that a new node needs to become a member, as one word to paste (docs/formats/members.md).
+/// All that a new node needs to become a member, as one word to paste (docs/reference/formats/members.md).
 package struct Invitation: Sendable, Hashable {
   package enum Fault: Error, CustomStringConvertible {
     case other, damaged, tooNew

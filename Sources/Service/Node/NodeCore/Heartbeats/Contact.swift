@@ -1,6 +1,6 @@
 package import ByteCoding
 
-/// The part of a card that says where a node is reached, and whom it lets in (docs/formats/members.md).
+/// The part of a card that says where a node is reached, and whom it lets in (docs/reference/formats/members.md).
 package struct Contact: Sendable, Hashable {
   package static let maximumAddressCount = 8
 

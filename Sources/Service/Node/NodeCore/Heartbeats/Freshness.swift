@@ -2,7 +2,7 @@ package import Autobase
 package import ByteCoding
 
 /// Decides when a quorum read is confirmed: when the node's signed state includes all that was signed anywhere before
-/// the read began (docs/adr/0043-fresh-reads-and-repeated-writes.md).
+/// the read began (docs/internals/adr/0043-fresh-reads-and-repeated-writes.md).
 ///
 /// The node sends a numbered *question*. An indexer answers with its *mark*: its system core, and the final length of
 /// its view. It has signed nothing beyond the mark. So once the node's signed state has reached the marks of a

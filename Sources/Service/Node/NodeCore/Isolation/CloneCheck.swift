@@ -4,7 +4,7 @@ import Corestore
 import Hypercore
 package import HypercoreCrypto
 
-/// Lets only one run of a member take part, when its disk was cloned (docs/adr/0050-clones-and-restored-clusters.md).
+/// Lets only one run of a member take part, when its disk was cloned (docs/internals/adr/0050-clones-and-restored-clusters.md).
 ///
 /// When a member connects that was just heard of in another ``NodeRun/place``, a node isolates the new run and
 /// broadcasts a ``Notice`` about it. The other run, if it is alive, returns the notice with a signed objection. Only

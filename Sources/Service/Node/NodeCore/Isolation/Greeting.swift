@@ -1,7 +1,7 @@
 import ByteCoding
 
 /// What a node adds to the handshake of the cards' channel, so that its peer can isolate it before any block is exchanged
-/// (docs/adr/0050-clones-and-restored-clusters.md).
+/// (docs/internals/adr/0050-clones-and-restored-clusters.md).
 struct Greeting: Equatable {
   var run: NodeRun?
   /// The ``RestoreMark/id`` of the node's cluster; nil if the cluster was never restored.

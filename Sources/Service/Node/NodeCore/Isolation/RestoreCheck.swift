@@ -5,7 +5,7 @@ package import Hypercore
 import HypercoreCrypto
 
 /// Keeps a cluster that was restored from a backup apart from the one that made the backup
-/// (docs/adr/0050-clones-and-restored-clusters.md).
+/// (docs/internals/adr/0050-clones-and-restored-clusters.md).
 ///
 /// Nodes with different ``RestoreMark``s exchange only marks and offers. A node adopts a peer's mark if it loses no
 /// data by doing so, or if its operator has named a checkpoint in that cluster.

@@ -6,7 +6,7 @@ import HypercoreCrypto
 import Registry
 
 /// Decides about a change of the members, for calls, invitations and commands alike. It refuses what every node would ignore
-/// (docs/formats/databases.md §9.4), and, unless forced, what would stop the signing or lose files.
+/// (docs/reference/formats/databases.md §9.4), and, unless forced, what would stop the signing or lose files.
 package struct MemberCheck {
   package enum Change: String, Sendable {
     case add = "add-writer"

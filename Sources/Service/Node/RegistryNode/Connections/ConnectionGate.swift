@@ -4,7 +4,7 @@ import Corestore
 import HypercoreCrypto
 import RegistryCalls
 
-/// Decides which peers and callers a node admits (docs/access.md): everybody, or in a private registry the members and
+/// Decides which peers and callers a node admits (docs/07-access.md): everybody, or in a private registry the members and
 /// the keys that the operator has named. Others get neither logs nor cards. A connection is closed when the decision
 /// about its key changes, so its channels never have to change while it is open.
 package final class ConnectionGate {

@@ -5,7 +5,7 @@ import HypercoreCrypto
 import Registry
 
 /// Detects that a node's view has diverged from the other members', and repairs it
-/// (docs/adr/0041-views-that-differ.md).
+/// (docs/internals/adr/0041-views-that-differ.md).
 ///
 /// * A node whose view no quorum can sign fast-forwards to a state that a quorum has signed. If there is none, it
 ///   recomputes the unsigned part once its programs have changed.

@@ -13,7 +13,7 @@ extension RegistryService {
     }
   }
 
-  /// Answers `list-C` with `since` (docs/formats/databases.md §10.7). If there are no changes, a call that can be
+  /// Answers `list-C` with `since` (docs/reference/formats/databases.md §10.7). If there are no changes, a call that can be
   /// suspended waits for them once.
   func changes(_ request: JSON, of collection: RecordCollection, for call: Call) throws -> JSON {
     guard let since = try request.members(Query.feedMembers)["since"], since.string != nil || since.unsigned != nil

@@ -6,7 +6,7 @@ import Hypercore
 import Registry
 
 /// Reads of a signed view, which a node answers with all blocks that they touch: the request of `prove-state` that asks
-/// for more than the state (docs/formats/chain.md §7).
+/// for more than the state (docs/reference/formats/chain.md §7).
 package struct ProvenReadRequest: Equatable {
   package static let maximumReadCount = 8
 

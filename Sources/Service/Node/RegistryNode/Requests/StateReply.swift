@@ -5,7 +5,7 @@ package import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// The reply to `prove-state`: a node's signed state and its identity (docs/formats/chain.md).
+/// The reply to `prove-state`: a node's signed state and its identity (docs/reference/formats/chain.md).
 package struct StateReply: Sendable {
   package var offer: Offer
   /// The length of the node's view, including the unsigned part. It is not proven.

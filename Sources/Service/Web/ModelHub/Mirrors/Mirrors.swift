@@ -25,7 +25,7 @@ enum Revision {
   }
 }
 
-/// Finds the commit for a name and a revision: in the registry, or at the upstream (docs/adr/0046).
+/// Finds the commit for a name and a revision: in the registry, or at the upstream (docs/internals/adr/0046).
 final class Mirrors: Sendable {
   private struct Key: Hashable { let name, revision: String }
 
