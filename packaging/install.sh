@@ -17,7 +17,7 @@ cd "$(dirname "$0")"
 { find bin share -type f && find bin share -type l; } | while IFS= read -r file; do
   new=$prefix/$file.new.$$
   mkdir -p "${new%/*}"
-  case $file in bin/*) mode=755 ;; *) mode=644 ;; esac
+  if [ -z "${file%%bin/*}" ] || [ -x "$file" ]; then mode=755; else mode=644; fi
   if [ -h "$file" ]; then cp -P "$file" "$new"; else install -m $mode "$file" "$new"; fi || { rm -f "$new" && exit 7; }
   mv -f "$new" "$prefix/$file"
 done
