@@ -41,7 +41,8 @@ import Testing
   func codeIsTested(page: String) throws {
     for introduction in try text(of: page).split(separator: "```swift\n", omittingEmptySubsequences: false).dropLast() {
       let paragraph = introduction.split(separator: "\n\n").last ?? ""
-      #expect(page == "docs/09-swift.md" && paragraph.contains(".swift`"), "\(page): \(paragraph)")
+      let isBuilt = ["docs/09-swift.md", "docs/reference/swift.md"].contains(page)
+      #expect(isBuilt && paragraph.contains(".swift`"), "\(page): \(paragraph)")
     }
   }
 }
