@@ -5,7 +5,9 @@ import ToolKit
 struct AbLinearize: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "ab-linearize",
-    abstract: "Merge logs into one order.",
+    abstract: "Merge the logs of several writers into one order, and explain that order.",
+    discussion:
+      "A base is a set of such logs; every database is one. A view is a log that is computed from their order.",
     version: Version.current,
     subcommands: [OrderCommand.self, StatusCommand.self, ExplainCommand.self, GraphCommand.self, FollowCommand.self],
     groupedSubcommands: [

@@ -6,7 +6,7 @@ import ToolKit
 struct DHTNodeTool: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "dht-node",
-    abstract: "Run a node of a DHT, and ask others.",
+    abstract: "Run or query a DHT, through which nodes find each other by key.",
     version: Version.current,
     subcommands: [RunCommand.self, PingCommand.self, FindCommand.self, LookupCommand.self])
 }

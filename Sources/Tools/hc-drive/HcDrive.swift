@@ -6,7 +6,8 @@ import ToolKit
 struct HcDrive: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "hc-drive",
-    abstract: "Signed folders of files.",
+    abstract: "Publish, download and manage models and other folders of files.",
+    discussion: "A drive is a signed folder with versions. To read a model as a drive, write model:NAME[@VERSION].",
     version: Version.current,
     subcommands: [PublishCommand.self, GetCommand.self, ListCommand.self, VersionsCommand.self, TagCommand.self],
     groupedSubcommands: [

@@ -7,7 +7,7 @@ import ToolKit
 
 struct AppendCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "append", abstract: "Append the records of files or of standard input.")
+    commandName: "append", abstract: "Append lines or other records to a log, from files or standard input.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

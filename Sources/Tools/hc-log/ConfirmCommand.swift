@@ -7,7 +7,7 @@ import ToolKit
 
 struct ConfirmCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "confirm", abstract: "After a restore, declare that no peer has more of a log, or list those in doubt."
+    commandName: "confirm", abstract: "Allow writes to a restored log, by declaring that no peer has more of it."
   )
 
   @OptionGroup var location: StoreLocation
@@ -16,7 +16,7 @@ struct ConfirmCommand: ParsableCommand {
   @Flag(name: .customLong("all"), help: "Confirm all logs, including those that are not made yet.")
   var all = false
 
-  @Argument(help: "The logs: names or keys (default: list those in doubt).")
+  @Argument(help: "The logs: names or keys (default: list those that need confirmation).")
   var log: [LogReference] = []
 
   func validate() throws {

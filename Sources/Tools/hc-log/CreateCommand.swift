@@ -7,14 +7,14 @@ import ToolKit
 
 struct CreateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "create", abstract: "Make a log that this store can write, and print its key.")
+    commandName: "create", abstract: "Create a writable log, and print its key.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
   @Flag(
     name: .customLong("force"),
-    help: "Create it even if a lost database may have held it. Use this only if no peer has more of it than this store."
+    help: "Create the log even if a lost database may have held it. Safe only if no peer has more of it."
   )
   var isForced = false
 

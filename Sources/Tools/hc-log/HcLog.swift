@@ -6,7 +6,7 @@ import ToolKit
 struct HcLog: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "hc-log",
-    abstract: "Signed append-only logs.",
+    abstract: "Create, read, verify and replicate signed append-only logs.",
     version: Version.current,
     subcommands: [CreateCommand.self, AppendCommand.self, CatCommand.self, ListCommand.self, ReplicateCommand.self],
     groupedSubcommands: [

@@ -7,7 +7,8 @@ import StoreToolKit
 import ToolKit
 
 struct InfoCommand: ParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "info", abstract: "Show details of one log.")
+  static let configuration = CommandConfiguration(
+    commandName: "info", abstract: "Show the key, length and size of a log.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

@@ -7,7 +7,7 @@ import ToolKit
 
 struct VerifyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "verify", abstract: "Hash every block again, and check trees and signatures.")
+    commandName: "verify", abstract: "Check logs for damage: their blocks, hashes and signatures.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

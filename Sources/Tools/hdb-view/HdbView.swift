@@ -6,7 +6,8 @@ import ToolKit
 struct HdbView: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "hdb-view",
-    abstract: "Read the database of ordered logs.",
+    abstract: "Query the records of a database and their history, in a store or at another node.",
+    discussion: "The view is the log that holds the records. Its length identifies a state of the database.",
     version: Version.current,
     subcommands: [GetCommand.self, FindCommand.self, ScanCommand.self, CountCommand.self, WatchCommand.self],
     groupedSubcommands: [

@@ -4,7 +4,7 @@ import ToolKit
 
 struct AddWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "add-writer", abstract: "Make a node a writer, normally with a vote.")
+    commandName: "add-writer", abstract: "Add a node as a member, by default as an indexer, which votes.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -13,7 +13,7 @@ struct AddWriterCommand: AuditedCommand {
   var isDryRun = false
 
   @Flag(
-    name: .customLong("no-vote"), help: "Make it a plain writer, which is not an indexer; an indexer loses its vote.")
+    name: .customLong("no-vote"), help: "Make the node a plain writer, which does not vote; an indexer loses its vote.")
   var isPlain = false
 
   @Flag(

@@ -5,7 +5,8 @@ import ToolKit
 /// The workshop types this in place of `run`, and then waits for the new writer, which hears only from a running node.
 struct AdminAddWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "admin-add-writer", abstract: "Do what add-writer does, and run the node if it is stopped.")
+    commandName: "admin-add-writer", abstract: "Add a member, and start this node if it is stopped, as in the workshop."
+  )
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

@@ -12,6 +12,7 @@ struct AdoptCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Say what would be done, and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Do it even if the old store still exists; it must never run again.")
+  @Flag(
+    name: .customLong("force"), help: "Adopt the store even if the original still exists; that must never run again.")
   var isForced = false
 }

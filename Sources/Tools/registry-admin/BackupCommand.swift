@@ -3,7 +3,7 @@ import ToolKit
 
 struct BackupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "backup", abstract: "Save the whole store in one file, even while the node runs.")
+    commandName: "backup", abstract: "Back up the whole store to one file, even while the node runs.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -21,6 +21,6 @@ struct BackupCommand: ParsableCommand {
   @Flag(name: .customLong("force"), help: "Replace a backup that has records, models or programs which this one lacks.")
   var isForced = false
 
-  @Argument(help: "The file; - is standard output.")
+  @Argument(help: "The backup file; - is standard output.")
   var file: String
 }

@@ -12,7 +12,7 @@ import ToolKit
 
 struct CompactCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "compact", abstract: "Give up the older history in this node's store, and free its space.")
+    commandName: "compact", abstract: "Delete old history from this node's store to free space.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

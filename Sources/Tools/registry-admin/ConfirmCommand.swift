@@ -10,7 +10,7 @@ import ToolKit
 
 struct ConfirmCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "confirm", abstract: "Confirm that members know all operations, or list those that may not.")
+    commandName: "confirm", abstract: "Declare that members, such as JavaScript nodes, support all operations.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -18,7 +18,7 @@ struct ConfirmCommand: AuditedCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
   var isDryRun = false
 
-  @Argument(help: "The writers' keys or names, as `registry-admin status` prints them (default: list those in doubt).")
+  @Argument(help: "The members' local keys or names (default: list those that need confirmation).")
   var writers: [NodeArgument] = []
 
   func perform() throws {

@@ -3,7 +3,7 @@ import ToolKit
 
 struct DoctorCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "doctor", abstract: "Check the system and the store, and say what to do.")
+    commandName: "doctor", abstract: "Check this machine and the store for problems, and suggest fixes.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

@@ -4,7 +4,7 @@ import ToolKit
 struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "init",
-    abstract: "Create the store and a registry or database if they are missing, and print the keys.")
+    abstract: "Create a store and its database without starting the node, and print the keys.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

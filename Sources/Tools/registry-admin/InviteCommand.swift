@@ -11,23 +11,26 @@ import Transport
 
 struct InviteCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "invite", abstract: "Print a token with which one new node joins.")
+    commandName: "invite", abstract: "Print an invitation with which one new node can join.",
+    discussion: "This node must be running, now and when the invitation is used. Keep the invitation secret.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Option(name: .customLong("expires"), help: ArgumentHelp("How long it works (default: 1d).", valueName: "time"))
+  @Option(
+    name: .customLong("expires"),
+    help: ArgumentHelp("How long the invitation is valid (default: 1d).", valueName: "time"))
   var lifetime: DurationArgument?
 
   @Flag(name: .customLong("no-vote"), help: "The new node becomes a plain writer, which is not an indexer.")
   var isPlain = false
 
-  @Flag(name: .customLong("list"), help: "Only show the invitations of this node.")
+  @Flag(name: .customLong("list"), help: "List this node's invitations instead of creating one.")
   var lists = false
 
   @Option(
     name: .customLong("withdraw"),
-    help: ArgumentHelp("Only withdraw the invitation with this id or token.", valueName: "invitation"))
+    help: ArgumentHelp("Revoke this invitation, given in full or by its id.", valueName: "invitation"))
   var withdrawn: String?
 
   func validate() throws {
@@ -77,7 +80,7 @@ struct InviteCommand: AuditedCommand {
       Messages.warning("the node listens only on this machine; for others, \(hints[0]), and invite again")
     }
     Messages.hint(
-      "on the new node: `registry-admin run --join TOKEN`; it works once, until "
+      "on the new node: `registry-admin run --join INVITATION`; it works once, until "
         + "\(timeText(milliseconds: item.expiry)) or `registry-admin invite --withdraw \(item.id)`")
   }
 

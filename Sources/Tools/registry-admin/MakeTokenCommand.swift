@@ -8,19 +8,20 @@ import ToolKit
 
 struct MakeTokenCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "make-token", abstract: "Add a new token for HTTP clients to a file, and print it.")
+    commandName: "make-token",
+    abstract: "Create a token for an HTTP client, add it to a permissions file, and print it.")
 
   @Option(
     name: .customLong("right"),
-    help: ArgumentHelp("What its bearer may do: read, write, write:PREFIX or admin.", valueName: "right"))
+    help: ArgumentHelp("The token's permission: read, write, write:PREFIX or admin.", valueName: "right"))
   var right = "write"
 
   @Argument(
-    help: "The file that `rpc-serve --rights` reads; it is made if there is none.",
+    help: "The permissions file of `rpc-serve --rights`; created if it is missing.",
     completion: .file())
   var file: String
 
-  @Argument(help: "Who gets the token: the author of what it uploads.")
+  @Argument(help: "The name of the token's user, shown as the author of uploads.")
   var name: String
 
   func validate() throws {

@@ -16,7 +16,7 @@ struct PrivacyCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
-  @Argument(help: "What the registry is to be, at all its nodes.")
+  @Argument(help: "The new setting, for all nodes of the database.")
   var choice: Choice?
 
   var isDryRun: Bool { choice == nil }

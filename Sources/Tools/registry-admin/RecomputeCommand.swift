@@ -8,7 +8,8 @@ import ToolKit
 
 struct RecomputeCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "recompute", abstract: "Compute the unsigned part of a view that differs again.")
+    commandName: "recompute",
+    abstract: "Repair a view that differs from the other indexers' by recomputing its unsigned part.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -16,7 +17,8 @@ struct RecomputeCommand: AuditedCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Do it even if a member that is down may have signed the same as this node.")
+  @Flag(
+    name: .customLong("force"), help: "Recompute even if a member that is down may have signed the same as this node.")
   var isForced = false
 
   func perform() throws {

@@ -4,7 +4,7 @@ import ToolKit
 struct RecoverQuorumCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
     commandName: "recover-quorum",
-    abstract: "Continue without permanently lost indexers when too few are left to decide.")
+    abstract: "Recover a cluster that has lost its majority of indexers for good.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -12,7 +12,7 @@ struct RecoverQuorumCommand: AuditedCommand {
   @Flag(name: .customLong("dry-run"), help: "Show which nodes would decide and what is given up, and change nothing.")
   var isDryRun = false
 
-  @Flag(name: .customLong("force"), help: "Do it even if enough indexers may be up, or if no running node can tell.")
+  @Flag(name: .customLong("force"), help: "Recover even if enough indexers may be up, or if no running node can tell.")
   var isForced = false
 
   @Argument(

@@ -4,7 +4,7 @@ import ToolKit
 
 struct RemoveWriterCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "remove-writer", abstract: "Remove a writer.")
+    commandName: "remove-writer", abstract: "Remove a member from the cluster.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -14,10 +14,10 @@ struct RemoveWriterCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Remove it even if too few indexers would be up to decide, or if it has the last copy of a version.")
+    help: "Remove the member even if too few indexers would be up, or it has the last replica of a version.")
   var isForced = false
 
-  @Argument(help: "The writer's key or name, as `registry-admin status` prints it.")
+  @Argument(help: "The member's local key or name, as `registry-admin status` prints it.")
   var writer: NodeArgument
 
   func perform() throws {

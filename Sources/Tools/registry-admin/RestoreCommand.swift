@@ -3,7 +3,7 @@ import ToolKit
 
 struct RestoreCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "restore", abstract: "Make a store from a backup, normally as a new node.")
+    commandName: "restore", abstract: "Restore a backup into a new store, by default as a new node.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -41,7 +41,7 @@ struct RestoreCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and make the store, then remove it again.")
   var isDryRun = false
 
-  @Argument(help: "The file; - is standard input.")
+  @Argument(help: "The backup file; - is standard input.")
   var file: String
 
   func validate() throws {

@@ -3,7 +3,7 @@ import ToolKit
 
 struct RotateCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rotate", abstract: "Replace a lost writer with a new node, in one atomic step.")
+    commandName: "rotate", abstract: "Replace a lost member with a new node, in one atomic step.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -13,10 +13,10 @@ struct RotateCommand: AuditedCommand {
 
   @Flag(
     name: .customLong("force"),
-    help: "Do it even if too few indexers are known to be up, or if the old node has the last copy of a version.")
+    help: "Go on even if too few indexers are known to be up, or the old node has the last replica of a version.")
   var isForced = false
 
-  @Flag(name: .customLong("live"), help: "Replace the writer even if it is up.")
+  @Flag(name: .customLong("live"), help: "Replace the member even if it is up.")
   var isLive = false
 
   @Option(
@@ -26,7 +26,7 @@ struct RotateCommand: AuditedCommand {
       valueName: "time"))
   var window: DurationArgument?
 
-  @Argument(help: "The lost writer's local key or name.")
+  @Argument(help: "The lost member's local key or name.")
   var lost: NodeArgument
 
   @Argument(help: "The new node's local key or name.")

@@ -4,7 +4,8 @@ import ToolKit
 
 struct RunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Do what init does, and then run rpc-serve.")
+    commandName: "run", abstract: "Start a node, and create its store on the first run.",
+    discussion: "A new node creates a registry of models, unless it gets a schema file or joins a cluster.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -13,14 +14,15 @@ struct RunCommand: ParsableCommand {
   @Argument(
     parsing: .allUnrecognized,
     help: ArgumentHelp(
-      "Options that are passed on to rpc-serve; `rpc-serve --help` lists all.",
+      "Any option that `rpc-serve --help` lists. The usual ones:",
       discussion: """
         --listen <address>    Listen here: HOST:PORT, unix:PATH, or only dht.
-        --peer <key@address>  Stay connected to this node of the registry.
+        --http <address>      Serve the web UI and the HTTP API on HOST:PORT.
+        --drives              Store replicas of model files, and serve them.
+        --rights <file>       The permissions file for caller keys and tokens.
+        --peer <key@address>  Stay connected to this node.
         --dht <nodes>         Find the other nodes in this DHT.
         --name <name>         The name of this node, which all nodes see.
-        --http <address>      Also answer HTTP requests on HOST:PORT.
-        --allow-write <key>   Let callers with this key write.
         """, valueName: "rpc-serve options"))
   var serverOptions: [String] = []
 

@@ -7,7 +7,7 @@ import ToolKit
 
 struct SchemaAddCommand: AuditedCommand {
   static let configuration = CommandConfiguration(
-    commandName: "add", abstract: "Add a collection for a table, or what infer has printed, to the store's database.")
+    commandName: "add", abstract: "Add a collection for a table, or from a schema file, without loading any rows.")
 
   @OptionGroup var options: SchemaJob.Options
   @OptionGroup var table: TableOptions
@@ -29,7 +29,7 @@ struct SchemaAddCommand: AuditedCommand {
       json = try table.describe(survey)
     } else if let option = table.name == nil ? table.columns.firstGiven : "--name" {
       throw ToolError(
-        .usage, "\(table.source) is a description, which has its names and types",
+        .usage, "\(table.source) is a schema file, which has its names and types",
         hint: "give \(option) to `registry-admin schema infer FILE`")
     }
     let addition = try Description(json, name: table.source)

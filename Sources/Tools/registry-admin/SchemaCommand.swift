@@ -19,7 +19,7 @@ struct SchemaCommand: ParsableCommand {
 extension SchemaCommand {
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "show", abstract: "Print the description of the store's database, ready to edit.")
+      commandName: "show", abstract: "Print the schema of the database, ready to edit.")
 
     @OptionGroup var location: StoreLocation
 
@@ -44,7 +44,7 @@ extension SchemaCommand {
 
     @OptionGroup var options: SchemaJob.Options
 
-    @Argument(help: "The whole description, with what is new; - is standard input.")
+    @Argument(help: "The complete schema file, with your changes; - is standard input.")
     var file: String
 
     var location: StoreLocation { options.location }
@@ -58,12 +58,12 @@ extension SchemaCommand {
 
   struct Build: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "build", abstract: "Make or update the three files from a description.")
+      commandName: "build", abstract: "Generate schema.json, db.json and dispatch.json from a schema file.")
 
-    @Argument(help: "The folder of the files.")
+    @Argument(help: "The folder with schema.json, db.json and dispatch.json.")
     var dir: String
 
-    @Option(help: ArgumentHelp("The description; - is standard input.", valueName: "file"))
+    @Option(help: ArgumentHelp("The schema file; - is standard input.", valueName: "file"))
     var from: String
 
     @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")
@@ -103,12 +103,12 @@ extension SchemaCommand {
 
   struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "check", abstract: "Check the three files, and whether they may replace older ones.")
+      commandName: "check", abstract: "Check generated schema files, and whether they are compatible with older ones.")
 
-    @Argument(help: "The folder of the files.")
+    @Argument(help: "The folder with schema.json, db.json and dispatch.json.")
     var dir: String
 
-    @Option(help: ArgumentHelp("The folder of the older files.", valueName: "old"))
+    @Option(help: ArgumentHelp("Compare with the older files in this folder.", valueName: "old"))
     var against: String?
 
     func run() throws {

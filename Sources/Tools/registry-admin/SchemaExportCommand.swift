@@ -18,7 +18,7 @@ struct SchemaExportCommand: ParsableCommand {
   @Argument(help: "The folder of the node.")
   var dir: String
 
-  @Option(help: ArgumentHelp("A description to use instead of the store; - is standard input.", valueName: "file"))
+  @Option(help: ArgumentHelp("Use this schema file instead of the store; - is standard input.", valueName: "file"))
   var from: String?
 
   @Flag(name: .customLong("dry-run"), help: "Check everything and change nothing.")

@@ -3,7 +3,7 @@ import ToolKit
 
 struct SchemaInferCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "infer", abstract: "Print the description of a database for a table.")
+    commandName: "infer", abstract: "Derive a schema from a table, such as a CSV file, and print it.")
 
   @OptionGroup var table: TableOptions
 

@@ -4,7 +4,8 @@ import ToolKit
 
 struct StageOptionsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "stage-options", abstract: "Print those options of run that a stage takes, quoted for a shell.")
+    commandName: "stage-options", abstract: "Print those options of run that a stage takes, quoted for a shell.",
+    shouldDisplay: false)
 
   @Argument(help: "peers, order or calls; init; or check, for `rpc-serve --check`.")
   var stage: String

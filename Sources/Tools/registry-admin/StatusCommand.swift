@@ -7,7 +7,7 @@ import ToolKit
 
 struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Show the state of the node and what it waits for.")
+    commandName: "status", abstract: "Show the node's keys, the members, and what the node is waiting for.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -19,7 +19,8 @@ struct StatusCommand: ParsableCommand {
   @Flag(name: .customLong("wait-indexed"), help: "First wait until everything that this node has is final and signed.")
   var waitIndexed = false
 
-  @Flag(name: .customLong("check"), help: "Exit with 1 if an operator must act, and say why.")
+  @Flag(
+    name: .customLong("check"), help: "Check the node's health: exit with status 1 if it needs attention, and say why.")
   var isCheck = false
 
   @Option(

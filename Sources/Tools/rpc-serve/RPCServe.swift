@@ -16,8 +16,8 @@ import TransportToolKit
 struct RPCServe: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "rpc-serve",
-    abstract: "Serve a registry, or commands, over encrypted connections.",
-    discussion: "Most nodes need only --listen, --http, --drives and --rights.",
+    abstract: "Run the node of an existing store, or serve shell commands as methods.",
+    discussion: "`registry-admin run` takes these options, too, and first creates the store if it is missing.",
     version: Version.current)
 
   @OptionGroup var location: StoreLocation
@@ -33,7 +33,7 @@ struct RPCServe: ToolCommand {
 
   @Option(
     name: .customLong("write-log"),
-    help: ArgumentHelp("Add a line of JSON to this file for each call that writes.", valueName: "file"),
+    help: ArgumentHelp("Keep an audit log in this file: a line of JSON for each call that writes.", valueName: "file"),
     completion: .file())
   var writeLog: String?
 
@@ -60,7 +60,7 @@ struct RPCServe: ToolCommand {
   @Option(
     name: .customLong("peer"),
     help: ArgumentHelp(
-      "Stay connected to this node of the registry; repeatable.", valueName: "key@address"),
+      "Stay connected to this node, given by server key and address; repeatable.", valueName: "key@address"),
     transform: ServerArgument.parse)
   var peers: [ServerArgument] = []
 
@@ -74,26 +74,29 @@ struct RPCServe: ToolCommand {
 
   @Option(
     name: .customLong("trash"),
-    help: ArgumentHelp("How long models that callers delete can be undeleted (default: 7d).", valueName: "time"))
+    help: ArgumentHelp("How long models that callers delete stay in the trash (default: 7d).", valueName: "time"))
   var trashTime: DurationArgument?
 
   @Option(
     name: .customLong("timeout"),
     help: ArgumentHelp(
-      "How long a command may work on a call, and how long open calls may take at the end.", valueName: "time"))
+      "The time limit for a shell command's answer, and for open calls at shutdown.", valueName: "time"))
   // Not read from the settings: a timeout that users set for their own calls would end the server's commands.
   var timeout = DurationArgument(milliseconds: 30_000)
 
   @Flag(name: .customLong("json"), help: "Write messages as JSON, one object per line.")
   var json = false
 
-  @Flag(name: .customLong("calls-only"), help: "Be the stage of the store's node that answers calls, and no more.")
+  @Flag(name: .customLong("calls-only"), help: "Run only the stage of the node that answers calls.")
   var callsOnly = false
 
   @Flag(name: .customLong("check"), help: "Only check the options, without changing the store or opening a socket.")
   var checksOnly = false
 
-  @Flag(name: .customLong("joins"), help: "With --check: the store will join by a token, which may bring a DHT.")
+  @Flag(
+    name: .customLong("joins"),
+    help: ArgumentHelp("With --check: the store will join by an invitation, which may name a DHT.", visibility: .hidden)
+  )
   var joins = false
 
   @OptionGroup var readiness: ReadinessOptions

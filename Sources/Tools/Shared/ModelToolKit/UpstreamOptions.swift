@@ -10,13 +10,14 @@ package struct UpstreamOptions: ParsableArguments {
   package var address: String?
 
   @Option(
-    name: .customLong("upstream-token"), help: ArgumentHelp("The file with a token for that hub.", valueName: "file"),
+    name: .customLong("upstream-token"),
+    help: ArgumentHelp("The file with an access token for the upstream hub.", valueName: "file"),
     completion: .file())
   var tokenFile: String?
 
   @Option(
     name: .customLong("upstream-redirect"),
-    help: ArgumentHelp("Follow its redirects to this place in a private network; repeatable.", valueName: "url"))
+    help: ArgumentHelp("Let the upstream hub redirect to this private address; repeatable.", valueName: "url"))
   var neighbours: [String] = []
 
   package init() {}

@@ -18,12 +18,12 @@ package struct NodeOptions: ParsableArguments {
   @Option(
     name: .customLong("allow-write"),
     help: ArgumentHelp(
-      "Let callers with this key write, and no others except administrators; repeatable.", valueName: "key"))
+      "Let this caller key write; callers without a permission then cannot; repeatable.", valueName: "key"))
   var writers: [KeyArgument] = []
 
   @Option(
     name: .customLong("admin"),
-    help: ArgumentHelp("Let callers with this key write, and add and remove writers; repeatable.", valueName: "key"))
+    help: ArgumentHelp("Let this caller key write, and add and remove members; repeatable.", valueName: "key"))
   var administrators: [KeyArgument] = []
 
   @Flag(name: .customLong("open-write"), help: "Let every caller write.")
@@ -31,7 +31,7 @@ package struct NodeOptions: ParsableArguments {
 
   @Option(
     name: .customLong("rights"),
-    help: ArgumentHelp("The file with the rights of keys and tokens; changes hold at once.", valueName: "file"),
+    help: ArgumentHelp("The permissions file for caller keys and tokens; edits apply at once.", valueName: "file"),
     completion: .file())
   package var rightsFile: String?
 
@@ -49,12 +49,14 @@ package struct NodeOptions: ParsableArguments {
 
   @Flag(
     name: .customLong("drives"),
-    help: "Also keep copies of the files of the registry's models, and give them to peers.")
+    help: "Store replicas of model files, and serve them.")
   package var sharesDrives = false
 
   @Option(
     name: .customLong("keep"),
-    help: ArgumentHelp("With --drives: keep no more of the files of models than this, such as 200G.", valueName: "size")
+    help: ArgumentHelp(
+      "With --drives: the space for model files, such as 200G; replicas that the majority needs may exceed it.",
+      valueName: "size")
   )
   var keptSize: SizeArgument?
 

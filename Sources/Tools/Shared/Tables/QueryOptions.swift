@@ -6,10 +6,10 @@ import JSON
 package struct QueryOptions: ParsableArguments {
   @Option(
     name: .customLong("where"),
-    help: ArgumentHelp("Only records that fulfil this, like 'low<-10'; repeatable.", valueName: "condition"))
+    help: ArgumentHelp("Only records that match this, such as 'total>20'; repeatable.", valueName: "condition"))
   package var conditions: [String] = []
 
-  @Flag(name: .customLong("explain"), help: "Print how the records would be found.")
+  @Flag(name: .customLong("explain"), help: "Print the query plan instead of the records.")
   package var explains = false
 
   package init() {}
@@ -23,7 +23,7 @@ package struct ListOptions: ParsableArguments {
   @Flag(name: .customLong("csv"), help: "Print records as CSV.")
   package var csv = false
 
-  @Flag(name: .customLong("exact"), help: "CSV for programs: no apostrophe before a text like a formula.")
+  @Flag(name: .customLong("exact"), help: "Keep CSV cells exact: no apostrophe before text that looks like a formula.")
   package var isExact = false
 
   package init() {}

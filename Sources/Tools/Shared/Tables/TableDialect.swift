@@ -3,7 +3,7 @@ package import ArgumentParser
 /// What a table cannot show by itself, so that the user says it for each file.
 package struct TableDialect: Sendable {
   package struct Options: ParsableArguments {
-    @Option(help: ArgumentHelp("The encoding of a table.", valueName: "name"))
+    @Option(help: ArgumentHelp("The character encoding of the table.", valueName: "name"))
     package var encoding: TableEncoding?
 
     @Flag(name: .customLong("short-rows"), help: "Rows of a table may leave out their last cells.")

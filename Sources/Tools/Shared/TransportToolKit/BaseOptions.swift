@@ -4,7 +4,7 @@ package import ToolKit
 /// Names a registry by the key that never changes.
 package struct BaseOptions: ParsableArguments {
   @Option(
-    name: .customLong("base"), help: ArgumentHelp("The key of the registry, which never changes.", valueName: "key"))
+    name: .customLong("base"), help: ArgumentHelp("The base key, which identifies the database.", valueName: "key"))
   package var base: KeyArgument?
 
   @Option(

@@ -8,7 +8,7 @@ package struct Identity: ParsableArguments {
   @Option(
     name: .customLong("identity"),
     help: ArgumentHelp(
-      "Prove to nodes the secret key in this file (default: $HYPERTOOLS_IDENTITY).", valueName: "file"),
+      "Authenticate with this identity file (default: $HYPERTOOLS_IDENTITY).", valueName: "file"),
     completion: .file())
   package var file: String?
 

@@ -25,7 +25,7 @@ struct ApplyOptions: ParsableArguments {
 
   @Flag(
     name: .customLong("check-deterministic"),
-    help: "Run the program twice, with different batches, and exit with 4 at the first difference.")
+    help: "Run the program twice, with different batches; exit with status 4 if the results differ.")
   var checkDeterministic = false
 
   func validate() throws {

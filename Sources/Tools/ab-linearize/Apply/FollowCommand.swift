@@ -25,7 +25,7 @@ struct FollowCommand: ParsableCommand {
 
   @Option(
     name: .customLong("base"),
-    help: ArgumentHelp("The base's key, to join it.", valueName: "key"))
+    help: ArgumentHelp("Join the base with this base key.", valueName: "key"))
   var base: KeyArgument?
 
   @OptionGroup var encryption: EncryptionOptions
@@ -33,7 +33,7 @@ struct FollowCommand: ParsableCommand {
   @Flag(name: .customLong("init"), help: "Create a base if the namespace has none.")
   var founds = false
 
-  @Flag(name: .customLong("once"), help: "End when all stored log entries are applied.")
+  @Flag(name: .customLong("once"), help: "Exit when all stored log entries are applied.")
   var once = false
 
   @Flag(name: .customLong("append"), help: "Append the lines of standard input as values.")

@@ -4,7 +4,7 @@ import ToolKit
 
 struct CausalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "causal", abstract: "Write the log entries of the inputs from the newest to the oldest.")
+    commandName: "causal", abstract: "Print the entries of the input logs, newest first.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions
@@ -15,7 +15,7 @@ struct CausalCommand: ParsableCommand {
       "Start at these log entries, LOG:LENGTH[,LOG:LENGTH…], instead of the newest.", valueName: "clock"))
   var clock: ClockArgument?
 
-  @Option(name: .customLong("limit"), help: ArgumentHelp("End after this many log entries.", valueName: "n"))
+  @Option(name: .customLong("limit"), help: ArgumentHelp("Stop after this many log entries.", valueName: "n"))
   var limit: Int?
 
   @Flag(name: .customLong("acks"), help: "Also write log entries without a value.")

@@ -4,7 +4,7 @@ import ToolKit
 
 struct ReadCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "read", abstract: "Write the log entries of the inputs from the oldest to the newest.")
+    commandName: "read", abstract: "Print the entries of the input logs, oldest first.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions

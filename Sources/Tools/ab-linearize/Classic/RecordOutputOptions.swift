@@ -3,7 +3,7 @@ import RecordStream
 
 /// The output form of nodes and views: `--text`, `--json`, `--frames`, `--hex`.
 struct RecordOutputOptions: ParsableArguments {
-  @Flag(name: .customLong("text"), help: "Write lines for people instead of records.")
+  @Flag(name: .customLong("text"), help: "Print readable text instead of JSON records.")
   var text = false
 
   @Flag(name: .customLong("json"), help: "Write records of hc-stream(5), the default.")

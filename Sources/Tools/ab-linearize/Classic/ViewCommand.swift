@@ -7,7 +7,7 @@ import ToolKit
 
 struct ViewCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "view", abstract: "Write the values of the inputs in one order, the linearized view.")
+    commandName: "view", abstract: "Print the values of the input logs in one order, the linearized view.")
 
   @OptionGroup var inputs: BaseInputs
   @OptionGroup var options: RecordOutputOptions

@@ -7,14 +7,15 @@ import ToolKit
 
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "explain", abstract: "Explain the place of a log entry, or which write to a record has won.")
+    commandName: "explain", abstract: "Explain which write to a record has won, or the position of a log entry.")
 
   @OptionGroup var input: GraphInput
   @OptionGroup var options: OutputOptions
   @OptionGroup var record: RecordOptions
 
   @Option(
-    name: .customLong("limit"), help: ArgumentHelp("With --record: this many writes (default: 10).", valueName: "n"))
+    name: .customLong("limit"),
+    help: ArgumentHelp("With --record: show this many writes (default: 10).", valueName: "n"))
   var limit: Int?
 
   @Argument(

@@ -16,7 +16,7 @@ struct BaseOptions: ParsableArguments {
   @Option(
     name: .customLong("base"),
     help: ArgumentHelp(
-      "The base's key, if the store has only copies of its logs.", valueName: "key"))
+      "The base key, if the store has only copies of the logs.", valueName: "key"))
   var base: KeyArgument?
 
   @OptionGroup var encryption: EncryptionOptions

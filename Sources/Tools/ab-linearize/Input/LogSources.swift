@@ -15,7 +15,7 @@ struct LogSources: ParsableArguments {
   @Option(
     name: .customLong("input"),
     help: ArgumentHelp(
-      "An input, by name or key; repeatable (default: the writers of the base, or all piped logs).",
+      "An input log, by name or key; repeatable (default: the writers of the base, or all piped logs).",
       valueName: "log"))
   var input: [LogReference] = []
 

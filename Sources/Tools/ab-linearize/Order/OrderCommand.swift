@@ -6,7 +6,7 @@ import ToolKit
 
 struct OrderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "order", abstract: "Write the entries of several logs in their order.")
+    commandName: "order", abstract: "Print the entries of several logs in their merged order.")
 
   @OptionGroup var sources: LogSources
 
@@ -17,7 +17,7 @@ struct OrderCommand: ParsableCommand {
 
   @OptionGroup var stream: StreamOptions
 
-  @Flag(name: .customLong("text"), help: "Write lines for people instead of records.")
+  @Flag(name: .customLong("text"), help: "Print readable text instead of JSON records.")
   var text = false
 
   @Flag(name: .customLong("decode"), help: "Add to each record its operation, and the name of the node that wrote it.")

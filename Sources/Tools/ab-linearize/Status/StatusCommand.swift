@@ -12,7 +12,7 @@ struct StatusCommand: ParsableCommand {
   @OptionGroup var sources: LogSources
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("check"), help: "Exit with 1 unless everything is indexed and signed.")
+  @Flag(name: .customLong("check"), help: "Exit with status 1 unless everything is indexed and signed.")
   var check = false
 
   @Flag(

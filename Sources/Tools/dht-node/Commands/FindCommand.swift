@@ -7,7 +7,7 @@ struct FindCommand: ParsableCommand {
 
   @OptionGroup var search: SearchOptions
 
-  @Argument(help: "The key of a server, or a topic.")
+  @Argument(help: "A server key, or a topic.")
   var key: KeyArgument
 
   func run() throws { try search.run(PeerSearch(server: key.key, topic: key.key)) }

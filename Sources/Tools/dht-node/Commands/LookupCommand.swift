@@ -4,11 +4,11 @@ import ToolKit
 
 struct LookupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "lookup", abstract: "Show which peers announce that they have a log, a registry or its view.")
+    commandName: "lookup", abstract: "Show which peers announce a log, a database or its view.")
 
   @OptionGroup var search: SearchOptions
 
-  @Argument(help: "The key of the log, registry or view.")
+  @Argument(help: "The key of a log, a base key, or a view key.")
   var key: KeyArgument
 
   func run() throws { try search.run(PeerSearch(topic: discoveryKey(of: key.key))) }

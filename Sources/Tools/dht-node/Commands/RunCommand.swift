@@ -8,7 +8,7 @@ import TransportToolKit
 
 struct RunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "run", abstract: "Run a node: the first of a new DHT, or one more.")
+    commandName: "run", abstract: "Start a new DHT, or add a node to an existing one.")
 
   @OptionGroup var dht: DHTOptions
 

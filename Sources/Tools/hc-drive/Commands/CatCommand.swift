@@ -5,7 +5,7 @@ import ToolKit
 
 struct CatCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "cat", abstract: "Write a file of a drive, or a part of it, to standard output.")
+    commandName: "cat", abstract: "Print a file of a model or drive, or a part of it.")
 
   @OptionGroup var peers: PeerOptions
   @OptionGroup var version: VersionOptions

@@ -7,7 +7,7 @@ import ToolKit
 
 struct CreateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "create", abstract: "Make a drive that this store can write, and print its key.")
+    commandName: "create", abstract: "Create a writable drive, and print its key.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

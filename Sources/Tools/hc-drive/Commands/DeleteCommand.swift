@@ -6,7 +6,8 @@ import ToolKit
 
 struct DeleteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "delete", abstract: "Delete a version, or a whole model, and give its space back on all nodes.")
+    commandName: "delete",
+    abstract: "Delete a version or a whole model for good, on all nodes. It does not go to the trash.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions

@@ -6,7 +6,7 @@ import ToolKit
 
 struct DiffCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "diff", abstract: "Show what changed in a drive since a version.")
+    commandName: "diff", abstract: "List the files that differ between two versions of a model or drive.")
 
   @OptionGroup var options: OutputOptions
   @OptionGroup var peers: PeerOptions

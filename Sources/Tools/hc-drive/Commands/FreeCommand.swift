@@ -9,7 +9,7 @@ import ToolKit
 
 struct FreeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "free", abstract: "Delete contents from this store that only earlier versions of a drive need.")
+    commandName: "free", abstract: "Free the space that only earlier versions of a drive use in this store.")
 
   @OptionGroup var options: OutputOptions
 

@@ -6,7 +6,7 @@ import ToolKit
 
 struct GetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "get", abstract: "Write the files of a drive into a folder. A cut download continues where it stopped."
+    commandName: "get", abstract: "Download a model or drive into a folder, or resume such a download."
   )
 
   @OptionGroup var options: OutputOptions

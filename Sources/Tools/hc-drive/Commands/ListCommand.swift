@@ -7,7 +7,7 @@ import ToolKit
 
 struct ListCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ls", abstract: "List the files of a drive, or the drives of the store.")
+    commandName: "ls", abstract: "List the files of a model or drive, or the drives in the store.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

@@ -29,7 +29,7 @@ struct MirrorCommand: ParsableCommand {
   var included: [String] = []
 
   @Option(
-    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
+    name: .customLong("tag"), help: ArgumentHelp("Give the version a permanent tag; repeatable.", valueName: "name"))
   var tags: [String] = []
 
   @Argument(help: "OWNER/NAME or datasets/OWNER/NAME, and after an @ a branch, tag or commit (default: main).")

@@ -11,14 +11,14 @@ import TransportToolKit
 
 struct PinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "pin", abstract: "Make the files of a drive the next version of a model, on a majority of the nodes.")
+    commandName: "pin", abstract: "Publish a drive as the next version of a model, on a majority of the nodes.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
   @OptionGroup var version: PublicationOptions
   @OptionGroup var state: VersionOptions
 
-  @Argument(help: "The model: the name of its entry, which is made if there is none.")
+  @Argument(help: "The name of the model, which is created if it is missing.")
   var name: String
 
   @Argument(help: "The drive: its name in the store, its key, or a pear:// link (default: that of the entry).")

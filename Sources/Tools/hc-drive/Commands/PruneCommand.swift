@@ -7,7 +7,7 @@ import ToolKit
 
 struct PruneCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "prune", abstract: "Delete old versions that no branch or tag names, and give their space back.")
+    commandName: "prune", abstract: "Permanently delete the old versions of a model that have no branch or tag.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -17,7 +17,7 @@ struct PruneCommand: ParsableCommand {
 
   @Option(
     name: .customLong("older-than"),
-    help: ArgumentHelp("Keep those that a branch or tag has named within this time, such as 30d.", valueName: "time"))
+    help: ArgumentHelp("Keep versions that had a branch or tag within this time, such as 30d.", valueName: "time"))
   var age: DurationArgument?
 
   @Flag(name: [.customShort("n"), .customLong("dry-run")], help: "Say what would be deleted, and delete nothing.")

@@ -14,7 +14,7 @@ import ToolKit
 
 struct PublishCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "publish", abstract: "Make a folder the next version of a model, on a majority of the nodes.")
+    commandName: "publish", abstract: "Publish a folder as the next version of a model, on a majority of the nodes.")
 
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
@@ -29,7 +29,7 @@ struct PublishCommand: ParsableCommand {
   @Argument(help: "The folder.", completion: .directory)
   var folder: String
 
-  @Argument(help: "The model: the name of its entry, which is made if there is none.")
+  @Argument(help: "The name of the model, which is created if it is missing.")
   var name: String
 
   func run() throws {

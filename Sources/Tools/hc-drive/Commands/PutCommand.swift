@@ -10,12 +10,12 @@ struct PutCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "put", abstract: "Write one file of a drive, from a file or standard input.")
 
-  @Flag(name: [.customShort("x"), .customLong("executable")], help: "The file may be run.")
+  @Flag(name: [.customShort("x"), .customLong("executable")], help: "Mark the file as executable.")
   var isExecutable = false
 
   @OptionGroup var drive: DriveOptions
 
-  @Argument(help: "Where it will be in the drive.")
+  @Argument(help: "The path of the file in the drive.")
   var path: String
 
   @Argument(help: "The file to read; - for standard input.", completion: .file())

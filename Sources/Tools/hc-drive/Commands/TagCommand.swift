@@ -17,7 +17,7 @@ struct TagCommand: ParsableCommand {
   @Flag(name: .customLong("fixed"), help: "Make a tag, which never moves, instead of a branch.")
   var isFixed = false
 
-  @Flag(name: [.customShort("d"), .customLong("delete")], help: "Delete the name. Its version stays.")
+  @Flag(name: [.customShort("d"), .customLong("delete")], help: "Delete the branch or tag, but not its version.")
   var deletes = false
 
   @Argument(help: "The model.")
@@ -26,7 +26,7 @@ struct TagCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("The version: a branch, a tag or an id. With --delete, the name.", valueName: "version"))
   var first: String
 
-  @Argument(help: ArgumentHelp("The name that it gets.", valueName: "name"))
+  @Argument(help: ArgumentHelp("The name of the branch or tag.", valueName: "name"))
   var second: String?
 
   private var ref: String { second ?? first }

@@ -12,7 +12,7 @@ struct TrashCommand: ParsableCommand {
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
 
-  @Flag(name: .customLong("empty"), help: "Delete them for good, and give their space back on all nodes.")
+  @Flag(name: .customLong("empty"), help: "Empty the trash for good, and free its space on all nodes.")
   var empties = false
 
   @OptionGroup var confirmation: Confirmation
@@ -51,7 +51,7 @@ struct UndeleteCommand: ParsableCommand {
   @OptionGroup var registry: RegistryOptions
   @OptionGroup var options: OutputOptions
 
-  @Option(name: .customLong("as"), help: ArgumentHelp("Bring it back under this name.", valueName: "name"))
+  @Option(name: .customLong("as"), help: ArgumentHelp("Restore the model under this name.", valueName: "name"))
   var newName: String?
 
   @Argument(help: "The model; with @ and a branch, tag or id, only the deletion that took this version.")

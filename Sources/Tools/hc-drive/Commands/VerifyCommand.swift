@@ -9,7 +9,7 @@ import ViewToolKit
 struct VerifyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "verify",
-    abstract: "Check what is stored here of a drive, or whether a folder is a version of a model.")
+    abstract: "Check a stored drive for damage, or compare a folder with a version of a model.")
 
   @OptionGroup var version: VersionOptions
   @OptionGroup var options: OutputOptions

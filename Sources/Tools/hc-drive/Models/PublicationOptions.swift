@@ -13,18 +13,21 @@ import ToolKit
 
 /// What `publish` and `pin` say of the new version.
 struct PublicationOptions: ParsableArguments {
-  @Option(name: [.customShort("m"), .customLong("message")], help: ArgumentHelp("What is new.", valueName: "text"))
+  @Option(
+    name: [.customShort("m"), .customLong("message")],
+    help: ArgumentHelp("A message that describes the version.", valueName: "text"))
   var message = ""
 
   @Option(
-    name: .customLong("tag"), help: ArgumentHelp("Give the version a name for good; repeatable.", valueName: "name"))
+    name: .customLong("tag"), help: ArgumentHelp("Give the version a permanent tag; repeatable.", valueName: "name"))
   var tags: [String] = []
 
   @Option(name: .customLong("branch"), help: ArgumentHelp("The branch to move to the version.", valueName: "name"))
   var branch = ModelOperation.main
 
   @Option(
-    name: .customLong("author"), help: ArgumentHelp("Who publishes it (default: the user's name).", valueName: "name"))
+    name: .customLong("author"),
+    help: ArgumentHelp("The author of the version (default: the user's name).", valueName: "name"))
   var author: String?
 
   func validate() throws {

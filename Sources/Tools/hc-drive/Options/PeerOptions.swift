@@ -22,13 +22,14 @@ struct PeerOptions: ParsableArguments {
 
   @Option(
     name: .customLong("server"),
-    help: ArgumentHelp("A node of the registry, named like a peer; repeatable.", valueName: "node"),
+    help: ArgumentHelp(
+      "Use this node of the registry: KEY@HOST:PORT, or KEY with a DHT; repeatable.", valueName: "node"),
     transform: ServerArgument.parseAddress)
   var servers: [ServerArgument] = []
 
   @Option(
     name: .customLong("view"),
-    help: ArgumentHelp("Read models only from the registry whose view has this key.", valueName: "key"))
+    help: ArgumentHelp("Read models only from the registry with this view key.", valueName: "key"))
   var view: KeyArgument?
 
   @OptionGroup var registry: BaseOptions

@@ -9,7 +9,7 @@ import StoreToolKit
 import ToolKit
 
 struct CatCommand: ParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "cat", abstract: "Write the blocks of logs.")
+  static let configuration = CommandConfiguration(commandName: "cat", abstract: "Print the blocks of logs.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var records: RecordOptions
@@ -130,7 +130,7 @@ struct CatCommand: ParsableCommand {
     if let named = log.first { return try named.find(in: store) }
     guard let key = try RegistryNode.baseKey(in: store) else {
       throw ToolError(
-        .negative, "the store holds no registry", hint: "name a log of another base, or give the key of the base")
+        .negative, "the store holds no registry", hint: "name a log of another base, or give the base key")
     }
     return try store.get(key: key, isReadOnly: true)
   }

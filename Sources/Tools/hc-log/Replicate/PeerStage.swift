@@ -9,10 +9,12 @@ import TransportToolKit
 
 /// `hc-log replicate --live --base`: the stage of a node that talks to peers.
 struct PeerStage: ParsableArguments {
-  @Flag(name: .customLong("base"), help: "With --live: be the stage of the store's node that talks to its peers.")
+  @Flag(
+    name: .customLong("base"),
+    help: "With --live: run as the stage of a node that talks to its peers. The options below need this.")
   var isChosen = false
 
-  @OptionGroup(title: "Options with --base") var node: NodeOptions
+  @OptionGroup var node: NodeOptions
 
   func validate() throws {
     if !isChosen, let option = node.given.first { throw ValidationError("options such as \(option) need --base") }

@@ -36,7 +36,7 @@ struct ReplicateCommand: ParsableCommand {
   @Flag(name: .customLong("stdio"), help: "Replicate over standard input and output.")
   var stdio = false
 
-  @Flag(name: .customLong("initiator"), help: "With --stdio: begin; exactly one side must.")
+  @Flag(name: .customLong("initiator"), help: "With --stdio: start the handshake; exactly one side must.")
   var initiator = false
 
   @Flag(name: .customLong("live"), help: "Stay connected and exchange new blocks until interrupted.")

@@ -24,7 +24,7 @@ struct ApplyCommand: ParsableCommand {
     name: .customLong("log"), help: ArgumentHelp("The log of the view, created if missing.", valueName: "name"))
   var log = RegistryView.name
 
-  @Flag(name: .customLong("answer"), help: "Be the program of `ab-linearize follow --apply`, see ab-apply(5).")
+  @Flag(name: .customLong("answer"), help: "Run as the program of `ab-linearize follow --apply`, see ab-apply(5).")
   var answer = false
 
   @Argument(help: "The file with the records; - or none means standard input.", completion: .file())

@@ -4,7 +4,8 @@ import Tables
 import ToolKit
 
 struct CountCommand: ParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "count", abstract: "Print the number of records.")
+  static let configuration = CommandConfiguration(
+    commandName: "count", abstract: "Count the records of a collection, or those that match conditions.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions

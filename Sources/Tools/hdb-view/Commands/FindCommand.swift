@@ -4,7 +4,7 @@ import ToolKit
 
 struct FindCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "find", abstract: "Print the records that fulfil conditions.")
+    commandName: "find", abstract: "Print the records that match conditions.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions

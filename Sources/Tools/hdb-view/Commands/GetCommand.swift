@@ -5,7 +5,8 @@ import ToolKit
 import ViewToolKit
 
 struct GetCommand: ParsableCommand {
-  static let configuration = CommandConfiguration(commandName: "get", abstract: "Print the record with a key.")
+  static let configuration = CommandConfiguration(
+    commandName: "get", abstract: "Print one record, given its primary key.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions

@@ -7,7 +7,7 @@ import ToolKit
 
 struct HistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "history", abstract: "Print the changes of the records in the order of the log.")
+    commandName: "history", abstract: "Print past changes of records, oldest first.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -26,20 +26,20 @@ struct HistoryCommand: ParsableCommand {
     name: .customLong("collection"), help: ArgumentHelp("Only changes of this collection.", valueName: "name"))
   var collection: String?
 
-  @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last changes, this many.", valueName: "n"))
+  @Option(name: .customLong("tail"), help: ArgumentHelp("Only the last n changes.", valueName: "n"))
   var tail: UInt?
 
-  @Argument(help: "Only changes of the record with this primary key: its value, or a JSON object.")
-  var name: String?
+  @Argument(help: ArgumentHelp("Only changes of this record, which is named as for get.", valueName: "name"))
+  var words: [String] = []
 
   func run() throws {
+    var names = words
+    let collection = collection ?? (words.count > 1 ? names.removeFirst() : nil)
     let opened = try OpenView(location, view, peers.fetching, version)
     let reading = try opened.reading(at: version.at)
     let specification = reading.specification
     let entry = try collection.map { try specification.collection(named: $0) }
-    var key = try name.map { name in
-      try PrimaryKey(name, entry ?? specification.collection(named: nil))
-    }
+    var key = try names.isEmpty ? nil : PrimaryKey(names, entry ?? specification.collection(named: nil))
     let writer = ChangeWriter(specification, options)
     let (database, blocks) = try opened.read {
       let (length, database) = (reading.length, reading.database)
@@ -84,8 +84,8 @@ struct HistoryCommand: ParsableCommand {
     }
     try writer.flush()
     reading.state.warnOfCut(from: max(oldest, missingCount == 0 ? start : 0))
-    if let name, reading.state.writers is SystemWriters, !options.json, Output.standard().isTerminal {
-      let words = [collection, name].compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
+    if key != nil, reading.state.writers is SystemWriters, !options.json, Output.standard().isTerminal {
+      let words = ([collection] + names).compactMap { $0.map { SafeText.word($0) } }.joined(separator: " ")
       Messages.note("`ab-linearize explain --record \(words)` shows the log entries, and the writes that lost")
     }
     opened.end()
@@ -101,9 +101,9 @@ struct PrimaryKey {
   /// That of a model.
   var name: String? { query["name"].string }
 
-  init(_ text: String, _ entry: SpecificationEntry) throws {
+  init(_ names: [String], _ entry: SpecificationEntry) throws {
     self.entry = entry
-    queries = try entry.primaryKeys(text)
+    queries = try names.count == 1 ? entry.primaryKeys(names[0]) : [entry.primaryKey(terms: names)]
   }
 
   /// If there are several meanings, chooses the one for which a record exists.

@@ -9,7 +9,7 @@ import ToolKit
 
 struct SchemaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "schema", abstract: "Check a definition, and print its collections, indexes and operations.")
+    commandName: "schema", abstract: "Check the schema, and print its collections, indexes and operations.")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var view: ViewOptions
@@ -25,7 +25,7 @@ struct SchemaCommand: ParsableCommand {
     let output = Output.standard()
     if let file {
       guard let text = specification.texts[file.file] else {
-        throw ToolError(.negative, "the definition has no file \(file.file.rawValue)")
+        throw ToolError(.negative, "the schema has no file \(file.file.rawValue)")
       }
       try output.write(text.hasSuffix("\n") ? text : text + "\n")
     } else if options.json {

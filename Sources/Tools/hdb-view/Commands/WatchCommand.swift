@@ -28,10 +28,10 @@ struct WatchCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Only changes of records whose key begins like this.", valueName: "text"))
   var prefix: String?
 
-  @Option(name: .customLong("count"), help: ArgumentHelp("End after this many changes.", valueName: "n"))
+  @Option(name: .customLong("count"), help: ArgumentHelp("Exit after this many changes.", valueName: "n"))
   var count: Int?
 
-  @Option(name: .customLong("timeout"), help: ArgumentHelp("End after this time.", valueName: "time"))
+  @Option(name: .customLong("timeout"), help: ArgumentHelp("Exit after this time.", valueName: "time"))
   var timeout: DurationArgument?
 
   func validate() throws {

@@ -46,7 +46,9 @@ struct BoundOptions: ParsableArguments {
 
 /// The number and order of the results: `--limit`, `--reverse`.
 struct OrderOptions: ParsableArguments {
-  @Option(name: [.customShort("n"), .customLong("limit")], help: ArgumentHelp("At most this many.", valueName: "n"))
+  @Option(
+    name: [.customShort("n"), .customLong("limit")],
+    help: ArgumentHelp("Print at most this many results.", valueName: "n"))
   var limit: Int?
 
   @Flag(name: [.customShort("r"), .customLong("reverse")], help: "Reverse the order.")
@@ -59,11 +61,11 @@ struct OrderOptions: ParsableArguments {
 
 /// Shortcuts for the registry's indexes: `--type`, `--owner`, `--drive-key`; and `--search`, for any database.
 struct RegistryFilter: ParsableArguments {
-  @Option(name: .customLong("type"), help: ArgumentHelp("Registry: entries of this type.", valueName: "type"))
+  @Option(name: .customLong("type"), help: ArgumentHelp("Only models of this type.", valueName: "type"))
   var type: String?
-  @Option(name: .customLong("owner"), help: ArgumentHelp("Registry: entries of this owner.", valueName: "owner"))
+  @Option(name: .customLong("owner"), help: ArgumentHelp("Only models of this owner.", valueName: "owner"))
   var owner: String?
-  @Option(name: .customLong("drive-key"), help: ArgumentHelp("Registry: entries of this drive.", valueName: "key"))
+  @Option(name: .customLong("drive-key"), help: ArgumentHelp("Only models with this drive key.", valueName: "key"))
   var driveKey: KeyArgument?
   @Option(
     name: .customLong("search"),

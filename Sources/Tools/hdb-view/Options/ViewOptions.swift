@@ -28,7 +28,7 @@ struct ViewOptions: ParsableArguments {
 struct VersionOptions: ParsableArguments {
   @Option(
     name: .customLong("at"),
-    help: ArgumentHelp("An earlier length of the view, or `signed`.", valueName: "length"))
+    help: ArgumentHelp("Read an earlier state: a length of the view, or `signed`.", valueName: "length"))
   private var length: LengthArgument?
 
   @Option(

@@ -10,26 +10,26 @@ struct FoundingOptions: ParsableArguments {
     help: ArgumentHelp("Join the database with this base key, instead of creating one.", valueName: "key"))
   var bootstrap: KeyArgument?
 
-  @Option(help: ArgumentHelp("Join with the token that `registry-admin invite` has printed.", valueName: "token"))
+  @Option(help: ArgumentHelp("Join with an invitation from `registry-admin invite`.", valueName: "invitation"))
   var join: String?
 
-  @Option(help: ArgumentHelp("The same with the token in a file.", valueName: "file"), completion: .file())
+  @Option(help: ArgumentHelp("Join with the invitation in this file.", valueName: "file"), completion: .file())
   var joinFile: String?
 
-  @Flag(name: .customLong("private"), help: "Let only members and named readers read the registry.")
+  @Flag(name: .customLong("private"), help: "Let only members and callers with a permission read the database.")
   var isPrivate = false
 
   @Option(
     help: ArgumentHelp(
-      "A checkpoint: go to this system core, whatever the founder and its chain say.", valueName: "key"))
+      "Trust this system core as a checkpoint, in place of the founder and its chain.", valueName: "key"))
   var system: KeyArgument?
 
-  @Option(help: ArgumentHelp("Create a database of your own from this description.", valueName: "file"))
+  @Option(help: ArgumentHelp("Create a database of your own from this schema file.", valueName: "file"))
   var schema: String?
 
   func validate() throws {
     let given = [("--join", join != nil), ("--join-file", joinFile != nil)].filter(\.1)
-    let others = [("--bootstrap", bootstrap != nil), ("--schema", schema != nil)].filter(\.1)
+    let others = [("--base", bootstrap != nil), ("--schema", schema != nil)].filter(\.1)
     guard !given.isEmpty, case let all = given + others, all.count > 1 else { return }
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
   }

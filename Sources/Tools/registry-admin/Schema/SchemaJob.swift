@@ -22,7 +22,7 @@ struct SchemaJob {
     @Flag(help: "Print stable JSON, one object per line.")
     var json = false
 
-    @Flag(name: .customLong("force"), help: "Go on although members lack a program that the description names.")
+    @Flag(name: .customLong("force"), help: "Go on even if members lack a program that the schema names.")
     var isForced = false
 
     @Flag(name: .customLong("progress"), help: "Show the filling of indexes even if standard error is not a terminal.")
@@ -37,7 +37,7 @@ struct SchemaJob {
   /// How long the indexers may take for each step.
   let milliseconds: Int64
 
-  private static let adding = "`registry-admin schema add FILE` adds a table, or its description, to what is there"
+  private static let adding = "`registry-admin schema add FILE` adds a table, or its schema, to what is there"
 
   private struct Plan {
     var change: SchemaChange
@@ -97,7 +97,7 @@ struct SchemaJob {
       throw ToolError(
         .refused, "the store holds a registry, and what extends that has the namespace registry",
         hints: [
-          "`registry-admin schema show` prints a description to begin with; \(Self.adding)",
+          "`registry-admin schema show` prints a schema to begin with; \(Self.adding)",
           "`registry-admin init --schema FILE` creates a database of your own, in another store",
         ])
     }
@@ -152,7 +152,7 @@ struct SchemaJob {
     case .lost:
       throw ToolError(
         .refused, "another change of the schema came first, so this one has no effect",
-        hint: "`registry-admin schema show` prints the present description: add your changes to it, and set it again")
+        hint: "`registry-admin schema show` prints the current schema: add your changes to it, and set it again")
     case .unsigned(let text):
       throw ToolError(
         .temporary, text,

@@ -5,7 +5,7 @@ import ToolKit
 
 /// The options that make a `write` of puts or deletes.
 struct WriteOptions: ParsableArguments {
-  @Flag(name: .customLong("atomic"), help: "With --batch: make one write of all requests, so that all hold or none.")
+  @Flag(name: .customLong("atomic"), help: "With --batch: apply all requests as one write, or none of them.")
   var isAtomic = false
 
   @Flag(name: .customLong("if-absent"), help: "Put only if there is no record with this key.")
@@ -13,7 +13,8 @@ struct WriteOptions: ParsableArguments {
 
   @Option(
     name: .customLong("if-unchanged"),
-    help: ArgumentHelp("Put or delete only if the record is still this one, in JSON.", valueName: "record"))
+    help: ArgumentHelp(
+      "Compare-and-swap: put or delete only if the record still equals this JSON.", valueName: "record"))
   var ifUnchanged: String?
 
   @Flag(name: .customLong("return"), help: "With --wait-signed: print the records as this write has stored them.")

@@ -12,12 +12,14 @@ struct GuaranteeOptions: ParsableArguments {
     completion: .list(Consistency.all.map(\.description)), transform: Consistency.init(named:))
   var consistency: Consistency?
 
-  @Flag(name: .customLong("once"), help: "Let a write count once, also when it is repeated at another server.")
+  @Flag(
+    name: .customLong("once"),
+    help: "Make the write idempotent: it applies once, even if it is retried at another server.")
   var isOnce = false
 
   @Option(
     name: .customLong("idempotency-key"),
-    help: ArgumentHelp("Like --once, and also when the same command runs again with this key.", valueName: "text"))
+    help: ArgumentHelp("Apply the write only once, even if the command is run again with this key.", valueName: "text"))
   var key: String?
 
   func validate(_ method: String) throws {

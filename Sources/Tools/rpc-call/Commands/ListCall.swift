@@ -23,7 +23,7 @@ struct ListCallOptions: ParsableArguments {
   @Flag(help: "Print only the number of records.")
   var count = false
 
-  @Flag(help: "Print all records, one in each line.")
+  @Flag(help: "Print all records, one per line.")
   var all = false
 
   var isGiven: Bool {

@@ -15,17 +15,16 @@ import TransportToolKit
 struct RPCCallTool: ToolCommand {
   static let configuration = CommandConfiguration(
     commandName: "rpc-call",
-    abstract: "Call a method of a server.",
+    abstract: "Read and write records, or call any other method of a running node.",
     usage: """
-      rpc-call --server <server> ... [<options>] <method> [<json>]
-      rpc-call --server <server> ... [<options>] --batch <method>
-      rpc-call --server <server> ... --ping
-      rpc-call [--store <dir>] [<options>] <method> [<json>]
+      rpc-call [<options>] <method> [<json>]
+      rpc-call [<options>] --batch <method>
+      rpc-call [<options>] --ping
       rpc-call --make-identity <file>
       """,
     discussion: """
       Common methods: put-entry, get-entry, list-entries, delete-entry, status.
-      In a database of your own, the name of a collection takes the place of entry.
+      For your own collections, use put-NAME, get-NAME, list-NAME and delete-NAME.
       """,
     version: Version.current)
 
@@ -49,7 +48,7 @@ struct RPCCallTool: ToolCommand {
 
   @Option(
     name: .customLong("make-identity"),
-    help: ArgumentHelp("Make a file with a new key pair and print its public key.", valueName: "file"),
+    help: ArgumentHelp("Create an identity file, and print its caller key.", valueName: "file"),
     completion: .file())
   var newIdentity: String?
 
@@ -58,12 +57,12 @@ struct RPCCallTool: ToolCommand {
     help: ArgumentHelp("The time limit of a call, all attempts included (default: 10s).", valueName: "time"))
   var timeout: DurationArgument?
 
-  @Option(name: .customLong("retries"), help: ArgumentHelp("How often to try again after a failure.", valueName: "n"))
+  @Option(name: .customLong("retries"), help: ArgumentHelp("How many times to retry after a failure.", valueName: "n"))
   var retries = 3
 
   @OptionGroup var guarantees: GuaranteeOptions
 
-  @Flag(name: .customLong("batch"), help: "Make a call for each line of standard input, like - instead of JSON.")
+  @Flag(name: .customLong("batch"), help: "Make a call for each JSON line or CSV row of standard input.")
   var batch = false
 
   @Flag(
@@ -90,7 +89,8 @@ struct RPCCallTool: ToolCommand {
 
   @Option(
     name: .customLong("schema"),
-    help: ArgumentHelp("The folder with the schema.json of the types.", valueName: "dir"), completion: .directory)
+    help: ArgumentHelp("The folder whose schema.json defines the types of --request and --response.", valueName: "dir"),
+    completion: .directory)
   var schema: String?
 
   @Option(name: .customLong("request"), help: ArgumentHelp("The type of requests.", valueName: "type"))
@@ -104,10 +104,10 @@ struct RPCCallTool: ToolCommand {
 
   @OptionGroup var output: OutputOptions
 
-  @Argument(help: "The method.")
+  @Argument(help: "The method to call, such as status.")
   var method: String?
 
-  @Argument(help: "The request (default: standard input, if one is needed); - reads many, like --batch.")
+  @Argument(help: "The request as JSON (default: standard input, if one is needed); - reads many, like --batch.")
   var json: String?
 
   private var isBatch: Bool { batch || json == "-" }

@@ -9,17 +9,19 @@ struct FetchingOptions: ParsableArguments {
 
   @Option(
     name: .customLong("upstream-allow"),
-    help: ArgumentHelp("The names that may come from there, such as 'google/*'; repeatable.", valueName: "pattern"))
+    help: ArgumentHelp(
+      "The models that may be fetched from the upstream hub, such as 'google/*'; repeatable.", valueName: "pattern"))
   var patterns: [String] = []
 
   @Option(
     name: .customLong("upstream-refresh"),
-    help: ArgumentHelp("When to ask again for a branch, or never (default: 10m).", valueName: "time"))
+    help: ArgumentHelp("When to ask the upstream hub again about a branch, or never (default: 10m).", valueName: "time")
+  )
   var refresh: String?
 
   @Option(
     name: .customLong("upstream-keep"),
-    help: ArgumentHelp("The most that fetched files may take (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The space for files from the upstream hub (default: 500G).", valueName: "size"))
   var size: SizeArgument?
 
   func validate() throws {

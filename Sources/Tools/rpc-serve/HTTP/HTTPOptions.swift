@@ -22,7 +22,7 @@ struct HTTPOptions: ParsableArguments {
 
   @Option(
     name: .customLong("http"),
-    help: ArgumentHelp("Also answer HTTP requests, for browsers and curl, on HOST:PORT.", valueName: "address"))
+    help: ArgumentHelp("Serve the web UI and the HTTP API on HOST:PORT.", valueName: "address"))
   var listen: HTTPAddress?
 
   @Option(
@@ -40,22 +40,22 @@ struct HTTPOptions: ParsableArguments {
 
   @Option(
     name: .customLong("http-url"),
-    help: ArgumentHelp("The address under which a proxy shows this server: https://HOST/PATH/.", valueName: "url"))
+    help: ArgumentHelp("The public URL of this server behind a proxy: https://HOST/PATH/.", valueName: "url"))
   var url: String?
 
   @Option(
     name: .customLong("http-uploads"),
-    help: ArgumentHelp("The most that unfinished uploads of models may take (default: 500G).", valueName: "size"))
+    help: ArgumentHelp("The space for unfinished uploads of models (default: 500G).", valueName: "size"))
   var uploadSize: SizeArgument?
 
   @Option(
     name: .customLong("http-connections"),
-    help: ArgumentHelp("The most HTTP connections at a time (default: 4096).", valueName: "n"))
+    help: ArgumentHelp("The maximum number of HTTP connections (default: 4096).", valueName: "n"))
   var connectionCount: Int?
 
   @Option(
     name: .customLong("http-origin"),
-    help: ArgumentHelp("Let the pages of https://HOST read models. Can be repeated.", valueName: "url"))
+    help: ArgumentHelp("Let web pages from https://HOST read models (CORS); repeatable.", valueName: "url"))
   var origins: [String] = []
 
   @Option(
@@ -65,7 +65,8 @@ struct HTTPOptions: ParsableArguments {
 
   @Option(
     name: .customLong("http-mode"),
-    help: ArgumentHelp("The mode of that socket (default: 600, with a group 660).", valueName: "mode"))
+    help: ArgumentHelp(
+      "The file mode of the Unix socket of --http (default: 600, with a group 660).", valueName: "mode"))
   var mode: SocketPermissions.Mode?
 
   func validate() throws {

@@ -47,10 +47,14 @@ extension ToolCommand {
     }
   }
 
+  private static func helpPage(for request: any Error) -> String {
+    HelpPage.text(from: fullMessage(for: request), of: self as? any ToolHelp.Type)
+  }
+
   /// Ends a process that was called without a verb, and prints the usage to standard error.
   private static func endWithoutVerb(_ help: CleanExit) -> Never {
     Messages.error("a command is needed")
-    for line in fullMessage(for: help).split(separator: "\n", omittingEmptySubsequences: false) {
+    for line in helpPage(for: help).split(separator: "\n", omittingEmptySubsequences: false) {
       Messages.line(String(line))
     }
     Glibc.exit(ExitStatus.usage.rawValue)
@@ -72,8 +76,7 @@ extension ToolCommand {
       // The user asked for help, the version or a completion script, so the text is data.
       let output = Output.standard()
       do {
-        let text = fullMessage(for: error)
-        try output.line(text.contains("\nUSAGE: ") ? text + "\n" + MessageOptions.help : text)
+        try output.line(helpPage(for: error))
         try output.flush()
       } catch {
         end(with: error)
@@ -97,7 +100,7 @@ extension ToolCommand {
     while let inner = group.subcommands.first(where: { $0.configuration.commandName == words.first }) {
       (group, words) = (inner.configuration, words.dropFirst())
     }
-    let verbs = group.subcommands.compactMap { $0.configuration.commandName }
+    let verbs = group.subcommands.map { $0.configuration }.filter(\.shouldDisplay).compactMap(\.commandName)
     guard !verbs.isEmpty, group.defaultSubcommand == nil, let word = words.first, !word.hasPrefix("-"), word != "help"
     else { return false }
     let near = Spelling.nearest(to: word, in: verbs).map { ["did you mean \($0)?"] } ?? []

@@ -3,7 +3,7 @@ import Glibc
 
 /// `--yes`, for commands that destroy what may exist nowhere else. They ask a person, and never a program.
 package struct Confirmation: ParsableArguments {
-  @Flag(name: [.customShort("y"), .customLong("yes")], help: "Do not ask at a terminal.")
+  @Flag(name: [.customShort("y"), .customLong("yes")], help: "Do not ask for confirmation.")
   var isGiven = false
 
   package init() {}

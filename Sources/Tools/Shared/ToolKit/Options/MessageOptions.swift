@@ -72,15 +72,13 @@ struct MessageOptions: Equatable {
     return isQuiet ? words + ["--quiet"] : words
   }
 
-  /// The end of each help text.
+  /// The last section of each help page.
   static let help = """
     IN EVERY COMMAND:
       --errors <form>         Write messages as text or json, one object per line.
                               (default: text)
       --color <when>          Use colours: auto, always or never. (default: auto)
       -q, --quiet             Write no messages except errors.
-
-    `man hypertools` says how to report a fault.
     """
 }
 

@@ -6,7 +6,7 @@ import Glibc
 public struct ReadinessOptions: ParsableArguments, Sendable {
   @Option(
     name: .customLong("ready-fd"),
-    help: ArgumentHelp("Write a line feed to this descriptor when ready.", valueName: "n"))
+    help: ArgumentHelp("Write a newline to this file descriptor when ready.", valueName: "n"))
   var descriptor: Int32?
 
   public init() {}

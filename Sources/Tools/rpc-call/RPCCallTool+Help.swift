@@ -1,0 +1,26 @@
+import ToolKit
+
+extension RPCCallTool: ToolHelp {
+  static let examples = [
+    "": #"""
+    Load a CSV file into the collection orders on this machine, and query it:
+      rpc-call --batch put-orders <orders.csv
+      rpc-call list-orders --where 'total>20' --sort total --csv
+    Read one record from a node, given its server key and address:
+      rpc-call --server "$(registry-admin key server)@127.0.0.1:9001" \
+        get-orders '{"id":1}'
+    """#
+  ]
+
+  static func optionGroups(of verb: String) -> KeyValuePairs<String, String> {
+    [
+      "Common options": "--store --server --identity --wait-signed --consistency --timeout",
+      "Queries with list methods": "--where --search --sort --reverse --limit --all --count --explain",
+      "Loading many records": "--batch --check --keep-going --atomic --progress --encoding --short-rows",
+      "Safe writes": "--if-absent --if-unchanged --once --idempotency-key --return",
+      "Output": "--csv --exact --json --hex",
+      "Connecting": "--ping --make-identity --retries --base --system --dht",
+      "Methods with their own encoding": "--raw --binary --schema --request --response",
+    ]
+  }
+}

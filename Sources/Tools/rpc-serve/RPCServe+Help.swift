@@ -1,0 +1,29 @@
+import ToolKit
+
+extension RPCServe: ToolHelp {
+  static let examples = [
+    "": #"""
+    Serve the default store, with model files and a web UI:
+      rpc-serve --listen 127.0.0.1:9001 --http 127.0.0.1:8080 --drives
+    Answer the method upper with a shell command, without a store:
+      rpc-call --make-identity server.key
+      rpc-serve --key-file server.key --listen 127.0.0.1:9002 \
+        --exec 'upper=tr a-z A-Z'
+    """#
+  ]
+
+  static func optionGroups(of verb: String) -> KeyValuePairs<String, String> {
+    [
+      "Common options": "--store --listen --http --drives --rights --name",
+      "Access": "--allow-write --admin --open-write --write-log",
+      "Cluster": "--peer --advertise --dht --dht-port --share",
+      "Model files": "--keep --trash --http-uploads",
+      "HTTP": "--http-read --http-tokens --http-url --http-origin --http-connections --http-group --http-mode",
+      "Mirroring another hub":
+        "--upstream --upstream-allow --upstream-token --upstream-refresh --upstream-keep --upstream-redirect",
+      "Shell commands as methods": "--exec --exec-lines --jobs --key-file",
+      "Running as a service": "--check --verbose --json --ready-fd --calls-only",
+      "Tuning": "--sync --timeout --max-connections --ack-interval --ack-threshold --write-delay",
+    ]
+  }
+}
