@@ -117,8 +117,8 @@ extension CoreReplicationStatus.Wait: CustomStringConvertible {
     case .peer: "waits for a peer"
     case .channel(let peers): "waits for \(text(peers)) to open the log"
     case .sync(let peers): "waits for \(text(peers)) to send the length"
-    case .upgrade(let length, let peer): "waits for an upgrade to length \(length) from peer \(peer)"
-    case .upgradeOffer(let length, let peer): "waits for peer \(peer) to offer an upgrade to length \(length)"
+    case .upgrade(let length, _), .upgradeOffer(let length, _):
+      "waits for a peer to send the newest blocks, up to \(length)"
     case .blocks(let range, let count, let peers): "waits for \(text(count, of: range)) from \(text(peers))"
     case .holder(let range, let count): "waits for a peer that has \(text(count, of: range))"
     case .reorg(let fork, let peer): "waits for peer \(peer) to show where its fork \(fork) begins"

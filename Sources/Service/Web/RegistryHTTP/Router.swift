@@ -138,7 +138,7 @@ public struct Router: Sendable {
     case .changes:
       let feed = try ChangeFeed(request, query, consistency) { try observer.node.definition() }
       return request.method == "HEAD" ? .answer(Self.eventStream) : .follow(feed)
-    case .status: return Self.status
+    case .status: return status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
     case .ready: return readiness(request)
@@ -179,11 +179,17 @@ public struct Router: Sendable {
     (try? node.base.reading { try node.recordCountsAtOnce() }) ?? []
   }
 
-  private static var status: Step {
-    .report("node-status") { service in
+  private var status: Step {
+    .report("node-status") { [observer] service in
       var object = try JSON(parsingExactly: service.describe?() ?? []).object ?? JSONObject()
       object["records"] = .object(
-        JSONObject(counts(service.node).map { ($0.collection.name, .integer(Int64($0.count))) }))
+        JSONObject(Self.counts(service.node).map { ($0.collection.name, .integer(Int64($0.count))) }))
+      // Like `/metrics`, these are for the node's HTTP clients, and not for its peers and RPC callers.
+      let figures = observer.figures
+      if let free = figures.freeByteCount {
+        object["storeBytes"] = .integer(Int64(clamping: figures.storeByteCount))
+        object["freeBytes"] = .integer(Int64(clamping: free))
+      }
       return .json(.object(object))
     }
   }

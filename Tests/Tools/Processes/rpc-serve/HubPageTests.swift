@@ -62,6 +62,25 @@ import Testing
     try server.stop()
   }
 
+  @Test func dataSetShowsItsColumnsOrItsFolders() throws {
+    try run(
+      #"""
+      mkdir files/data; echo '<b>text' >files/data/a.html; printf '\377' >files/data/b
+      publish me/datasets/bare 'dataset_info: [7, null]'
+      publish me/datasets/rows dataset_info: '  splits: [{name: train, num_examples: 1200}, null]' \
+        '  features: [{name: <i>, list: int32}, {name: y, dtype: {class_label: {names: {0: neg, 1: pos}}}}]'
+      """#)
+    try Browser.expect(
+      "\(web)/#entry=me/datasets/rows",
+      shows: [">train<", ">1,200<", ">&lt;i&gt;<", ">list of int32<", ">label: neg, pos<"])
+    let bare = "\(web)/#entry=me/datasets/bare"
+    try Browser.expect(bare, shows: [">data/<", ">2 files · 9 B<"], without: ["a.html"])
+    for (path, part) in [("", ">a.html<"), ("a.html", "<code>&lt;b&gt;text\n<"), ("b", "not UTF-8 text")] {
+      try Browser.expect("\(bare)&model.tab=files&model.path=data/\(path)", shows: [part])
+    }
+    try server.stop()
+  }
+
   @Test func cardShowsOnlyItsOwnPictures() throws {
     try run(
       #"""
@@ -100,14 +119,17 @@ import Testing
     try Browser.expect(
       "\(model)commit&model.version=\(second)",
       shows: [
-        ">&lt;b&gt;Better</h2>", ">and longer</p>", ">\(ids[1])</span>", ">\(first)</a>", ">2 B → 4 B<",
+        ">&lt;b&gt;Better</strong>", ">and longer</p>", ">\(ids[1])</span>", ">\(first)</a>", ">2 B → 4 B<",
         ">removed </span><bdi>old<",
       ])
     try Browser.expect(
-      "\(model)commit&model.version=00000", shows: ["There is no such commit"], without: ["Better</h2>"])
+      "\(model)commit&model.version=00000", shows: ["There is no such commit"], without: ["and longer</p>"])
     try Browser.expect(
       "\(model)promotions",
       shows: ["production</bdi></span> moved from ", ">\(first)</a> to ", "v1</bdi></span> set to "])
+    try Browser.expect(
+      "\(model)history", shows: ["Better</strong>", "</span> moved from ", ">Created<", ">on node <"],
+      without: ["<bdi>main</bdi>"])
     try Browser.expect(
       "\(web)/#view=trash", shows: ["The model, with 1 version", #">hc-drive undelete 'me/it'\''s'<"#])
     try server.stop()

@@ -19,6 +19,7 @@ import Testing
     #expect(models.page.contains("&lt;b&gt;</bdi><span class=\"soft\" title=\"\">3 B"))
     let nodes = try Browser.load("http://\(server.web())/#view=nodes")
     #expect(nodes.page.contains("<h2>north</h2>"))
+    #expect(nodes.page.contains(">Free space<") && nodes.page.contains(">Address<"))
     #expect(nodes.page.contains("This node waits for nothing"))
     #expect(nodes.page.contains("src=\"blob:http://127.0.0.1:"))
     // Also nothing that the page's own policy forbids.
@@ -42,7 +43,7 @@ import Testing
         " model:me/tiny@v1 -o tiny<",
       ],
       "files": ["href=\"http://\(web)/me/tiny/resolve/", "/a%20b.gguf\""],
-      "versions": [">&lt;first&gt;</strong>", ">2 files added<", ">1 copy<"],
+      "versions": [">&lt;first&gt;</strong>", ">2 files added<", ">1 replica<"],
     ]
     for (tab, parts) in tabs {
       try Browser.expect("http://\(web)/#entry=me/tiny&model.version=v1&model.tab=\(tab)", shows: parts)
@@ -53,7 +54,7 @@ import Testing
   @Test func collectionsHaveTheColumnsOfTheirSchema() throws {
     let store = Store()
     #expect(try store.run("registry-admin", ["init", "--schema", "\(checkout)/examples/shop.json"]).status == 0)
-    let server = try Server(store, ["--http", "127.0.0.1:0"])
+    let server = try Server(store, ["--http", "127.0.0.1:0", "--name", "north"])
     for (id, customer, count) in [(1, "<i>ann", 1), (2, "bob", 1), (1, "<i>ann", 3)] {
       let order = #"{"id":\#(id),"customer":"\#(customer)","item":"tea","count":\#(count)}"#
       #expect(try rpcCall(["--server", server.name, "put-order", order]).status == 0)
@@ -62,10 +63,50 @@ import Testing
     let (page, messages) = try Browser.load(address)
     for part in [
       "<title>1 · shop</title>", ">2 records", ">1 record matches<", ">bob</option>", ">Changed count<", ">Created<",
-      ">stock</a>", ">item</a></th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>",
+      ">stock</a>", ">item</a></th>", "&lt;i&gt;ann</td>", ">1</del>", ">3</ins>", ">on node <bdi>north<",
     ] { #expect(page.contains(part), "\(part)") }
     #expect(!page.contains("bob</td>"))
     #expect(messages == "")
+    try server.stop()
+  }
+
+  @Test func tableShowsDaysAndIsSavedWholeOrNotAtAll() throws {
+    let store = Store()
+    let table = #"""
+      (echo 'day;note;share'; seq -f '2012-01-01 +%g days' 0 1000 | date -uf - '+%F;"=a,""b";-1,234') >days.csv
+      registry-admin schema infer days.csv --spelling 1.234,5 >schema.json && registry-admin init --schema schema.json
+      """#
+    try #require(store.shell(table).status == 0)
+    let server = try Server(store, ["--http", "127.0.0.1:0"])
+    let csv = try store.shell("rpc-call --batch put-days <days.csv >/dev/null; rpc-call list-days --csv").text
+    let web = try "http://\(server.web())"
+    try Browser.expect("\(web)/#entry=1325376000000", shows: [">2012-01-01</h2>", ">2012-01-02</a>"])
+    let script = """
+      await until(() => listing.records.length)
+      const [files, send] = [[], fetch]
+      URL.createObjectURL = (file) => (files.push(file), 'data:,')
+      $('save').click(); await until(() => !saving)
+      fetch = (url, how) => url.includes('after=') ? Promise.reject(new TypeError()) : send(url, how)
+      $('save').click(); await until(() => !saving)
+      return await new Blob(files).text() + $('saved').textContent
+      """
+    #expect(try Browser.run(script, at: web) == csv + "Nothing was saved: The server does not answer.")
+    try server.stop()
+  }
+
+  @Test func changesDoNotInterruptALoad() throws {
+    let server = try Server(Store.withRegistry(), ["--http", "127.0.0.1:0"])
+    let script = """
+      await until(() => listing.query !== null && !loading)
+      const [held, send] = [[], fetch]
+      fetch = (url, how) => url.includes('search=x') ? new Promise((_, fail) => held.push(fail)) : send(url, how)
+      history.replaceState(null, '', link({ search: 'x' })); show(); await until(() => held.length)
+      for (let count = 0; count < 5; count++) { noteChange(); await pause(200) }
+      const during = held.length
+      held[0](new TypeError()); await until(() => held.length > during)
+      return `${during}, then ${held.length}`
+      """
+    #expect(try Browser.run(script, at: "http://\(server.web())/#collection=entry") == "1, then 2")
     try server.stop()
   }
 

@@ -114,9 +114,8 @@ extension NodeStatus {
     return waits
       + lateLogs.map { log in
         let reasons = log.waits.isEmpty ? "" : "; the log \(log.waits.joined(separator: " and "))"
-        return NodeWait(
-          .blocks, "blocks of \(name(log.key)): \(log.reachedLength) of \(log.knownLength) are here\(reasons)",
-          from: [log.key])
+        let count = "\(log.reachedLength) of \(log.knownLength) log entries are here"
+        return NodeWait(.blocks, "the newest writes of \(name(log.key)): \(count)\(reasons)", from: [log.key])
       }
   }
 

@@ -48,26 +48,31 @@ extension NodeWait {
 
   static func ownKey(_ reason: String) -> String {
     "this node has taken its own key for the registry's\(reason) stop it, delete store.db, and run "
-      + "`registry-admin init --bootstrap KEY` with the key that other members show"
+      + "`registry-admin init --base KEY` with the key that other members show"
   }
 
   /// What is wrong with a foreign peer, and what to do.
   package static let foreignAdvice =
     "it is connected, but has none of this registry's logs; correct --peer, or join its registry with a new --store "
-    + "and --bootstrap KEY"
+    + "and --base KEY"
 
-  /// Converts what a base waits for; nil when it waits for nothing.
+  /// Converts what a base waits for into an operator's words; nil when it waits for nothing.
   init?(_ wait: AutobaseStatus.Wait, of base: Fixed32, _ name: (Fixed32) -> String) {
     let text = wait.text(name)
     switch wait {
     case .nothing: return nil
     case .firstNode: self.init(.firstNode, text, from: [base])
-    case .indexerNode(let indexers): self.init(.indexerNode, text, from: indexers)
+    case .indexerNode(let indexers):
+      let names = indexers.map(name).joined(separator: ", ")
+      self.init(.indexerNode, "an indexer (\(names)) to acknowledge the newest writes", from: indexers)
     case .votes(let indexers, let count): self.init(.votes, text, from: indexers, needed: count)
     case .signatures(let indexers, let count): self.init(.signatures, text, from: indexers, needed: count)
-    case .indexing: self.init(.indexing, text)
-    case .blocks(let node, nil): self.init(.blocks, text, from: [node.key])
-    case .blocks(let node, _): self.init(.missingNode, text, from: [node.key])
+    case .indexing: self.init(.indexing, "to catch up with what the indexers have signed")
+    case .blocks(let node, nil):
+      self.init(.blocks, "the newest writes of \(name(node.key)), up to log entry \(node.length)", from: [node.key])
+    case .blocks(let node, let writer?):
+      let writes = "the writes of \(name(node.key)) up to log entry \(node.length)"
+      self.init(.missingNode, "\(writes), on which those of \(name(writer)) depend", from: [node.key])
     case .frozen(let node): self.init(.foreignBlock, text, from: [node.key])
     case .conflict(let log): self.init(.frozen, text, from: [log])
     case .obstacle(.interrupted): self.init(.interrupted, text)

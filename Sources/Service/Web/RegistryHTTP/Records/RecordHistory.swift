@@ -22,6 +22,8 @@ struct RecordHistory: Sendable {
   private var byteCount = 0
   /// How many more blocks may be read.
   private var blocksLeft = 200_000
+  /// The most changes of one time slice, since each needs a search for its writer.
+  private static let sliceCount = 50
 
   init(_ form: RecordForm, key: Value, _ query: Parameters, _ consistency: Consistency) throws(Refusal) {
     (self.form, self.key, self.consistency) = (form, key, consistency)
@@ -43,12 +45,12 @@ struct RecordHistory: Sendable {
     var extras = ChangeIterator.Extras(past: view.past)
     if withVersions { extras.addVersions(in: records.bee, of: key["name"].string) }
     let (found, end) = try records.database().changes(
-      of: form.collection.fullName, key, before: end, limit: limit - changes.count, reading: blockCount, extras)
+      of: form.collection.fullName, key, before: end, limit: min(limit - changes.count, Self.sliceCount),
+      reading: blockCount, extras)
     var history = self
     history.end = end
     history.blocksLeft -= blockCount
-    for change in found {
-      let json = try change.json(in: records.definition())
+    for json in try service.node.jsonWithWriters(found, in: records.definition()) {
       history.changes.append(json)
       history.byteCount += json.utf8().count
     }

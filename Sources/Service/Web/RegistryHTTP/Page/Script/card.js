@@ -19,26 +19,46 @@ const cardElements = new Map([
 ])
 const cardAttributes = Object.entries({ start: /^\d{1,9}$/, colspan: /^\d\d?$/, rowspan: /^\d\d?$/, open: /^$/ })
 
+/** @type {{ path: string, body: HTMLElement | null } | null} The last card that was loaded. */
+let knownCard = null
+
+/**
+ * The text of a card; null if there is nothing to see.
+ * @param {Model} model
+ * @param {Version} version
+ */
+async function cardBody({ entry, files }, version) {
+  if (!files.items.some(({ path }) => path === 'README.md')) return null
+  const path = modelPath(entry.name, 'card', version.id)
+  if (knownCard && knownCard.path === path) return knownCard.body
+  // A document from this parser runs and loads nothing, and none of its nodes enters the page.
+  const { body } = new DOMParser().parseFromString((await get(path)).html, 'text/html')
+  knownCard = { path, body: (body.textContent || '').trim() || body.querySelector('img') ? body : null }
+  return knownCard.body
+}
+
+/**
+ * A card that cannot be read counts, so that its tab says why.
+ * @type {(model: Model, version: Version) => Promise<boolean>}
+ */
+const hasCard = async (model, version) =>
+  subsetsOf(model).length > 0 || cardBody(model, version).then(Boolean, (error) => !isMissing(error))
+
 /**
  * @param {Model} model
  * @param {Version} version
  * @returns {Promise<Child[]>}
  */
 async function cardOf(model, version) {
-  try {
-    const { html } = await get(modelPath(model.entry.name, 'card', version.id))
-    // A document from this parser runs and loads nothing, and none of its nodes enters the page.
-    const { body } = new DOMParser().parseFromString(html, 'text/html')
-    const files = new Map(model.files.items.map((file) => [file.path, file]))
-    /** @type {Card} */
-    const card = { model, version, files, targets: new Map(), loads: [] }
-    const copy = make('div', { className: 'readme', dir: 'auto' }, copyChildren(body, card, 0))
-    loadPictures(card)
-    return [copy]
-  } catch (error) {
-    if (!isMissing(error)) throw error
-    return [note('This version has no card. A file README.md would be shown here.')]
-  }
+  const body = await cardBody(model, version).catch((error) => isMissing(error) ? null : Promise.reject(error))
+  const tables = dataSetTables(model)
+  if (!body) return tables.length ? tables : [note('This version has no card. The text of README.md would be here.')]
+  const files = new Map(model.files.items.map((file) => [file.path, file]))
+  /** @type {Card} */
+  const card = { model, version, files, targets: new Map(), loads: [] }
+  const copy = make('div', { className: 'readme', dir: 'auto' }, copyChildren(body, card, 0))
+  loadPictures(card)
+  return [...tables, copy]
 }
 
 /**
@@ -105,7 +125,7 @@ function cardLink(source, card) {
   if (card.files.has(path)) return fileLink(card.model.entry.name, card.version, path)
   const folder = path.replace(/\/?$/, '/')
   const isFolder = path && card.model.files.items.some((file) => file.path.startsWith(folder))
-  return make('a', isFolder ? { href: link({ 'model.tab': 'files' }) } : {})
+  return make('a', isFolder ? { href: pathLink(folder) } : {})
 }
 
 /**

@@ -5,7 +5,7 @@ let stream = new AbortController()
 
 /**
  * Follows the changes of all records for ever.
- * @param {() => void} onChange Also called when the connection ends, which may be the end of the node.
+ * @param {typeof noteChange} onChange Also called when the connection ends, which may be the end of the node.
  */
 async function follow(onChange) {
   let last = ''
@@ -22,13 +22,14 @@ async function follow(onChange) {
       if (reply.ok && reply.body) {
         await readEvents(reply.body, (event) => {
           last = (event.match(/^id: (.*)$/m) || ['', last])[1]
-          if (/^data: /m.test(event)) onChange()
+          const data = event.match(/^data: ([^\n]*)/m)
+          if (data) onChange(JSON.parse(data[1]))
         }).finally(onChange)
       }
     } catch {
       // The loop tries again.
     }
-    await new Promise((done) => setTimeout(done, 1500))
+    await pause(1500)
   }
 }
 

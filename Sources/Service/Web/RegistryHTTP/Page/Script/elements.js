@@ -75,6 +75,18 @@ const options = (choices, chosen) =>
   choices.map(([value, title]) => make('option', { value, defaultSelected: value === chosen }, title))
 
 /**
+ * @template Item
+ * @param {Item[]} items
+ * @param {number} count How many a page has.
+ * @param {Paged<Item>['more']} [more] What follows them.
+ * @returns {Paged<Item>}
+ */
+function inPages(items, count, more) {
+  const rest = items.slice(count)
+  return { items: items.slice(0, count), more: rest.length ? async () => inPages(rest, count, more) : more }
+}
+
+/**
  * A list of rows, and a button that adds the next page as long as there is one.
  * @template Item
  * @param {Paged<Item>} page

@@ -26,23 +26,10 @@ async function filesOf(name, version) {
   return page
 }
 
-/**
- * @param {Child} title
- * @param {ModelFile} file
- */
-const fileRow = (title, file) => make('li', {}, bar(title, file.size !== undefined &&
+/** @param {ModelFile} file */
+const fileSize = (file) => file.size !== undefined &&
   make('span', { className: 'soft', title: file.lfs ? 'SHA-256 ' + file.lfs.oid : '' },
-    file.kept === false && make('span', { className: 'chip mark' }, 'not kept here'), size(file.size))))
-
-/**
- * @param {Model} model
- * @param {Version} version
- * @returns {Child[]}
- */
-function fileRows({ entry, files }, version) {
-  if (!files.items.length) return [note('This version has no files.')]
-  return pagedRows(files, (file) => fileRow(fileLink(entry.name, version, file.path, foreign(file.path)), file))
-}
+    file.kept === false && make('span', { className: 'chip mark' }, 'not kept here'), size(file.size))
 
 /** @param {string} path */
 const encodedPath = (path) => path.split('/').map(encodeURIComponent).join('/')
@@ -79,8 +66,13 @@ function download(address) {
  */
 async function drivePage(key, after) {
   const { files, next } = await get('/drives/' + key + '?' + new URLSearchParams({ after, limit: '1000' }))
-  return { items: files, more: next ? () => drivePage(key, next) : undefined }
+  const items = files.map((/** @type {ModelFile} */ file) => ({ ...file, path: file.path.slice(1) }))
+  return { items, more: next ? () => drivePage(key, next) : undefined }
 }
+
+/** @param {ModelFile} file */
+const driveRow = (file) =>
+  make('li', {}, bar(foreign(file.path + (file.link ? ' → ' + file.link : '')), fileSize(file)))
 
 /**
  * @param {Entry} entry
@@ -89,9 +81,8 @@ async function drivePage(key, after) {
 async function driveRows(entry) {
   try {
     const page = await drivePage(entry.driveKey, '')
-    if (!page.items.length) return [note('The drive is empty.')]
-    return pagedRows(page, (file) =>
-      fileRow(foreign(file.path.slice(1) + (file.link ? ' → ' + file.link : '')), file))
+    // Folders need the whole list.
+    return page.more ? pagedRows(page, driveRow) : await browse(entry.name, page.items)
   } catch (error) {
     if (!isMissing(error)) throw error
     return [note('The files are not shown, because ' + explain(error) + '.')]

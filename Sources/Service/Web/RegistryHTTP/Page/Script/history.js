@@ -1,7 +1,17 @@
 'use strict'
 // The changes of one record, in words.
 
-/** @typedef {{ seq: number, op: 'put' | 'del', collection: string, value: Row }} Change */
+/**
+ * @typedef {object} Change
+ * @property {number} seq
+ * @property {'put' | 'del'} op
+ * @property {string} collection
+ * @property {Row} value
+ * @property {string} [writer] The local key of the node that wrote it.
+ * @property {string} [nodeName]
+ * @property {boolean} [unchanged] Whether a compaction or a new index has only stored the record again.
+ * @typedef {{ changes: Change[], next?: number, historyStart?: number }} Past
+ */
 
 /**
  * @param {Collection} collection
@@ -9,42 +19,36 @@
  * @returns {Promise<Child[]>}
  */
 async function historyOf(collection, name) {
-  const path = recordPath(collection, name) + '/history'
-  /** @type {{ changes: Change[], next?: number, historyStart?: number }} */
-  let page = await get(path + '?versions')
-  // Only the changes of the record itself are found at once in a long log.
-  if (!page.changes.length) page = await get(path)
-  const { changes, next, historyStart } = page
-  const own = changes.filter((change) => !ofVersions.includes(change.collection))
-  const rows = changes.map((change) => {
-    const [title, ...details] = own.includes(change)
-      ? difference(collection, change, own[own.indexOf(change) + 1], Boolean(next || historyStart))
-      : versionChange(change)
-    return make('li', {},
-      bar(make('strong', {}, title), make('span', { className: 'soft small' }, 'block ' + change.seq)), ...details)
-  })
-  return [make('ol', { className: 'rows' }, ...rows), olderNote(next, historyStart)]
+  /** @type {Past} */
+  const past = await get(recordPath(collection, name) + '/history')
+  const rows = past.changes.map((change) => changeRow(collection, change, past))
+  return [make('ol', { className: 'rows' }, ...rows), olderNote(past)]
 }
 
-/** @type {(next?: number, historyStart?: number) => Child} */
-const olderNote = (next, historyStart) =>
+/** @type {(past: Past) => Child} */
+const olderNote = ({ next, historyStart }) =>
   next ? note('Older changes are not shown.') : Boolean(historyStart) && note('Older changes were compacted.')
 
-const ofVersions = ['@registry/version', '@registry/ref']
+/** @type {(change: Change) => Child} */
+function writerOf({ seq, writer: key, nodeName: name = null, unchanged }) {
+  // The node that ran a compaction is not the author of the records.
+  if (!key || unchanged) return null
+  return make('span', { title: `Local key ${key}, block ${seq}` }, 'on node ',
+    foreign(nodeName(nodeState || { nodes: [] }, { name, key })))
+}
 
-/**
- * What has become of a version, a branch or a tag.
- * @param {Change} change
- * @returns {Child[]}
- */
-function versionChange({ op, value }) {
-  const [id, before] = [value.id, value.before].map((item) => item ? String(item).slice(0, 12) : '')
-  if (!value.ref) {
-    return [`Version ${id} ${op === 'put' ? 'stored' : 'deleted'}`,
-      Boolean(value.message) && make('p', {}, foreign(String(value.message)))]
-  }
-  const what = op === 'del' ? 'deleted' : before ? `moved from ${before} to ${id}` : `set to ${id}`
-  return [`${value.tag ? 'Tag' : 'Branch'} ${value.ref} ${what}`]
+/** @type {(change: Change, title: Child, ...details: Child[]) => Child} */
+const eventRow = (change, title, ...details) =>
+  make('li', {}, bar(make('div', {}, title), make('span', { className: 'soft small' }, writerOf(change))), ...details)
+
+/** @type {(collection: Collection, change: Change, past: Past) => Child} */
+function changeRow(collection, change, { changes, next, historyStart }) {
+  const before = changes[changes.indexOf(change) + 1]
+  const [title, ...details] = difference(collection, change, before, Boolean(next || historyStart))
+  if (!collection.hasModels) return eventRow(change, make('strong', {}, title), ...details)
+  // In a timeline, the versions matter most.
+  const words = make('span', {}, make('span', { className: 'soft' }, 'Entry: '), title)
+  return eventRow(change, details.length ? make('details', {}, make('summary', {}, words), ...details) : words)
 }
 
 /**

@@ -13,6 +13,7 @@
  * @property {number} size
  * @property {number} files
  * @property {Upstream} [upstream] Where a mirror came from.
+ * @property {Row} [cardData] The YAML of its card.
  * @typedef {'models' | 'datasets'} HubKind
  */
 
@@ -81,6 +82,19 @@ function hubCollections(entries) {
 const hubOrders = [['+', 'last change'], ['+createdAt', 'creation']]
 
 /**
+ * The filters of this place as the hub takes them.
+ * @param {HubKind} kind
+ */
+function hubSelection(kind) {
+  const [now, query] = [place(), new URLSearchParams()]
+  if (now.get('search')) query.set('search', String(now.get('search')))
+  for (const [name, prefix] of Object.entries(tagPrefixes(kind))) {
+    if (now.get(name)) query.append('filter', prefix + now.get(name))
+  }
+  return query
+}
+
+/**
  * A page of such a list.
  * @param {HubKind} kind
  * @param {number} limit
@@ -89,12 +103,9 @@ const hubOrders = [['+', 'last change'], ['+createdAt', 'creation']]
  * @returns {Promise<Found>}
  */
 async function findOnHub(kind, limit, cursor, signal) {
-  const [now, query] = [place(), new URLSearchParams({ limit: String(limit) })]
-  if (now.get('search')) query.set('search', String(now.get('search')))
-  for (const [name, prefix] of Object.entries(tagPrefixes(kind))) {
-    if (now.get(name)) query.append('filter', prefix + now.get(name))
-  }
-  query.set('sort', now.get('index') === 'createdAt' ? 'createdAt' : 'lastModified')
+  const query = hubSelection(kind)
+  query.set('limit', String(limit))
+  query.set('sort', place().get('index') === 'createdAt' ? 'createdAt' : 'lastModified')
   if (cursor) query.set('cursor', String(cursor))
   const reply = await ask('/api/' + kind + '?' + query, signal)
   /** @type {Summary[]} */

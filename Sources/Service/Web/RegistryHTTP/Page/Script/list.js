@@ -28,7 +28,7 @@ function startList(collection) {
 }
 
 /** @param {Collection} collection */
-function showList(collection) {
+async function showList(collection) {
   showFilters(collection)
   const query = String(sortedSelection(collection))
   const search = place().get('search') || ''
@@ -37,8 +37,11 @@ function showList(collection) {
   fill($('others'), ...(collection.kind ? ['This list has what clients of the hub can load. ',
     make('a', { href: '#' + new URLSearchParams({ collection: entries().name, ...search && { search } }) },
       search ? 'Search all entries' : 'Show all entries')] : []))
-  if (query !== listing.query || !listing.records.length) loadList(collection, 'anew'); else drawList(collection)
+  const isNew = query !== listing.query || !listing.records.length
   listing.query = query
+  if (!saving) fill($('saved'))
+  if (!isNew) drawList(collection)
+  if (isNew || isListOld) await loadList(collection, isNew ? 'anew' : 'again')
 }
 
 /**
@@ -66,6 +69,7 @@ async function loadList(collection, how) {
   listing.request.abort()
   listing.request = new AbortController()
   const { signal } = listing.request
+  if (how !== 'more') isListOld = false
   const limit = how === 'again' ? Math.min(1000, Math.max(50, listing.records.length)) : 50
   try {
     const { records, next } = await findRecords(collection, limit, how === 'more' && listing.next, signal)

@@ -1,5 +1,5 @@
 'use strict'
-// Chooses the view for the address, keeps it up to date, and starts the page.
+// Chooses the view for the address, and starts the page.
 
 /** @type {Collection | null} The collection that is shown, or was last. */
 let current = null
@@ -44,62 +44,22 @@ function show() {
   }, collection.title)))
   $('to-nodes').ariaCurrent = isNodes ? 'page' : 'false'
   $('to-trash').ariaCurrent = isTrash ? 'page' : 'false'
-  document.title = (entry === null ? '' : keyParts(entry).join(' / ') + ' · ') + $('title').textContent
+  document.title = (entry === null ? '' : keyTitle(chosen, entry) + ' · ') + $('title').textContent
   if (chosen && chosen !== current) {
     current = chosen
     startList(chosen)
     showStatus()
   }
-  if (isNodes) loadStatus().then(showNodes)
-  if (isTrash) showTrash()
+  if (isNodes) load(loadStatus().then(showNodes))
+  if (isTrash) load(showTrash())
   if (isOther || !chosen) return
-  showList(chosen)
-  showOpened(chosen, isNew)
+  load(!isModel && showList(chosen), showOpened(chosen, isNew))
   if (isModel && isNew) scrollTo(0, 0)
   if (wasListHidden && entry === null) scrollTo(0, listOffset)
 }
 
 /** @type {(collection: Collection, isNew: boolean) => Promise<void>} */
 const showOpened = (collection, isNew) => (collection.hasModels ? showModel : showRecord)(collection, opened, isNew)
-
-let isRefreshDue = false
-/** Whether records have changed since the filters got their values. */
-let areValuesOld = false
-
-/** Many changes at once cause one update. */
-function refresh() {
-  if (isRefreshDue || document.hidden) return
-  isRefreshDue = areValuesOld = true
-  setTimeout(async () => {
-    await loadStatus()
-    isRefreshDue = false
-    if (isNodeLost) return
-    if (!current) return show()
-    loadList(current, 'again')
-    if (showsNodes()) showNodes()
-    else if (showsTrash()) showTrash()
-    else showOpened(current, false)
-  }, 400)
-}
-
-let isPolling = false
-
-/** Votes, signatures, versions and the schema change no record, so no event tells of them. */
-async function poll() {
-  if (document.hidden || isPolling) return
-  isPolling = true
-  const wasLost = isNodeLost
-  const hasChanged = await loadStatus()
-  isPolling = false
-  if (isNodeLost) return
-  describe().then((isNew) => isNew && show(), () => {})
-  if (wasLost) refresh()
-  else if (showsNodes()) showNodes()
-  else if (showsTrash()) showTrash()
-  else if (current && current.hasModels && (hasChanged || !tabState)) showOpened(current, false)
-  if (current && areValuesOld) offerValues(current)
-  areValuesOld = false
-}
 
 /**
  * The keys: / searches, the arrows walk through the list, Escape closes a record.
@@ -133,7 +93,8 @@ $('filters').addEventListener('input', () => {
 })
 $('filters').addEventListener('submit', (event) => event.preventDefault())
 $('order').addEventListener('change', takeOrder)
-$('more').addEventListener('click', () => current && loadList(current, 'more'))
+$('more').addEventListener('click', () => current && load(loadList(current, 'more')))
+$('save').addEventListener('click', () => current && saveList(current))
 $('gate').addEventListener('submit', (event) => {
   event.preventDefault()
   takeToken()
@@ -146,4 +107,4 @@ addEventListener('hashchange', show)
 setInterval(poll, 5000)
 poll()
 show()
-follow(refresh)
+follow(noteChange)

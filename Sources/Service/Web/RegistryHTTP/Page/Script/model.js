@@ -1,12 +1,12 @@
 'use strict'
-// One entry of the registry, as a model: its card, files, versions and history, and how to get it.
+// One entry of the registry, as a model: its card, files and timeline, and how to get it.
 
 /**
  * @typedef {{ name: string, driveKey: string, type: string, owner?: string, description?: string }} Entry
  * @typedef {object} Model
  * @property {Entry} entry
  * @property {Paged<Version>} versions
- * @property {number} needed How many copies a version should have.
+ * @property {number} needed How many replicas a version should have.
  * @property {Version} [version] The one that is shown; none if the entry has no versions.
  * @property {string} revision The branch, tag or id by which programs get it.
  * @property {boolean} isAbsent Whether the address names a version that there is not.
@@ -18,6 +18,10 @@
 let modelTurn = 0
 /** What the open tab was drawn from. Drawing it again would close what the reader has unfolded. */
 let tabState = ''
+/** The node's status when the model was loaded. */
+let modelStatus = ''
+/** The address at which the tab was drawn. */
+let tabAddress = ''
 
 /**
  * @param {Collection} list The one from which it was opened.
@@ -42,6 +46,7 @@ async function showModel(list, name, isNew) {
   let about
   try {
     const entry = await get(recordPath(collection, name))
+    modelStatus = statusOfModels()
     /** @type {Child} */
     let failure
     // What the entry says stays in view, also when its versions cannot be read.
@@ -53,7 +58,7 @@ async function showModel(list, name, isNew) {
   if (turn !== modelTurn) return
   fill($('model-head'), back, title, ...about)
   fill($('model-side'), ...(model ? [upstreamPanel(model), versionPanel(model), commandPanel(model)] : []))
-  await showTab(collection, name, model, turn)
+  await showTab(name, model, turn)
 }
 
 /**
@@ -97,32 +102,28 @@ async function loadModel(entry) {
 }
 
 /**
- * @param {Collection} collection
  * @param {string} name
  * @param {Model | undefined} model
  * @param {number} turn
  */
-async function showTab(collection, name, model, turn) {
+async function showTab(name, model, turn) {
   /** @type {{ id: string, title: string, draw: () => Promise<Child[]> | Child[] }[]} */
-  const tabs = [{ id: 'history', title: 'History', draw: () => historyOf(collection, name) }]
+  const tabs = [{ id: 'history', title: 'Timeline', draw: () => timelineOf(name, model) }]
   const version = model && model.version
   if (model && version) {
-    const count = model.versions.items.length + (model.versions.more ? '+' : '')
-    const fileCount = model.files.items.length.toLocaleString('en') + (model.files.more ? '+' : '')
+    const fileCount = model.files.items.length.toLocaleString('en')
     tabs.unshift(
       { id: 'card', title: 'Card', draw: () => cardOf(model, version) },
-      { id: 'files', title: 'Files ' + fileCount, draw: () => fileRows(model, version) },
-      { id: 'versions', title: 'Versions ' + count, draw: () => versionRows(model) },
-      { id: 'commit', title: 'Commit', draw: () => commitOf(model, version) },
-      { id: 'promotions', title: 'Promotions', draw: () => promotionsOf(model) })
+      { id: 'files', title: 'Files ' + fileCount, draw: () => browse(name, model.files.items, version) })
   } else if (model) {
     tabs.unshift({ id: 'files', title: 'Files', draw: () => driveRows(model.entry) })
   }
-  const lacksCard = model && version && !model.files.more && !model.files.items.some(({ path }) => path === 'README.md')
-  const tab = tabs.find(({ id }) => id === place().get('model.tab')) || tabs[lacksCard ? 1 : 0]
+  const wanted = (place().get('model.tab') || '').replace(/^(versions|commit|promotions)$/, 'history')
+  const tab = tabs.find(({ id }) => id === wanted) || tabs[model && version && !await hasCard(model, version) ? 1 : 0]
+  if (turn !== modelTurn) return
   // A version never changes.
-  const isFixed = version && (tab.id === 'card' || tab.id === 'files')
-  const source = isFixed ? version.id : tab.id === 'history' || !version ? turn : [model, location.hash]
+  const source = tab.id === 'history' ? [location.hash, model && [model.entry, model.versions]]
+    : model && version ? [location.hash, version.id, Boolean(model.summary)] : turn
   let state = JSON.stringify([name, tab.id, token, source])
   /** @type {Child[] | null} */
   let parts = null
@@ -133,10 +134,13 @@ async function showTab(collection, name, model, turn) {
     state = ''
   }
   if (turn !== modelTurn) return
-  fill($('tabs'), ...tabs.map((other) =>
-    make('a', { href: link({ 'model.tab': other.id }), ariaCurrent: other === tab ? 'page' : 'false' }, other.title)))
+  fill($('tabs'), ...tabs.map(({ id, title }) => make('a',
+    { href: link({ 'model.tab': id, 'model.path': '' }), ariaCurrent: id === tab.id ? 'page' : 'false' }, title)))
   // Rows that look the same may belong to another version.
   if (parts && source !== turn) $('tab').replaceChildren(...present(parts)); else if (parts) fill($('tab'), ...parts)
   tabState = state
   $('model-body').hidden = false
+  const target = $('tab').querySelector('.version[aria-current="true"] > .bar, .trail')
+  if (target && tabAddress !== location.hash) target.scrollIntoView({ block: 'nearest' })
+  tabAddress = location.hash
 }

@@ -13,15 +13,22 @@ async function showNodes() {
     /** @type {(title: string, waits: Wait[], ...more: Child[]) => Child} */
     const card = (title, waits, ...more) => make('div', { className: 'card' }, make('strong', {}, title),
       ...waits.map((wait) => make('p', {}, named(state, wait.text))), ...more)
-    fill($('waits'), state.problems.length > 0 && card('An operator must act', state.problems),
-      state.waiting.length ? card('This node waits for', state.waiting)
-        : card('This node waits for nothing', [], note('Everything that it has is final and signed.')))
-    fill($('members'), ...state.nodes.map((node) => {
+    /** @type {(wait: Wait, others: Wait[]) => boolean} */
+    const isAmong = (wait, others) => others.some(({ text }) => text === wait.text)
+    const problems = state.problems.map((wait) =>
+      isAmong(wait, state.waiting) ? { ...wait, text: 'waits for: ' + wait.text } : wait)
+    const harmless = state.waiting.filter((wait) => !isAmong(wait, state.problems))
+    fill($('waits'), problems.length > 0 && card('An operator must act', problems),
+      harmless.length > 0 && card('This node waits for', harmless),
+      !state.waiting.length && card('This node waits for nothing', [], note('Everything that it has is signed.')))
+    /** @param {Member} node */
+    const rank = (node) => node === ownNode(state) ? '' : nodeName(state, node)
+    fill($('members'), ...[...state.nodes].sort((a, b) => rank(a).localeCompare(rank(b))).map((node) => {
       const peer = peers.find(({ rpcKey }) => rpcKey === node.rpcKey)
-      return memberCard(state, node, node === ownNode(state) ? state.waiting : peer && peer.waiting)
+      return memberCard(state, node, peer && peer.waiting)
     }))
     const lengths = state.logs.map((log) => log.length + '/' + log.percent).join()
-    if (lengths !== drawnLengths) drawGraph()
+    if (lengths !== drawnLengths) await drawGraph()
     drawnLengths = lengths
     tell()
   } catch (error) {
@@ -38,19 +45,25 @@ function memberCard(state, node, waits) {
   const log = state.logs.find(({ key }) => key === node.key)
   const isOwn = node === ownNode(state)
   const silence = node.presence === 'silent' && node.silence ? ' for ' + duration(node.silence) : ''
-  const owed = state.waiting.filter((wait) => (wait.from || []).includes(node.key)).map((wait) => wait.reason)
+  const peer = (state.peers || []).find(({ peer }) => peer.split('@')[0] === node.rpcKey)
+  const listening = (state.listening || []).join(', ')
+  const address = isOwn ? (state.addresses || []).join(', ') || listening : peer && peer.peer.replace(/^[^@]*@?/, '')
   const className = 'state ' + (isOwn ? 'up' : node.presence)
   return make('li', { className: 'card' },
     bar(make('h2', {}, nodeName(state, node)),
       make('span', { className }, isOwn ? 'this node' : node.presence + silence)),
     facts([
-      ['Log', log && counted(log.length, 'block') + (log.percent < 100 ? ', ' + log.percent + ' % are here' : '')],
-      ['Waits for', waits ? waits.map((wait) => named(state, wait.text)).join('; ') || 'nothing' : 'not known here'],
-      ['Awaited', owed.join(', ')],
-      ['Its log', log && log.role === 'writer' && log.waits.map((wait) => named(state, wait)).join(', ')],
-      ['Listens on', isOwn && (state.listening || []).join(', ')],
+      ['Address', address],
+      ['Listens on', isOwn && listening !== address && listening],
+      ['Connection', peer && !(peer.connected && address) && named(state, peer.state)],
+      ['Free space', isOwn && state.freeBytes !== undefined && size(state.freeBytes)],
+      ['Store', isOwn && state.storeBytes !== undefined && size(state.storeBytes)],
+      ['Log', log && counted(log.length, 'entry', 'entries') +
+        (log.percent < 100 ? `, ${log.percent} % are here` : '')],
+      ['Waits for', !isOwn &&
+        (waits ? waits.map((wait) => named(state, wait.text)).join('\n') || 'nothing' : 'not known here')],
       ['Program', node.software],
-      ['Key', make('span', { className: 'key' }, node.key)]
+      ['Local key', make('span', { className: 'key' }, node.key)]
     ]))
 }
 

@@ -18,7 +18,7 @@ function link(changes) {
  * The changes that open a record, or close it.
  * @param {string} entry
  */
-const opening = (entry) => ({ entry, 'model.tab': '', 'model.version': '' })
+const opening = (entry) => ({ entry, 'model.tab': '', 'model.version': '', 'model.path': '' })
 
 /**
  * The name of a field's filter in the address.

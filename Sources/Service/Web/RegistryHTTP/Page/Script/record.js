@@ -23,7 +23,7 @@ async function showRecord(collection, name, isNew) {
   ])
   if (turn !== recordTurn) return
   const close = make('a', { href: link(opening('')) }, 'Close')
-  fill($('entry'), bar(make('h2', { dir: 'auto' }, keyParts(name).join(' / ')), close), record,
+  fill($('entry'), bar(make('h2', { dir: 'auto' }, keyTitle(collection, name)), close), record,
     past.length > 0 && make('h3', {}, 'History'), ...past)
   $('entry').hidden = false
   if (isNew) $('entry').focus({ preventScroll: true })

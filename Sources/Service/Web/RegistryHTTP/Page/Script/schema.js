@@ -4,14 +4,16 @@
 /**
  * @typedef {Record<string, unknown>} Row A record.
  * @typedef {{ name: string, namespace?: string, offset?: number, enum?: { key: string }[] }} Kind
- * @typedef {{ name: string, kind: Kind, isBytes: boolean, isSingle?: boolean }} Field
+ * @typedef {{ number?: string, missing?: string[] }} Spelling How tables write the values of a field.
+ * @typedef {{ name: string, kind: Kind, isBytes: boolean, isSingle?: boolean, spelling?: Spelling }} Field
  * @typedef {{ name: string, key: string[] }} Index
  * @typedef {object} Collection
  * @property {string} name
  * @property {string} path
  * @property {string[]} key
  * @property {Index[]} indexes
- * @property {Field[]} columns
+ * @property {Field[]} fields In the order of the schema.
+ * @property {Field[]} columns The same in the order of the list.
  * @property {Field[]} filters
  * @property {string} title
  * @property {string} noun
@@ -36,7 +38,10 @@ function describe() {
   return describing
 }
 
-/** @param {{ name: string, version: number, schema: { schema: any[] }, database: { schema: any[] } }} schema */
+/**
+ * @typedef {{ schema: any[] }} Part
+ * @param {{ name: string, version: number, spellings?: any[], schema: Part, database: Part }} schema
+ */
 function adopt(schema) {
   if (JSON.stringify(schema) === schemaText) return false
   schemaText = JSON.stringify(schema)
@@ -56,14 +61,17 @@ function adopt(schema) {
     /** @param {Field} field */
     const rank = (field) => entry.key.includes(field.name) ? entry.key.indexOf(field.name) - entry.key.length
       : field.isBytes ? 2 : indexed.includes(field.name) ? 0 : 1
-    const columns = resolve(entry.schema).fields.map(({ name, type, array }) => {
+    const spellings = (schema.spellings || []).filter(({ type }) => type === fullName(resolve(entry.schema)))
+    const fields = resolve(entry.schema).fields.map(({ name, type, array }) => {
       const kind = resolve(type.replace(/\?$/, ''))
       const isBytes = /^(fixed|buffer|raw)/.test(kind.name) && !kind.namespace
-      return { name, kind, isBytes, isSingle: !array && !kind.fields }
-    }).sort((a, b) => rank(a) - rank(b))
+      const { spelling } = spellings.find(({ field }) => field === name) || {}
+      return { name, kind, isBytes, isSingle: !array && !kind.fields, spelling }
+    })
+    const columns = [...fields].sort((a, b) => rank(a) - rank(b))
     return {
       name: entry.name, path: '/@' + [entry.namespace, entry.name].map(encodeURIComponent).join('/'),
-      key: entry.key, indexes, columns, filters: columns.filter((field) => indexed.includes(field.name)),
+      key: entry.key, indexes, fields, columns, filters: columns.filter((field) => indexed.includes(field.name)),
       title: hasModels ? 'All entries' : entry.name, noun: hasModels ? 'entry' : 'record',
       nouns: hasModels ? 'entries' : 'records', hasModels
     }
@@ -79,8 +87,11 @@ function adopt(schema) {
  */
 const plain = (value) => typeof value === 'string' ? value : JSON.stringify(value) || ''
 
+/** @param {{ kind: Kind }} field */
+const isDate = ({ kind }) => kind.name === 'date' && !kind.namespace
+
 /**
- * A field as people read it.
+ * A field as people read it. Midnight in UTC is a day.
  * @param {Row} record
  * @param {Field} field
  */
@@ -89,7 +100,8 @@ function text(record, { name, kind }) {
   if (typeof value !== 'number') return plain(value)
   const member = kind.enum && kind.enum[value - (kind.offset || 0)]
   if (member) return member.key
-  return kind.name === 'date' && !kind.namespace && new Date(value).toJSON() || plain(value)
+  const time = isDate({ kind }) && new Date(value).toJSON()
+  return time ? time.replace('.000Z', 'Z').replace('T00:00:00Z', '') : plain(value)
 }
 
 /**
@@ -114,6 +126,15 @@ function keyParts(name) {
     return [name]
   }
 }
+
+/**
+ * Such a key as people read it.
+ * @type {(collection: Collection, name: string) => string}
+ */
+const keyTitle = ({ key, fields }, name) => keyParts(name).map((part, index) => {
+  const field = fields.find((field) => field.name === key[index])
+  return field && String(Number(part)) === part && /\d/.test(part) ? text({ [field.name]: Number(part) }, field) : part
+}).join(' / ')
 
 /**
  * @param {Collection} collection

@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{ reason: string, text: string, from?: string[] }} Wait
- * @typedef {{ key: string, role: string | null, length: number, percent: number, waits: string[] }} Log
+ * @typedef {{ key: string, role: string | null, length: number, percent: number }} Log
  * @typedef {object} Member
  * @property {string} key
  * @property {string | null} name
@@ -20,6 +20,10 @@
  * @property {Log[]} logs
  * @property {Member[]} nodes
  * @property {string[]} [listening]
+ * @property {string[]} [addresses] Those that the node advertises.
+ * @property {{ peer: string, connected: boolean, state: string }[]} [peers] Named `KEY@ADDRESS`, or `KEY`.
+ * @property {number} [storeBytes]
+ * @property {number} [freeBytes]
  * @property {unknown} [copies]
  */
 
@@ -28,12 +32,11 @@ let nodeState = null
 /** Whether the last request for it has failed. */
 let isNodeLost = false
 
-/** @returns {Promise<boolean>} Whether something has changed that a model shows. */
+/** The parts of the status with which the view of a model can change. */
+const statusOfModels = () =>
+  JSON.stringify(nodeState && [nodeState.viewLength, nodeState.signedLength, nodeState.copies, nodeState.listening])
+
 async function loadStatus() {
-  /** @param {NodeState | null} state */
-  const essence = (state) =>
-    JSON.stringify(state && [state.viewLength, state.signedLength, state.copies, state.listening])
-  const before = essence(nodeState)
   // A node that hangs is as dead as one that refuses.
   const request = new AbortController()
   const timer = setTimeout(() => request.abort(), 15000)
@@ -46,7 +49,6 @@ async function loadStatus() {
   }
   clearTimeout(timer)
   showStatus()
-  return essence(nodeState) !== before
 }
 
 /** @param {Collection} collection */
@@ -58,8 +60,8 @@ const ownNode = ({ nodes, logs }) =>
   nodes.find((node) => logs.some((log) => log.key === node.key && log.role === 'local'))
 
 /**
- * @param {NodeState} state
- * @param {Member} node
+ * @param {Pick<NodeState, 'nodes'>} state
+ * @param {Pick<Member, 'name' | 'key'>} node
  */
 const nodeName = (state, { name, key }) => {
   if (!name) return abridged(key)
@@ -85,7 +87,10 @@ function troubles(state) {
   const names = listed(silent.length > 3 ? [...silent.slice(0, 2), silent.length - 2 + ' others'] : silent)
   const others = state.problems.filter(({ reason }) => reason !== 'silent' || !silent.length)
   /** @type {Record<string, string>} */
-  const known = { quorum: 'Without a majority, no change becomes final.', copies: 'Some versions have too few copies.' }
+  const known = {
+    quorum: 'Without a majority, no change becomes final.', copies: 'Some versions have too few replicas.',
+    'disk-low': 'The disk is almost full.', 'disk-full': 'The disk is full.', peer: 'No peer is connected.'
+  }
   const sentences = [...new Set(others.map(({ reason }) => known[reason] || `An operator must act (${reason}).`))]
   if (!silent.length) return sentences
   return [silent.length > 1 ? `The nodes ${names} do not answer.` : `The node ${names} does not answer.`, ...sentences]

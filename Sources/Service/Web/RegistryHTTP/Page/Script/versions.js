@@ -34,12 +34,6 @@ const commitId = (version) => version.upstream || version.id
  */
 const isUpstreamBranch = (ref) => /^upstream\/[0-9a-f]{40}$/.test(ref)
 
-/** @param {Version} version */
-const subject = (version) => version.message.split('\n')[0] || 'No message'
-
-/** @type {(version: Version) => Child[]} */
-const byline = ({ time, author }) => [moment(time), author && ' by ', foreign(author)]
-
 /**
  * The versions from the newest one to the wanted one, at least.
  * @param {string} name
@@ -86,8 +80,8 @@ const lastingName = (version) => version.upstream || version.tags[0] || version.
  * @param {Version} version
  * @param {number} needed
  */
-function copiesOf({ copies }, needed) {
-  const words = counted(copies, 'copy', 'copies')
+function replicasOf({ copies }, needed) {
+  const words = counted(copies, 'replica')
   if (copies >= needed) return make('span', { className: 'whole' }, words)
   return make('strong', { className: 'whole bad' }, words + ' of ' + needed + ' needed')
 }
@@ -119,7 +113,7 @@ function versionPanel({ entry, versions, version, revision, needed, isAbsent, su
       ['Published', moment(version.time)],
       ['Author', version.author],
       ['Size', size(whole.size) + ' in ' + counted(whole.files, 'file')],
-      ['Kept', copiesOf(version, needed)]
+      ['Kept', replicasOf(version, needed)]
     ]))
 }
 
@@ -155,19 +149,6 @@ function unpinnedPanel({ name, driveKey }) {
     commandBlock('Pin them, on a node', shellLine('hc-drive pin', name)), drive)
 }
 
-/**
- * @param {Model} model
- * @returns {Child[]}
- */
-function versionRows({ versions, needed, version: shown }) {
-  return pagedRows(versions, (version) => make('li', { ariaCurrent: String(version === shown) },
-    bar(make('div', { className: 'chips' }, make('strong', { dir: 'auto' }, subject(version)), ...refChips(version)),
-      commitLink(commitId(version))),
-    make('p', { className: 'soft small' }, ...byline(version), ' · ' + size(version.size) + ' · ',
-      copiesOf(version, needed)),
-    !version.upstream && changesOf(version)))
-}
-
 /** @param {Version} version */
 function refChips({ branches, tags }) {
   /** @type {(ref: string, className: string, title: string) => Child} */
@@ -177,6 +158,11 @@ function refChips({ branches, tags }) {
   return [...own.map((ref) => chip(ref, 'chip branch', 'A branch, which can move')),
     ...tags.map((ref) => chip(ref, 'chip', 'A tag, which never moves'))]
 }
+
+const changeVerbs = { add: 'added ', change: 'changed ', remove: 'removed ' }
+
+/** @param {PathChange} change */
+const changeWords = ({ change, path }) => [make('span', { className: change }, changeVerbs[change]), foreign(path)]
 
 /** @param {Changes} changes */
 function changeCounts(changes) {

@@ -23,6 +23,7 @@ function size(bytes) {
 function duration(milliseconds) {
   if (milliseconds < 60000) return Math.floor(milliseconds / 1000) + ' s'
   const minutes = Math.round(milliseconds / 60000)
+  if (minutes >= 2880) return Math.round(minutes / 1440) + ' days'
   return minutes < 120 ? minutes + ' min' : Math.round(minutes / 60) + ' h'
 }
 
