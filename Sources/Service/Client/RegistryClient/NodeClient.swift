@@ -108,6 +108,13 @@ package final class NodeClient: @unchecked Sendable {
   private func finish(_ method: String, _ request: [UInt8], startingAt start: Int, _ first: Attempt?) throws -> [UInt8]
   {
     var (problems, refusals, first): ([NoAnswer], [Refusal], Attempt?) = ([], [], first)
+    func reported(_ refusal: Refusal) -> Refusal {
+      guard RegistryMethod.writes(method),
+        problems.contains(where: { if case .silent = $0 { true } else { false } })
+      else { return refusal }
+      let error = RetryPolicy.notingUnansweredAttempt(refusal.error)
+      return Refusal(server: refusal.server, caller: refusal.caller, method: method, error: error)
+    }
     for index in servers.indices.map({ (start + $0) % servers.count }) {
       let (line, result) = first.take() ?? send(method, request, to: servers[index], within: timeoutMilliseconds)
       do { return try connections.wait(for: result).get() } catch {
@@ -117,7 +124,7 @@ package final class NodeClient: @unchecked Sendable {
         let action = RetryPolicy.action(
           after: failure, Repeatability(method, request) == .always ? .always : .ifUnanswered, millisecondsLeft: .max,
           hasUntriedServer: true)
-        guard action == .nextServer else { throw refusal }
+        guard action == .nextServer else { throw reported(refusal) }
         failOver(from: index)
         guard failure == .noAnswer else {
           refusals.append(refusal)
@@ -133,7 +140,7 @@ package final class NodeClient: @unchecked Sendable {
       }
     }
     // STOPPING says nothing about the cluster, and would hide that a silent node may have applied the call.
-    if let refusal = refusals.first(where: { $0.code != .stopping }) { throw refusal }
+    if let refusal = refusals.first(where: { $0.code != .stopping }) { throw reported(refusal) }
     if let problem = problems.first(where: { !$0.isWrongKey }) { throw problem }
     throw refusals.first ?? problems[0]
   }

@@ -42,7 +42,7 @@ public struct RegistryClient: Sendable {
   }
 
   /// Connects to the first reachable one of several nodes of a database. The client then reconnects and fails over by
-  /// itself, and retries each call that is safe to repeat (docs/06-consistency.md, "Retries").
+  /// itself, and retries each call that is safe to repeat (docs/reference/consistency.md, "Retries").
   ///
   /// - Parameter timeoutMilliseconds: how long a call may take, with all its attempts.
   /// - Throws: the error of the first node, if none can be reached.
@@ -145,7 +145,7 @@ public struct RegistryClient: Sendable {
     _ = try await target.answer("add-writer", MemberRequest(key, isForced: force).encoded())
   }
 
-  /// Removes a writer; with `force` even if it has the last copy of a version, or too few indexers would be up to sign.
+  /// Removes a writer; with `force` even if it has the last replica of a version, or too few indexers would be up to sign.
   public func removeWriter(_ key: Fixed32, force: Bool) async throws(RPCError) {
     _ = try await target.answer("remove-writer", MemberRequest(key, isForced: force).encoded())
   }

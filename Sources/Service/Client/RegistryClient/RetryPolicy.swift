@@ -1,7 +1,7 @@
 package import ProtomuxRPC
 package import RegistryCalls
 
-/// Decides what every client does after a failed attempt (docs/06-consistency.md, "Retries"). The clients add only their
+/// Decides what every client does after a failed attempt (docs/reference/consistency.md, "Retries"). The clients add only their
 /// own limit on the number of attempts, and the pauses between them.
 package enum RetryPolicy {
   package enum Failure: Sendable, Equatable {
@@ -34,6 +34,15 @@ package enum RetryPolicy {
     case retry
     /// Fail over. The next server after the last one is the first, which may have restarted by then.
     case nextServer
+  }
+
+  /// The error to report for a write of which an earlier attempt got no answer. Without the note, the next server's
+  /// refusal would read as if nothing had been written.
+  package static func notingUnansweredAttempt(_ error: RPCError) -> RPCError {
+    guard Failure(error).concernsOnlyServer, !Failure(error).mayHaveBeenApplied else { return error }
+    var error = error
+    error.cause?.message += "; an earlier attempt got no answer, and may have taken effect"
+    return error
   }
 
   /// A little more than a node takes to answer `NO_MAJORITY`. With less time left, a retry would replace that reason

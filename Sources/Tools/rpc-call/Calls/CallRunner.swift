@@ -350,6 +350,7 @@ final class CallRunner {
     // Without a status, only the server that stored a write knows its log position.
     if link.server.key != server.key { leaveUnsigned("before the connection ended") { $0.question == .status } }
     leaveUnknown()
+    if kind.effect != .reads { window.markUnanswered() }
     let doubtCount = window.inDoubt.count
     let mayUndo = kind.effect != .reads && doubtCount > 0 && !options.countsOnce
     if mayUndo {

@@ -20,6 +20,8 @@ struct CallWindow {
     var state = State.open
     /// The answer of an earlier server that has stored the write.
     var storedError: RPCError?
+    /// Whether the call is a write that an earlier server has received, without telling its outcome.
+    var hasUnansweredAttempt = false
 
     var isOpen: Bool { if case .open = state { true } else { false } }
     var result: Result<[UInt8], RPCError>? { if case .answered(let result) = state { result } else { nil } }
@@ -126,6 +128,9 @@ struct CallWindow {
     nextToSend = first
   }
 
+  /// Notes that the writes in doubt get no answer from their server, before they are sent to the next one.
+  mutating func markUnanswered() { for number in inDoubt { slots[number - first].hasUnansweredAttempt = true } }
+
   /// Marks a write as stored, so that it is not sent again while it waits for signatures.
   mutating func store(_ number: Int) { slots[number - first].state = .stored }
 
@@ -136,6 +141,8 @@ struct CallWindow {
   mutating func answer(_ number: Int, _ result: Result<[UInt8], RPCError>) -> Bool {
     guard number >= first, number < first + slots.count, slots[number - first].result == nil else { return false }
     let storedError = slots[number - first].storedError
+    let result =
+      slots[number - first].hasUnansweredAttempt ? result.mapError(RetryPolicy.notingUnansweredAttempt) : result
     slots[number - first].state = .answered(
       result.mapError { RetryPolicy.Failure($0).concernsOnlyServer ? storedError ?? $0 : $0 })
     unansweredCount -= 1

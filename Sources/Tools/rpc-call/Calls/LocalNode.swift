@@ -43,7 +43,9 @@ struct LocalNode {
     var bytes = [UInt8](repeating: 0, count: 33)
     let count = read(descriptor, &bytes, bytes.count)
     guard count >= 0 else { throw .system("cannot read \(path)", errno) }
-    guard let seed = Fixed32(bytes[..<count]) else { throw ToolError(.integrity, "\(path) is no secret of 32 bytes") }
+    guard let seed = Fixed32(bytes[..<count]) else {
+      throw ToolError(.integrity, "\(path) is not a secret of 32 bytes")
+    }
     return seed
   }
 }
