@@ -1,4 +1,7 @@
 import ArgumentParser
+import Autobase
+import Corestore
+import JSON
 import RegistryNode
 import StoreToolKit
 import ToolKit
@@ -7,9 +10,9 @@ struct KeyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "key", abstract: "Print one public key of this node, for use in another command.")
 
-  enum Kind: String, CaseIterable, ExpressibleByArgument { case base, local, server, view }
+  enum Kind: String, CaseIterable, ExpressibleByArgument { case base, local, server, view, system }
 
-  @Argument(help: "The key of the database, of this node's log, of its server, or of the current view.")
+  @Argument(help: "The key of the database, of this node's log, of its server, of the view, or for --system.")
   var kind: Kind
 
   @OptionGroup var location: StoreLocation
@@ -17,17 +20,30 @@ struct KeyCommand: ParsableCommand {
 
   func run() throws {
     let store = try location.openNode(isReadOnly: true)
-    let keys = try store.read { try Keys(RegistryNode(store)) }
+    let keys = try store.read {
+      let node = try RegistryNode(store)
+      // These two keys follow from the indexers, whom a new node does not know yet.
+      if kind == .view || kind == .system, node.base.info.members == 0 {
+        throw ToolError(
+          .temporary, "this store has not received the database yet", hint: "start its node, or ask another member")
+      }
+      return try Keys(node)
+    }
     let key =
       switch kind {
       case .base: Optional(keys.base)
       case .local: keys.local
       case .server: keys.server
       case .view: Optional(keys.view)
+      case .system: Optional(keys.system)
       }
     guard let key else { throw ToolError(.negative, "this store has no \(kind) key, or its secrets cannot be read") }
     let output = Output.standard()
-    if options.json { try output.line(["key": .string(options.text(key))]) } else { try output.line(options.text(key)) }
+    if options.json {
+      try output.line(["key": .string(options.text(key))] as JSON)
+    } else {
+      try output.line(options.text(key))
+    }
     try output.flush()
   }
 }

@@ -117,7 +117,7 @@ extension RegistryAdmin: ToolHelp {
       registry-admin remove-writer c
     """,
     "rotate": """
-    Preview replacing the lost node c with d, which was started with --base:
+    Preview replacing the lost node c with d, which joined without a vote:
       registry-admin rotate --dry-run c d
     Replace it:
       registry-admin rotate c d

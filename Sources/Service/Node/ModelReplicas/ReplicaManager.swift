@@ -265,7 +265,7 @@ package final class ReplicaManager {
   }
 
   private func repair(_ drive: Fixed32) {
-    onNotice("My copy of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
+    onNotice("My replica of the drive \(KeyIdentifier.encode(drive)) is damaged, so I fetch it again", "copy-damaged")
     onDamage()
     replicas?.recheck(drive)
     replan()

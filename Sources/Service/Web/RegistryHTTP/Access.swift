@@ -102,14 +102,14 @@ public struct Access: Sendable {
     let name = need == .admin ? "admin" : "write"
     if let caller {
       guard caller.grant.right.includes(need) else {
-        throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token has not the right \(name)")
+        throw Refusal(.forbidden, "NOT_AUTHORIZED", "this token lacks the permission \(name)")
       }
       return caller
     }
     guard isOpen else { throw unauthorized("this needs a token: Authorization: Bearer TOKEN") }
     if checksHost, let host = request.fields["Host"] { try check(host) }
     guard need == .read else {
-      throw unauthorized("this needs a token with the right \(name): Authorization: Bearer TOKEN")
+      throw unauthorized("this needs a token with the permission \(name): Authorization: Bearer TOKEN")
     }
     return nil
   }

@@ -73,7 +73,7 @@ extension ModelFailure: ToolErrorConvertible {
     case .otherView(let found, let place):
       ToolError(
         .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
-        hint: "it may be another registry; --base takes the key of the registry, which never changes")
+        hint: "it may be another registry; --base takes the base key, which never changes")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
     case .inTrash(let text):
@@ -130,7 +130,7 @@ extension ModelFailure: ToolErrorConvertible {
     case .copies(let reply, let place):
       let cause =
         reply.obstacle.map { "\(place) cannot keep it: \($0)" }
-        ?? "a member keeps a copy if it runs with --drives and has room; its `registry-admin status` says more"
+        ?? "a member keeps a replica if it runs with --drives and has room; its `registry-admin status` says more"
       return ToolError(
         .temporary,
         "\(name) has \(reply.holders.count) of \(counted(reply.needed, "copy", "copies")), and waits for "

@@ -80,7 +80,8 @@ struct RightsFile: RightsSource {
         .refused, "other users can read or change the tokens in \(path)",
         hint: "chmod 600 \(path), and replace the tokens if another user may have read them")
     } else if status.st_mode & 0o022 != 0 {
-      reading.problem = ToolError(.refused, "other users can change the rights in \(path)", hint: "chmod go-w \(path)")
+      reading.problem = ToolError(
+        .refused, "other users can change the permissions in \(path)", hint: "chmod go-w \(path)")
     }
     return reading
   }

@@ -13,11 +13,11 @@ extension RegistryNodeError: ToolErrorConvertible {
       ToolError(
         .refused,
         "the store belongs to the registry \(KeyIdentifier.encode(found)), not to \(KeyIdentifier.encode(expected))",
-        hint: "leave --bootstrap out, or choose another folder with --store")
+        hint: "leave --base out, or choose another folder with --store")
     case .notInitialized:
       ToolError(
         .negative, "the store holds no registry",
-        hint: "`registry-admin init` creates one; with --bootstrap KEY it joins an existing one")
+        hint: "`registry-admin init` creates one; with --base KEY it joins an existing one")
     case .membersUnknown(let block, let length):
       ToolError(
         .temporary, "block \(block) of \(length) of the system view, which lists the members, is not here yet",
@@ -38,7 +38,7 @@ extension RefusedClone: ToolErrorConvertible {
       .refused, description,
       hints: [
         "`hdb-view diff --store \(store) signed` shows its unsigned writes, which you can repeat at another node",
-        "to keep both machines, give this one an empty store and a token of `registry-admin invite`",
+        "to keep both machines, give this one an empty store and an invitation from `registry-admin invite`",
         "to keep only this one: `registry-admin adopt --force --store \(store)`",
       ])
   }

@@ -70,7 +70,7 @@ package final class StorePrograms: LinePrograms {
   private func flaw(of file: ProgramFile, as program: Definition.Program) -> String? {
     guard let pin = program.pin, !file.path.hasSuffix(Self.mendedEnding), file.hash != pin else { return nil }
     let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
-    return "the program \(file.path) \(found), but the description pins \(Hex.encode(pin.bytes)); copy the pinned file "
+    return "the program \(file.path) \(found), but the schema pins \(Hex.encode(pin.bytes)); copy the pinned file "
       + "there, or give every member its replacement as \(program.fileName)\(Self.mendedEnding)"
   }
 

@@ -170,7 +170,7 @@ package struct TableSurvey {
       fields.insert(
         (
           ["name": .string(id), "type": "string", "required": true, "fill": "id"],
-          "string; the key, which each put makes anew"
+          "string; the key, generated for each put, so a second load duplicates the rows"
         ), at: 0)
     }
     let json: JSON = [

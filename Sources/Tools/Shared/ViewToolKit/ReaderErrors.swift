@@ -55,7 +55,7 @@ extension ReadFailure: ToolErrorConvertible {
       ToolError(
         .temporary, "no peer has blocks of the view \(text(key))",
         hints: [
-          "the key changes when indexers are added or removed; --base takes the key of the registry, which does not"
+          "the key changes when indexers are added or removed; --base takes the base key, which does not"
         ] + claims)
     case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
     case .late(let block, let time):
@@ -71,7 +71,7 @@ extension ProofFile.Failure: ToolErrorConvertible {
     return switch self {
     case .noChain:
       ToolError(
-        .temporary, "the node has no chain of proofs from the registry's key to its state",
+        .temporary, "the node has no chain of proofs from the base key to its state",
         hint: "a running node gets one from its peers; --base KEY --peer ADDRESS asks another")
     case .noProof(let path): ToolError(.usage, "\(path) is not a proof", hint: copying)
     case .laterVersion(let path): ToolError(.incompatible, "\(path) is a proof of a later version", hint: copying)
@@ -92,6 +92,6 @@ extension ReplacedView: ToolErrorConvertible {
     let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
     return ToolError(
       .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
-      hints: ["--view \(new) reads the present records, and so does --base with the key of the registry"] + check)
+      hints: ["--view \(new) reads the present records, and so does --base with the base key"] + check)
   }
 }

@@ -67,6 +67,9 @@ struct RecordExplanation {
       }
       if !found.isWhole { table.add("not known", "earlier writes: " + RecordWrites.lateStart) }
       table.add("winner", result)
+      if found.writes.contains(where: { $0.outcome.reason == RecordWrites.onlyRefs }) {
+        table.add("versions", "`hdb-view history --versions NAME` shows where the branches and tags point")
+      }
       if let value = found.value { table.add("record now", value.isNull ? "none" : DisplayText.code(value.text())) }
     }
   }

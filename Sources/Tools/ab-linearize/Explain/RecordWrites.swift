@@ -55,7 +55,9 @@ struct RecordWrites {
   }
 
   static let lateStart =
-    "the logs lack their beginning here, as after a compaction or a long absence; another node may have it"
+    "the logs lack their beginning here, as after a late join, a compaction or a long absence; "
+    + "`hdb-view history` or another node may know more"
+  static let onlyRefs = "it set the model's branches or tags, which are not part of this record"
   private static let unchanged = "it left the record as it was"
   private static let unlogged = "a write that the called node refuses at once is in no log"
 
@@ -79,6 +81,7 @@ struct RecordWrites {
         outcome.reason =
           isSpared
           ? "the entry stays, since the model has work that this node had not seen" : Self.unchanged
+        if case .model(let operation) = write.operation, operation.kind == .moveRefs { outcome.reason = Self.onlyRefs }
         changes = false
       } else if changes, let change = record.change(in: write), change.kind != .patch, change.kind == last?.kind,
         change.value == last?.value

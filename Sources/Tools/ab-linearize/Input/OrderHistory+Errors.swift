@@ -14,7 +14,7 @@ extension Autobase {
 func warnOfLateStart(at systemLength: UInt64) {
   guard systemLength > 0 else { return }
   Messages.warning(
-    "the beginning of the base is not stored here: places are counted from the state at system length "
+    "this store lacks the oldest writes, so places are counted from a later state, at system length "
       + "\(systemLength)")
 }
 

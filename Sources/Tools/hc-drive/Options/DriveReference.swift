@@ -69,9 +69,12 @@ struct DriveReference: ExpressibleByArgument, Hashable {
       guard try folder.has(name: "db") else {
         // A namespace with a slash in it, as `publish` makes one, is not found by the parts of the name.
         if let listed = try store.drives().first(where: { $0.name?.isExactly(name) == true }) { return listed.log.key }
+        let model = name.contains("/") ? ["if you mean a model, write \(SafeText.word("model:" + name))"] : []
         throw ToolError(
           .negative, "no drive is called \(name)",
-          hints: ["`hc-drive create \(SafeText.word(name))` makes one", "`hc-drive ls` lists the drives of the store"])
+          hints: model + [
+            "`hc-drive create \(SafeText.word(name))` makes one", "`hc-drive ls` lists the drives of the store",
+          ])
       }
       return try folder.get(name: "db", isReadOnly: true).key
     case .model(let text): return try ModelLookup(text: text, location: location, peers: nil).find().drive

@@ -102,10 +102,12 @@ struct FieldTypes {
 
   // MARK: Printing
 
-  /// Converts a value to JSON. A fixed32 is written as a key in the chosen format, other bytes in hex.
+  /// Converts a value to JSON. A fixed32 is written as a key in the chosen format, other bytes in hex. Without --json,
+  /// a date is written as text.
   func json(_ value: Value, _ type: String, _ options: OutputOptions) -> JSON {
     let type = target(type)
     if type == "fixed32", let key = value.fixed32 { return .string(options.text(key)) }
+    if type == "date", !options.json, let text = JSON(value).integer.flatMap(DateText.text) { return .string(text) }
     switch types[type]?.kind {
     case .array(let element)?:
       guard let items = value.array else { break }

@@ -34,7 +34,7 @@ struct Reading {
       .temporary, "the index \(entry.name) is new, and does not have all older records at length \(length)",
       hints: [
         "`hdb-view scan \(entry.collection.name)` reads all records",
-        "`registry-admin schema set` adds them; if it was interrupted, run it again with the present description",
+        "`registry-admin schema set` adds them; if it was interrupted, run it again with the current schema",
       ])
   }
 }

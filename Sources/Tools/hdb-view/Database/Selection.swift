@@ -138,10 +138,13 @@ extension Selection {
           ?? specification.types.members(of: entry.structure).map { RequestField(name: $0) },
         of: plan.query.collection, isExact: list.isExact) : nil
     let writer = RecordWriter(entry, specification, options)
+    // The CSV writer takes the values that --json prints.
+    var stable = options
+    stable.json = true
     var (cursor, count) = (cursor, UInt64(0))
     try opened.forEach({ try cursor.next() }) { record in
       count += 1
-      try table?.write(specification.types.json(record, entry.structure, options)) ?? writer.write(record)
+      try table?.write(specification.types.json(record, entry.structure, stable)) ?? writer.write(record)
     }
     if count == 0 { explainEmptiness() }
     try writer.end()

@@ -158,7 +158,7 @@ extension Specification {
   func onlyCollection(option: String = "") throws -> SpecificationEntry {
     let collections = collections
     if collections.count == 1 || definition?.isRegistry == true { return collections[0] }
-    if collections.isEmpty { throw ToolError(.usage, "the definition has no collection") }
+    if collections.isEmpty { throw ToolError(.usage, "the schema has no collection") }
     throw ToolError(
       .usage, "there are several collections: name one\(option)",
       hint: "there are \(collections.map(\.name).joined(separator: ", "))")

@@ -22,7 +22,7 @@ struct EncryptionOptions: ParsableArguments {
   var viewName = RegistryView.name
 
   func validate() throws {
-    if file != nil, registry.base == nil { throw ValidationError("--encryption-key needs --base, the base's key") }
+    if file != nil, registry.base == nil { throw ValidationError("--encryption-key needs --base, the base key") }
   }
 
   /// The encryption of a view with this manifest; nil without these options.

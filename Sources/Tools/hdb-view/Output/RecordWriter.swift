@@ -89,10 +89,10 @@ final class RecordWriter {
 
   /// Converts `driveKey` to `DRIVE KEY`.
   private static func title(_ name: String) -> String {
-    name.reduce(into: "") { text, character in
-      if character.isUppercase { text += " " }
-      text += character == "-" || character == "_" ? " " : character.uppercased()
-    }
+    zip([" "] + Array(name), name).map { previous, character in
+      let gap = previous.isLowercase && character.isUppercase ? " " : ""
+      return "-_".contains(character) ? " " : gap + character.uppercased()
+    }.joined()
   }
 
   /// The value as text without line breaks.

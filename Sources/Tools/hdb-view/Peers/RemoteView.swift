@@ -43,7 +43,7 @@ final class RemoteView {
     guard let key = named.view?.key ?? named.registry?.base?.key else {
       if peers.isEmpty { return nil }
       throw ToolError(
-        .usage, "--peer needs the key of the registry", hint: "--base KEY; `registry-admin status` on a node prints it")
+        .usage, "--peer needs the base key", hint: "--base KEY; `registry-admin key base` on a node prints it")
     }
     // Ask the store first: finding the DHT may take a look-up of a name.
     let stored = peers.isEmpty ? (try? StoredAs(key, in: location.open(isReadOnly: true))) ?? .nothing : .nothing

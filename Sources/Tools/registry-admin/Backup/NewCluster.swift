@@ -61,7 +61,8 @@ struct NewCluster {
 
   func advise(_ keys: Keys, _ options: OutputOptions) {
     Messages.hint(
-      "start this node with `registry-admin run`, and give each further one a token of `registry-admin invite`")
+      "the store is restored: start its node with `registry-admin run`, and give each further one an invitation from `registry-admin invite`"
+    )
     Messages.hint(
       keepsKey
         ? "readers with --base follow by themselves; give JavaScript readers the view key \(options.text(keys.view))"
@@ -73,7 +74,7 @@ struct NewCluster {
         : "an old node that turns up has the old registry, and never mixes with this one: empty its store")
     guard keepsKey else { return }
     Messages.warning(
-      "a majority of the old indexers can still sign under this key, and readers that find it stay with it")
+      "if a majority of the old indexers still runs, readers that reach them stay with the old cluster")
     Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
   }
 }

@@ -188,9 +188,10 @@ extension RestoreCommand {
   private func advise(_ manifest: BackupManifest, _ restored: Restored) {
     if let server = restored.keys.server, server != manifest.server {
       let old = manifest.server.map { "from \(options.text($0)) " } ?? ""
-      Messages.warning("the server's key has changed \(old)to \(options.text(server))")
+      Messages.warning("the server key has changed \(old)to \(options.text(server))")
       Messages.hint(
-        "give the new one to callers (--server) and other nodes (--peer), and give it the rights of the old one")
+        "give the new one to callers (--server) and other nodes (--peer); if a permissions file names the old one, replace it there"
+      )
     }
     guard let old = manifest.local, restored.keys.local != nil else { return }
     switch mode {

@@ -24,7 +24,7 @@ extension Invitation {
             ["does it run, and does its firewall admit that port?", "its --advertise names another address"]
           )
         case .notAdded(_, isFinal: false): (.temporary, ["run the same command again"])
-        case .notAdded: (.refused, ["`registry-admin invite` on a member prints a new token"])
+        case .notAdded: (.refused, ["`registry-admin invite` on a member prints a new invitation"])
         }
       throw ToolError(status, "\(failure)", hints: hints)
     } catch let error as TransportError {

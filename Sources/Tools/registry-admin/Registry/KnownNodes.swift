@@ -36,7 +36,7 @@ struct KnownNodes {
     var check = MemberCheck(node) { nodes[$0] }
     check.isSilent = { presence($0) == .silent }
     check.onUnknownCopies = {
-      Messages.warning("blocks of the view are missing, so nothing shows whether it has the last copy of a version")
+      Messages.warning("blocks of the view are missing, so nothing shows whether it has the last replica of a version")
     }
     return check
   }
@@ -79,8 +79,11 @@ struct KnownNodes {
         .usage, "no node is called \(name)",
         hint: "`registry-admin status` lists the names; you can also give a node's local key")
     }
+    let texts = found.map {
+      options.text($0) + (presence($0) == .up ? " (up)" : presence($0) == .silent ? " (silent)" : "")
+    }
     throw ToolError(
-      .usage, "\(found.count) nodes are called \(name): \(found.map { options.text($0) }.joined(separator: ", "))",
+      .usage, "\(found.count) nodes are called \(name): \(texts.joined(separator: ", "))",
       hints: ["use the key", "`rpc-serve --name` gives a node another name"])
   }
 }

@@ -16,7 +16,7 @@ struct KnownSchema {
   /// Whether `reindex` has more to do, if only for an index that is dropped.
   private var isUnfinished = false
 
-  static let completion = "`registry-admin schema set` with the present description completes it"
+  static let completion = "`registry-admin schema set` with the current schema completes it"
 
   init(_ node: RegistryNode) throws {
     guard node.base.info.members > 0 else { return }

@@ -114,7 +114,7 @@ struct Membership {
   }
 
   private func words(_ plan: Plan, _ key: String) -> (deed: String, noun: String, done: String) {
-    let later = " It becomes an indexer when it first writes."
+    let later = " It becomes an indexer by itself once it has caught up."
     return switch (change, plan.member) {
     case (.remove, _): ("remove writer \(key)", "removal", "Successfully removed the writer \(key).")
     case (.add, nil): ("add writer \(key)", "addition", "Successfully added the new writer \(key)." + later)

@@ -7,7 +7,8 @@ import ToolKit
 extension NodeReport {
   func write(to output: Output, _ options: OutputOptions) throws {
     var table = Table()
-    table.add("storage", "\(storage), \(sizeText(storeSize))")
+    let hasFiles = (status.live?.copies?.keptCount ?? 0) > 0
+    table.add("storage", "\(storage), \(sizeText(storeSize))" + (hasFiles ? ", not counting large files" : ""))
     table.add("node", nodeText)
     table.add("name", keys.local.flatMap(nodes.name) ?? "none: it gets one when the node runs")
     table.add("local key", keys.local.map { options.text($0) } ?? "none")
@@ -21,6 +22,9 @@ extension NodeReport {
       table.add("schema", "not known yet")
     } else if schema.hasEntries {
       table.add("entries", entries.map { "\($0)" } ?? "not known: blocks of the view are missing")
+    }
+    if let all = schema.definition?.collections, all.contains(where: { !$0.isEntries }) {
+      table.add("collections", all.map { SafeText.line($0.name) }.joined(separator: ", "))
     }
     if let copies = status.live?.copies, copies.versionCount > 0 {
       table.add("versions", "\(copies.versionCount), \(copies.keptCount) of them kept here")
@@ -65,7 +69,8 @@ extension NodeReport {
       let log = base.writers.first { $0.key == key }
       writers.add(
         options.text(key) + (key == keys.local ? " (local)" : ""), nodes.name(key) ?? "", role(key, member),
-        "\(member.length)", "\(log?.indexedLength ?? 0)", "\(log?.length ?? 0)", seenText(key), voteText(key))
+        "\(member.length)", "\(log?.indexedLength ?? 0)", "\(log?.length ?? 0)",
+        member.isRemoved && !base.indexers.contains(key) ? "" : seenText(key), voteText(key))
     }
     try writers.write(to: output)
     try output.line()

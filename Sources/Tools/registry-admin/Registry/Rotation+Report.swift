@@ -33,7 +33,7 @@ extension RotateCommand {
             ? "Like the old one, the new node has no vote."
             : plan.isKnown
               ? "The new node is an indexer; the database view key changes."
-              : "The new node becomes an indexer when it first writes; the database view key then changes.")
+              : "The new node becomes an indexer by itself once it has caught up; the database view key then changes.")
       } else {
         try output.line("The replacement of \(lost) by \(new) is recorded, but not in effect yet:")
         try output.line(plan.evidence.nodes.beside(verdict.wait))

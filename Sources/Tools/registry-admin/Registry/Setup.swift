@@ -20,12 +20,12 @@ struct Setup {
     let bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(
-        .usage, "--schema creates a database, and --bootstrap joins one",
+        .usage, "--schema creates a database, and --base joins one",
         hint: "to join, leave out --schema: the node gets the schema from its peers")
     }
     let checkpoint = founding.system?.key
     if checkpoint != nil, bootstrap == nil, (try? RegistryNode.baseKey(in: location.open(isReadOnly: true))) == nil {
-      throw ToolError(.usage, "--system needs --bootstrap, or the store of a node")
+      throw ToolError(.usage, "--system needs --base, or the store of a node")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
     let store = try location.open(create: true)
@@ -46,7 +46,8 @@ struct Setup {
     try checkpoint.map(node.base.setCheckpoint)
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
-    let isInvited = try node.joined() != nil && node.base.info.members == 0 && !node.base.isRecovering
+    let isPending = node.base.info.members == 0 || node.base.info.pendingIndexers.contains { $0 == keys.local }
+    let isInvited = try node.joined() != nil && isPending && !node.base.isRecovering
     let output = Output.standard()
     if options.json {
       try output.line(.object(Self.members(keys, standing, storage: path, options)))
@@ -56,7 +57,7 @@ struct Setup {
       if let own = schema.own { try output.line("Schema: \(own.title)") }
       try output.line(
         isInvited
-          ? "My invitation is accepted. I am added to the registry when I run." : Self.role(of: node, isPlain: isPlain)
+          ? "My invitation is accepted. I become a member once I run." : Self.role(of: node, isPlain: isPlain)
       )
       try keys.write(to: output, options)
     }
@@ -73,7 +74,7 @@ struct Setup {
         "the secrets do not say which registry this is, or whether it is private, so the node lets no stranger in")
       if keys.local == keys.base {
         Messages.hint(
-          "if it has not founded the registry, delete store.db again, and run `registry-admin init --bootstrap KEY`")
+          "if it has not founded the registry, delete store.db again, and run `registry-admin init --base KEY`")
       }
       Messages.hint(
         "start it with --peer, and a member tells it; if none does, run `registry-admin privacy public` once it writes again"
@@ -109,7 +110,7 @@ struct Setup {
     }
     do {
       guard try setup.perform(on: node, holding: found) == .earlier else { return }
-      Messages.note("\(file) is not the present description; `registry-admin schema show` prints that")
+      Messages.note("\(file) is not the current schema; `registry-admin schema show` prints that")
     } catch let mismatch as NodeSetup.Mismatch {
       let held = mismatch.found.isRegistry ? "a registry" : "the database \(mismatch.found.name)"
       let elsewhere = "for a new database, name another folder with --store"

@@ -44,7 +44,7 @@ struct SpecificationFolder {
   func required() throws -> Specification {
     guard let specification = try read() else {
       throw ToolError(
-        .localIO, "\(path(of: .schema)) is missing", hint: "`registry-admin schema build` makes one from a description")
+        .localIO, "\(path(of: .schema)) is missing", hint: "`registry-admin schema build` makes one from a schema file")
     }
     return specification
   }

@@ -24,7 +24,7 @@ struct RPCCallTool: ToolCommand {
       """,
     discussion: """
       Common methods: put-entry, get-entry, list-entries, delete-entry, status.
-      For your own collections, use put-NAME, get-NAME, list-NAME and delete-NAME.
+      For your own collections, use put-, patch-, get-, list- and delete-NAME.
       """,
     version: Version.current)
 

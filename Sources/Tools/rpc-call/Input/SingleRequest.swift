@@ -18,7 +18,10 @@ struct SingleRequest {
   init(_ method: String, argument: String?) throws(ToolError) {
     self.method = method
     guard let argument else { return }
-    do { self.argument = .some(try JSON(parsingExactly: Array(argument.utf8))) } catch { throw refusal("\(error)") }
+    do { self.argument = .some(try JSON(parsingExactly: Array(argument.utf8))) } catch {
+      let hint = #"a request is a JSON object in single quotes, such as '{"FIELD":"VALUE"}'"#
+      throw refusal("\(error)", hints: argument.hasPrefix("{") ? [] : [hint])
+    }
   }
 
   /// May be asked again with another coding.

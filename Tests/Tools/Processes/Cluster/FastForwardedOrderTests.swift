@@ -64,7 +64,7 @@ import Testing
     try expectEnd(part, of: whole)
     #expect(part.contains { $0["indexed"] == true } && part.last?["indexed"] == false)
     #expect(part.enumerated().allSatisfy { $1["index"] == .integer(Int64($0)) })
-    let warning = "the beginning of the base is not stored here: places are counted from the state at system length "
+    let warning = "this store lacks the oldest writes, so places are counted from a later state, at system length "
     let drawn = try run(c, "graph")
     #expect(drawn.status == 0 && drawn.messages.contains(warning), "\(drawn.messages)")
     #expect(drawn.messages.split(separator: "\n").count == 1)

@@ -22,7 +22,9 @@ import Testing
   @Test(arguments: pages + ["CHANGELOG.md"] + pages(in: "docs/internals/adr", "docs/reference/formats"))
   func linksLeadToFilesAndHeadings(page: String) throws {
     let folder = page.split(separator: "/").dropLast().map { $0 + "/" }.joined()
-    for link in try text(of: page).split(separator: "](").dropFirst().map({ $0.prefix { $0 != ")" } })
+    // Formulas such as `H[k](x)` are not links.
+    let prose = try text(of: page).replacing(/`[^`\n]*`/, with: "")
+    for link in prose.split(separator: "](").dropFirst().map({ $0.prefix { $0 != ")" } })
     where !link.contains("://") {
       let parts = link.split(separator: "#", omittingEmptySubsequences: false)
       let target = parts[0].isEmpty ? page : folder + parts[0]

@@ -49,7 +49,7 @@ extension Description {
   }
 
   static func refusal(_ text: String, isEvolution: Bool) -> DescriptionError {
-    if !isEvolution { return DescriptionError(.invalid, "the description is not valid: \(text)") }
+    if !isEvolution { return DescriptionError(.invalid, "the schema is not valid: \(text)") }
     return DescriptionError(.incompatible, text, hint: Evolution.advice)
   }
 }

@@ -80,7 +80,7 @@ package struct Description {
   /// - Throws: ``DescriptionError``.
   package init(_ json: JSON, name: String, lines: SourceLines = SourceLines()) throws(DescriptionError) {
     (self.json, self.name, self.lines) = (json, name, lines)
-    guard let object = json.object else { throw wrong("a description must be a JSON object", at: []) }
+    guard let object = json.object else { throw wrong("a schema must be a JSON object", at: []) }
     if let (member, line) = lines.repetition {
       throw DescriptionError(.invalid, "\(name):\(line): an object has the key \(member) twice")
     }

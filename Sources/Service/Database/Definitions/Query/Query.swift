@@ -4,7 +4,7 @@ package import JSON
 package import SchemaJSON
 
 /// A query on one collection, shared by calls, HTTP, `hdb-view` and Swift programs. ``plans`` finds the ways to run it
-/// (docs/03-tables.md).
+/// (docs/reference/queries.md).
 package struct Query: Sendable {
   package let collection: RecordCollection
   package var conditions: [Criterion] = []

@@ -17,7 +17,7 @@ extension ReplicaStatus {
       waits.append(
         NodeWait(
           .copies,
-          "more copies of \(key.text), which has \(count) of \(holders.needed)\(others(short.count)): \(advice)"))
+          "more replicas of \(key.text), which has \(count) of \(holders.needed)\(others(short.count)): \(advice)"))
     }
     // An unversioned drive that no peer has is not reported as a wait.
     let open = replicas.queue.unfinished.compactMap { task -> String? in
@@ -28,6 +28,6 @@ extension ReplicaStatus {
       }
     }
     if let first = open.first { waits.append(NodeWait(.files, "the files of " + first + others(open.count))) }
-    if let failure { waits.append(NodeWait(.files, "a turn to keep files: \(failure)")) }
+    if let failure { waits.append(NodeWait(.files, "the next attempt to update its replicas: \(failure)")) }
   }
 }

@@ -6,7 +6,7 @@ import HypercoreCrypto
 package import JSON
 package import RegistryCalls
 
-/// A line of the audit log (docs/07-access.md).
+/// A line of the audit log (docs/reference/access.md).
 ///
 /// Only the process that answers calls writes the audit log. Commands and HTTP handlers append their lines to the spool
 /// file `audit` in the store, which that process drains. The spool file exists while the node has an audit log.

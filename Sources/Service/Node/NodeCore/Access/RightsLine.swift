@@ -49,7 +49,7 @@ package struct RightsLine: Sendable, Hashable {
 
   private static func key(_ word: String) throws(Fault) -> Holder {
     guard let key = try? KeyIdentifier.decode(word) else {
-      throw Fault(description: "after the right comes a public key, or a token that begins with \(tokenPrefix)")
+      throw Fault(description: "after the permission comes a public key, or a token that begins with \(tokenPrefix)")
     }
     return .key(key)
   }

@@ -47,7 +47,7 @@ package struct MemberRefusal: Error {
       "nothing would become final: after the \(change == .remove ? "removal" : "change") \(needed) indexers must vote, "
         + "but these are silent: \(silent.map(name).joined(separator: ", "))"
     case .lastCopy(let version, let more):
-      "\(name(key)) has the last copy of \(version)\(more > 0 ? ", and of \(more) more" : "")"
+      "\(name(key)) has the last replica of \(version)\(more > 0 ? ", and of \(more) more" : "")"
     }
   }
 
@@ -71,7 +71,7 @@ package struct MemberRefusal: Error {
       ]
     case .lastCopy:
       [
-        "run another member with --drives and enough room, until `hc-drive versions` shows its copy",
+        "run another member with --drives and enough room, until `hc-drive versions` shows its replica",
         "\(force) goes on anyway",
       ]
     }

@@ -70,7 +70,7 @@ enum MethodHandler: Sendable {
     }
     guard try batch.isNew(.model(operation)) else { return }
     switch operation {
-    case .noteCopies: throw RegistryFailure.refused("Only a node speaks of its copies", .badRequest)
+    case .noteCopies: throw RegistryFailure.refused("Only a node can report its own replicas", .badRequest)
     case .redirect: throw RegistryFailure.refused("Only a node moves the former names of a model", .badRequest)
     case .showMain: throw RegistryFailure.refused("Only a node makes a drive for main", .badRequest)
     case .putVersion(_, let bytes): _ = try decode(bytes) as ModelVersion
