@@ -67,7 +67,7 @@ extension NodeWait {
       self.init(.indexerNode, "an indexer (\(names)) to acknowledge the newest writes", from: indexers)
     case .votes(let indexers, let count): self.init(.votes, text, from: indexers, needed: count)
     case .signatures(let indexers, let count): self.init(.signatures, text, from: indexers, needed: count)
-    case .indexing: self.init(.indexing, "to catch up with what the indexers have signed")
+    case .indexing: self.init(.indexing, "this node to catch up with what the indexers have signed")
     case .blocks(let node, nil):
       self.init(.blocks, "the newest writes of \(name(node.key)), up to log entry \(node.length)", from: [node.key])
     case .blocks(let node, let writer?):
