@@ -13,7 +13,8 @@ struct RegistryAdmin: ToolCommand {
       CommandGroup(
         name: "Setup",
         subcommands: [
-          InitCommand.self, KeyCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self, ConfigCommand.self,
+          InitCommand.self, KeyCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self,
+          ConfigCommand.self,
           StageOptionsCommand.self,
         ]),
       CommandGroup(

@@ -7,7 +7,8 @@ package import VerifiedReader
 
 extension ReadFailure: ToolErrorConvertible {
   package var toolError: ToolError {
-    let checkpoint = "--system KEY trusts the core that `registry-admin status` shows on a node; ask an operator for it"
+    let checkpoint =
+      "--system KEY trusts the key that `registry-admin key system` prints on a node; ask an operator for it"
     func text(_ key: Fixed32) -> String { KeyIdentifier.encode(key) }
     func older(_ key: Fixed32, _ found: String, _ hints: [String] = []) -> ToolError {
       ToolError(

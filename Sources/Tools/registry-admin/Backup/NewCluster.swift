@@ -65,7 +65,7 @@ struct NewCluster {
     )
     Messages.hint(
       keepsKey
-        ? "readers with --base follow by themselves; give JavaScript readers the view key \(options.text(keys.view))"
+        ? "readers with --base follow if the indexers are those of the backup; give JavaScript readers the view key \(options.text(keys.view))"
         : "give readers --base \(options.text(keys.base)), and JavaScript readers the view key \(options.text(keys.view)); "
           + "saved proofs hold only for the old key")
     Messages.hint(
