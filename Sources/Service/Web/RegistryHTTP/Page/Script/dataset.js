@@ -4,6 +4,11 @@
 /** @type {(value: unknown) => Row[]} The mappings in a list, or a single one. */
 const mappings = (value) => /** @type {Row[]} */ ([value].flat().filter((item) => item && typeof item === 'object'))
 
+/** @type {(value: unknown) => Row[]} Columns or splits, which `dataset_infos.json` has in a mapping by name. */
+const namedItems = (value) => !value || typeof value !== 'object' || Array.isArray(value) ||
+  typeof mappings(value)[0].name === 'string' ? mappings(value)
+  : Object.entries(value).map(([name, item]) => ({ ...item?.constructor === Object ? item : { dtype: item }, name }))
+
 /** @param {Model} model */
 const subsetsOf = ({ summary }) => mappings(summary && summary.cardData && summary.cardData.dataset_info)
   .filter(({ features, splits }) => mappings(features).length || mappings(splits).length)
@@ -28,9 +33,9 @@ function subsetTables({ features, splits }) {
   /** @type {(value: unknown, format: (count: number) => string) => string} */
   const amount = (value, format) => typeof value === 'number' && value >= 0 ? format(Math.round(value)) : ''
   return make('div', { className: 'subset' },
-    table('splits', ['Split', 'Rows', 'Size'], mappings(splits).map(({ name, num_examples, num_bytes }) =>
+    table('splits', ['Split', 'Rows', 'Size'], namedItems(splits).map(({ name, num_examples, num_bytes }) =>
       [plain(name), amount(num_examples, (count) => count.toLocaleString('en')), amount(num_bytes, size)])),
-    table('columns', ['Column', 'Type'], mappings(features).map((column) => [plain(column.name), typeName(column)])))
+    table('columns', ['Column', 'Type'], namedItems(features).map((column) => [plain(column.name), typeName(column)])))
 }
 
 /**

@@ -94,8 +94,9 @@ function timelineItems({ changes }, versions, filter) {
     }
     if (!isMove(change)) return { change }
     if (isUpstreamBranch(String(ref)) || op === 'put' && isReplaced(id, versions)) return []
-    // Every commit moves main, which needs no row of its own.
-    const cause = changes.slice(index + 1).find((older) => !isMove(older) || older.value.id !== id)
+    // Every commit moves main, which needs no row of its own. If another branch was there first, main was promoted.
+    const cause = changes.slice(index + 1).find((older) => !isMove(older) || older.value.id !== id ||
+      !older.value.tag && !isUpstreamBranch(String(older.value.ref)))
     return ref === 'main' && cause && isOfVersion(cause) && cause.value.id === id && filter === 'history'
       ? [] : { change }
   })
