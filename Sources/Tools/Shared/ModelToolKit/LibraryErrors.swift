@@ -73,7 +73,7 @@ extension ModelFailure: ToolErrorConvertible {
     case .otherView(let found, let place):
       ToolError(
         .integrity, "\(place) has the view \(KeyIdentifier.encode(found)), and not that of --view",
-        hint: "it may be another registry; --base takes the base key, which never changes")
+        hint: "it may be another registry; `registry-admin key base` on a node prints the key for --base")
     case .noModel(let name):
       ToolError(.negative, "the registry has no model \(name)", hint: "`hdb-view scan` lists the entries")
     case .inTrash(let text):

@@ -56,7 +56,7 @@ extension ReadFailure: ToolErrorConvertible {
       ToolError(
         .temporary, "no peer has blocks of the view \(text(key))",
         hints: [
-          "the key changes when indexers are added or removed; --base takes the base key, which does not"
+          "the key changes when indexers are added or removed; the base key, for --base, does not"
         ] + claims)
     case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
     case .late(let block, let time):
@@ -93,6 +93,6 @@ extension ReplacedView: ToolErrorConvertible {
     let check = teller.map { ["only \($0) says so: if you do not trust it, ask an operator of the registry"] } ?? []
     return ToolError(
       .incompatible, "the view \(KeyIdentifier.encode(key)) ended when its indexers changed; its key is now \(new)",
-      hints: ["--view \(new) reads the present records, and so does --base with the base key"] + check)
+      hints: ["--view \(new) reads the present records, and so does --base"] + check)
   }
 }

@@ -90,7 +90,7 @@ final class RecordWriter {
   /// Converts `driveKey` to `DRIVE KEY`.
   private static func title(_ name: String) -> String {
     zip([" "] + Array(name), name).map { previous, character in
-      let gap = previous.isLowercase && character.isUppercase ? " " : ""
+      let gap = (previous.isLowercase || previous.isNumber) && character.isUppercase ? " " : ""
       return "-_".contains(character) ? " " : gap + character.uppercased()
     }.joined()
   }

@@ -61,11 +61,13 @@ struct NewCluster {
 
   func advise(_ keys: Keys, _ options: OutputOptions) {
     Messages.hint(
-      "the store is restored: start its node with `registry-admin run`, and give each further one an invitation from `registry-admin invite`"
+      "the store is restored: start its node with `registry-admin run`, "
+        + "and give each further one an invitation from `registry-admin invite`"
     )
     Messages.hint(
       keepsKey
-        ? "readers with --base follow if the indexers are those of the backup; give JavaScript readers the view key \(options.text(keys.view))"
+        ? "readers with --base follow if the indexers are those of the backup; "
+          + "give JavaScript readers the view key \(options.text(keys.view))"
         : "give readers --base \(options.text(keys.base)), and JavaScript readers the view key \(options.text(keys.view)); "
           + "saved proofs hold only for the old key")
     Messages.hint(

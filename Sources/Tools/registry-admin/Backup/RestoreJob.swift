@@ -190,7 +190,8 @@ extension RestoreCommand {
       let old = manifest.server.map { "from \(options.text($0)) " } ?? ""
       Messages.warning("the server key has changed \(old)to \(options.text(server))")
       Messages.hint(
-        "give the new one to callers (--server) and other nodes (--peer); if a permissions file names the old one, replace it there"
+        "give the new one to callers (--server) and other nodes (--peer); "
+          + "if a permissions file names the old one, replace it there"
       )
     }
     guard let old = manifest.local, restored.keys.local != nil else { return }
