@@ -22,10 +22,10 @@ import Testing
   @Test(arguments: pages + ["CHANGELOG.md"] + pages(in: "docs/internals/adr", "docs/reference/formats"))
   func linksLeadToFilesAndHeadings(page: String) throws {
     let folder = page.split(separator: "/").dropLast().map { $0 + "/" }.joined()
-    // Formulas such as `H[k](x)` are not links.
+    // Formulas such as `H[k](x)`, or with spaces in a block, are not links.
     let prose = try text(of: page).replacing(/`[^`\n]*`/, with: "")
     for link in prose.split(separator: "](").dropFirst().map({ $0.prefix { $0 != ")" } })
-    where !link.contains("://") {
+    where !link.contains("://") && !link.contains(" ") {
       let parts = link.split(separator: "#", omittingEmptySubsequences: false)
       let target = parts[0].isEmpty ? page : folder + parts[0]
       try #require(access("\(checkout)/\(target)", F_OK) == 0, "\(page) links to \(link)")
