@@ -61,6 +61,30 @@ import Testing
     for step in 1...count { try join(inStages: inStages, "attempt \(step)") { $0 == step } }
   }
 
+  @Test(arguments: [true, false]) func aNewCardIsStoredOnceTheLockIsFree(inStages: Bool) throws {
+    let cluster = MemoryCluster(seed: 2)
+    let (directory, disk) = (TemporaryDirectory(), TestDisk("busy"))
+    var options = StoreOptions(busyTimeoutMilliseconds: 0)
+    options.fileSystem = disk.name
+    func open() throws -> Corestore { try Corestore(directory: directory.path, options: options) }
+    let key = try cluster.add(cards: false).node.base.key
+    _ = try RegistryNode(open(), bootstrap: key)
+    let joiner = try inStages ? cluster.addStages(in: directory.path, open: open) : cluster.add(open())
+    cluster.connect(0, 1)
+    try cluster.run(3_000)
+
+    // The logs have arrived, so only the card is new.
+    cluster.members[0].hasCards = true
+    disk.isLocked = { true }
+    cluster.connect(0, 1)
+    try cluster.run(100)
+    #expect(try joiner.node.card(of: key) == nil)
+    disk.isLocked = { false }
+    try cluster.run(100)
+    #expect(try joiner.node.card(of: key) != nil)
+    try cluster.stop(1)
+  }
+
   @Test(arguments: [true, false]) func theLockIsHeldOften(inStages: Bool) throws {
     for seed in isLong ? 0..<200 : 0..<8 as Range<UInt64> {
       var random = SeededGenerator(seed: seed)

@@ -53,7 +53,7 @@ import Testing
     for number in 100..<110 as Range<UInt8> { members.append(try author(number)) }
     exchange.members = { [members] in Set(members.map(\.writer)) }
     func send(_ author: inout CardAuthor, at now: UInt64, isNews: Bool = true) throws {
-      _ = exchange.received(try write(&author).sealed, isNews: isNews, now: now) { true }
+      exchange.received(try write(&author).sealed, isNews: isNews, now: now) { true }
     }
     for number in 0..<20 as Range<UInt8> {
       var stranger = try author(number)
@@ -69,7 +69,7 @@ import Testing
     #expect(exchange.presence(of: late.writer, now: 60_000) == .up && exchange.table.entries.count == 14)
     // Cards are ignored when a peer sends more than the node can verify.
     var unheard = try author(51)
-    _ = exchange.received(try write(&unheard).sealed, isNews: true, now: 200_000) { false }
+    exchange.received(try write(&unheard).sealed, isNews: true, now: 200_000) { false }
     #expect(exchange.presence(of: unheard.writer, now: 200_000) == .unknown)
   }
 
@@ -78,7 +78,7 @@ import Testing
     let exchange = CardExchange(registry: registry, author: nil, settings: .init())
     var author = try author(1)
     let cards = try (0..<3).map { _ in try write(&author).sealed }
-    func send(_ card: SealedCard, at now: UInt64) { _ = exchange.received(card, isNews: true, now: now) { true } }
+    func send(_ card: SealedCard, at now: UInt64) { exchange.received(card, isNews: true, now: now) { true } }
     send(cards[2], at: 1_000)
     #expect(exchange.presence(of: author.writer, now: 2_000) == .up)
     for card in cards { send(card, at: 30_000) }

@@ -73,6 +73,24 @@ import Testing
     #expect(try RegistryNode(store).membersInDoubt(about: deletion) == nil)
   }
 
+  /// Commands and stages read cards from the store, and may do so long before the next round of heartbeats.
+  @Test(arguments: [true, false]) func newMemberIsKnownAtOnce(isConnectedToAll: Bool) throws {
+    let cluster = MemoryCluster(seed: 6)
+    for _ in 0..<3 { try cluster.add() }
+    cluster.connect(0, 1)
+    cluster.connect(1, 2)
+    let key = try add(try cluster.add(), in: cluster)
+    cluster.members[0].driver.committed(at: cluster.now)
+    try cluster.run(500)
+    func doubted() throws -> [[Fixed32]] {
+      try cluster.members[..<3].map { keys(try $0.node.membersInDoubt(about: deletion)) }
+    }
+    #expect(try doubted().allSatisfy { $0.contains(key) })
+    for other in isConnectedToAll ? 0...2 : 0...0 { cluster.connect(3, other) }
+    try cluster.run(100)
+    #expect(try doubted() == [[], [], []])
+  }
+
   /// A member that never connected may be any program, but removing it cannot harm it.
   @Test func absentMemberCanBeWithdrawn() throws {
     let cluster = MemoryCluster(seed: 3)

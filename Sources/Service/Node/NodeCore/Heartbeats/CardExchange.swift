@@ -51,6 +51,8 @@ public final class CardExchange {
   /// Called when a peer first reports the time on its clock.
   package var onClock: () -> Void = {}
   package var onOpen: (CardPeer) -> Void = { _ in }
+  /// Called when a card arrives whose statement is new to this node.
+  package var onStatement: () -> Void = {}
   package var onUses: (LastUses, CardPeer) -> Void = { _, _ in }
   package var clones: CloneCheck?
   package var restores: RestoreCheck?
@@ -170,13 +172,12 @@ public final class CardExchange {
   /// Handles a card that a peer sent.
   ///
   /// - Parameter mayCheck: whether one more signature may be checked for this peer.
-  /// - Returns: the sequence that the peer is known to have.
-  func received(_ sealed: SealedCard, isNews: Bool, now: UInt64, mayCheck: () -> Bool) -> UInt64 {
+  func received(_ sealed: SealedCard, isNews: Bool, now: UInt64, mayCheck: () -> Bool) {
     if let known = table[sealed.writer], known.card.sealed.sequence >= sealed.sequence {
       if isNews, known.card.sealed == sealed { table.heard(sealed.writer, now: now) }
-      return sealed.sequence
+      return
     }
-    guard mayCheck(), let card = NodeCard(sealed, registry: registry) else { return sealed.sequence }
+    guard mayCheck(), let card = NodeCard(sealed, registry: registry) else { return }
     if card.writer == author?.writer {
       // This node wrote the card before a restart. The next card must have a higher sequence, and is due soon.
       author?.sequence = sealed.sequence
@@ -184,9 +185,12 @@ public final class CardExchange {
       if isNews { clones?.announce(now: now) }
       renewalTime = renewalTime.map { min($0, earliestRenewalTime) }
     } else if table[card.writer] != nil || makeRoom(for: card.writer, now) {
+      let before = table[card.writer]?.card.sealed.statement
       table.put(card, isNews: isNews, now: now)
+      // A new node may become a member before the next renewal, and members that lack its card would refuse operations.
+      if before == nil, isNews { for peer in peers { peer.pass(on: sealed) } }
+      if before != sealed.statement { onStatement() }
     }
-    return sealed.sequence
   }
 
   /// Makes room for the card of an unknown node. There is always room for members.

@@ -212,7 +212,8 @@ public final class CardPeer {
       throw .decoding(error)
     }
     for card in cards {
-      known[card.writer] = exchange.received(card, isNews: areFresh, now: now) { [self] in
+      known[card.writer] = card.sequence
+      exchange.received(card, isNews: areFresh, now: now) { [self] in
         checkedCount += 1
         return checkedCount <= exchange.settings.maximumCheckCount
       }
@@ -237,9 +238,16 @@ public final class CardPeer {
     carrier.setNeedsFlush()
   }
 
+  /// Sends a fresh card between two renewals, unless the other side has one of that node.
+  func pass(on card: SealedCard) {
+    guard takesCards, known[card.writer] == nil else { return }
+    known[card.writer] = card.sequence
+    send([card], as: .fresh)
+  }
+
   func send(_ table: CardTable, now: UInt64) {
     checkedCount = 0
-    guard isOpen, !isClosed, standing != .stranger, carries(.fresh) else { return }
+    guard takesCards else { return }
     if greeting != nil { send(.clock) { $0.uint(exchange.clock()) } }
     // Forget what peers know about writers that this node has forgotten.
     known = known.filter { table[$0.key] != nil }
@@ -250,12 +258,15 @@ public final class CardPeer {
       batches[isNews ? .fresh : .remembered, default: []].append(entry.card.sealed)
       known[writer] = entry.card.sealed.sequence
     }
-    for type in [CardMessage.remembered, .fresh] {
-      guard let cards = batches[type] else { continue }
-      // A list that does not fit into a frame is dropped: no registry needs thousands of cards.
-      try? carrier.mux.send(type: type.rawValue, on: channel) { $0.array(cards) }
-      carrier.setNeedsFlush()
-    }
+    for type in [CardMessage.remembered, .fresh] { batches[type].map { send($0, as: type) } }
+  }
+
+  private var takesCards: Bool { isOpen && !isClosed && standing != .stranger && carries(.fresh) }
+
+  private func send(_ cards: [SealedCard], as type: CardMessage) {
+    // A list that does not fit into a frame is dropped: no registry needs thousands of cards.
+    try? carrier.mux.send(type: type.rawValue, on: channel) { $0.array(cards) }
+    carrier.setNeedsFlush()
   }
 }
 

@@ -126,9 +126,16 @@ package final class HeartbeatService {
   }
 
   /// Stores the cards of writers whose logs are stored. If the store fails, the next exchange tries again.
-  package func keep() {
-    guard isWriteLockFree else { return }
-    for card in (try? node.save(exchange.unsaved)) ?? [] { exchange.saved(card) }
+  ///
+  /// - Returns: false when another process was writing to the store.
+  @discardableResult
+  package func keep() -> Bool {
+    let unsaved = exchange.unsaved
+    guard isWriteLockFree else { return unsaved.isEmpty }
+    do { try node.save(unsaved).forEach(exchange.saved) } catch {
+      return (error as? StoreError)?.category != .temporary
+    }
+    return true
   }
 
   // MARK: Which operations the members know

@@ -36,6 +36,8 @@ final class PeerPart {
   private var hints: [Autobase.Hint] = []
   private var announcementCount: UInt64 = 0
   private var hasFirstBlock = false
+  /// Whether a card or a log has been added since the cards were stored. A card needs its log, and either may come first.
+  private var hasCardsToStore = false
 
   /// The most announcements to keep: as many as the logs that a base opens for them.
   private static let maximumHintCount = 4_096
@@ -74,6 +76,10 @@ final class PeerPart {
     }
     for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
     cards.exchange.onCompany = { [weak self] in self?.onChange() }
+    cards.exchange.onStatement = { [weak self] in
+      self?.hasCardsToStore = true
+      self?.onChange()
+    }
     cards.exchange.makeAnswer = { [unowned node] in node.answer(to: $0) }
     cards.exchange.makeOffer = { [unowned self] in
       do { return try node.base.reading(node.base.offer) } catch {
@@ -159,6 +165,8 @@ final class PeerPart {
   /// - Returns: false when another process was writing to the store, so that the caller tries again soon.
   func serve(_ demand: ReplicationDemand) throws -> Bool {
     let isDone = replicate(addingFirstBlock(to: demand.cores).preferring(scrub.wanted))
+    // Commands and stages look up in the store which operations a new member knows.
+    if hasCardsToStore { hasCardsToStore = !cards.keep() }
     fetch(demand.blocks)
     let before = exchange(&served, with: demand)
     if demand.lookupCount != before.lookupCount { topic.lookup() }
@@ -166,7 +174,7 @@ final class PeerPart {
     defer { if demand.changeCount != before.changeCount { replicator.offerAgain() } }
     try replicator.logsChanged()
     if demand.signatures != before.signatures, !demand.signatures.isEmpty { cards.exchange.tell(demand.signatures) }
-    return isDone
+    return isDone && !hasCardsToStore
   }
 
   // MARK: Logs
@@ -210,8 +218,7 @@ final class PeerPart {
     // Leave out logs that could not be opened, so that the next change tries them again.
     wanted = isComplete ? cores : cores.filter { replicator.isActive(discoveryKey(of: $0.key)) }
     replicator.flush()
-    // Commands in other processes look up in the store which operations a new member knows.
-    cards.keep()
+    hasCardsToStore = true
     return !isPostponed
   }
 
