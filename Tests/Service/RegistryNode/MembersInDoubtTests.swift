@@ -89,6 +89,10 @@ import Testing
     for other in isConnectedToAll ? 0...2 : 0...0 { cluster.connect(3, other) }
     try cluster.run(100)
     #expect(try doubted() == [[], [], []])
+    // The log learns the member's name from this event.
+    for member in cluster.members[..<3] {
+      #expect(member.events.contains { if case .introduced(let card) = $0 { card.writer == key } else { false } })
+    }
   }
 
   /// A member that never connected may be any program, but removing it cannot harm it.

@@ -74,9 +74,10 @@ final class PeerPart {
       // A new peer may know of a longer log, which shows how far behind this node is.
       onChange()
     }
-    for card in cards.exchange.introduce() { onEvent(.introduced(card)) }
+    introduceCards()
     cards.exchange.onCompany = { [weak self] in self?.onChange() }
     cards.exchange.onStatement = { [weak self] in
+      self?.introduceCards()
       self?.hasCardsToStore = true
       self?.onChange()
     }
@@ -92,6 +93,9 @@ final class PeerPart {
     topic.onAnnounce = { [unowned self] _, hints in hear(hints) }
     replicator.add(topic)
   }
+
+  /// Reports new cards, so that the next message about a node shows its name.
+  private func introduceCards() { for card in cards.exchange.introduce() { onEvent(.introduced(card)) } }
 
   // MARK: For the OrderPart
 
