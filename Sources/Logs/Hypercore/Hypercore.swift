@@ -253,7 +253,7 @@ public final class Hypercore {
     }
   }
 
-  /// A node removes the draft of a view when all of it is signed, also under the snapshot of a reader in another process.
+  /// A node removes the draft of a view when it is signed or computed again, also under the snapshot of another process.
   private func refreshState() throws {
     do { try state.refresh() } catch SessionError.closed(let operation) where name != nil {
       guard let frozen, try frozen.move(to: mainState) else { throw SessionError.closed(operation) }

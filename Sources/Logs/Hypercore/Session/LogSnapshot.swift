@@ -8,6 +8,8 @@ final class LogSnapshot: NodeReader {
   let signature: [UInt8]?
   /// Number of leading blocks that the live state still has unchanged.
   private(set) var compatibleLength: UInt64
+  /// For a draft: the tree of the log below it, and how many blocks they shared. Those outlast the draft's own blocks.
+  private let base: (tree: MerkleTree, length: UInt64)?
   private var blocks: [UInt64: [UInt8]] = [:]
   private var nodes: [UInt64: TreeNode] = [:]
 
@@ -16,6 +18,7 @@ final class LogSnapshot: NodeReader {
     tree = state.tree
     signature = try state.signature()
     compatibleLength = state.length
+    base = try state.area.dependency.map { (try state.context.state($0.area).tree, $0.length) }
     state.snapshots.removeAll { $0.value == nil }
     state.snapshots.append(WeakBox(value: self))
   }
@@ -48,12 +51,10 @@ final class LogSnapshot: NodeReader {
     }
   }
 
-  /// Goes on in another state, if that begins with the same blocks.
+  /// Goes on in another state, if that begins with all blocks of the snapshot, or with those below its draft.
   func move(to other: LogState) throws -> Bool {
-    guard other.length >= tree.length,
-      try MerkleTree(length: tree.length, fork: tree.fork, from: other).hash == tree.hash
-    else { return false }
-    (state, compatibleLength) = (other, tree.length)
+    guard let length = try other.begins(with: tree) ? tree.length : baseLength(in: other) else { return false }
+    (state, compatibleLength) = (other, length)
     other.snapshots.append(WeakBox(value: self))
     return true
   }
@@ -73,5 +74,20 @@ final class LogSnapshot: NodeReader {
   }
 
   /// Must be called after another process truncated the state.
-  func lose(from length: UInt64) { compatibleLength = min(compatibleLength, length) }
+  func lose(from length: UInt64) throws {
+    guard length < compatibleLength else { return }
+    compatibleLength = min(compatibleLength, max(length, try baseLength(in: state) ?? 0))
+  }
+
+  /// The number of blocks below the draft; nil unless `other` is known to have the same ones.
+  private func baseLength(in other: LogState) throws -> UInt64? {
+    guard let base, try other.begins(with: base.tree) else { return nil }
+    return base.length
+  }
+}
+
+extension LogState {
+  fileprivate func begins(with start: MerkleTree) throws -> Bool {
+    try length >= start.length && start.roots.allSatisfy { try node(at: $0.index) == $0 }
+  }
 }

@@ -119,6 +119,6 @@ extension LogState {
       guard FlatTree.rightSpan(root.index) < 2 * tree.length, try node(at: root.index) == root else { break }
       common = FlatTree.nextLeaf(root.index) / 2
     }
-    for box in snapshots { box.value?.lose(from: common) }
+    for box in snapshots { try box.value?.lose(from: common) }
   }
 }

@@ -208,8 +208,9 @@ final class OpenView {
   ///
   /// - Parameter readsRecords: false if the command is of use without the definition.
   func reading(at argument: LengthArgument?, readsRecords: Bool = true) throws -> Reading {
-    let state = try current()
-    return try read {
+    // One transaction, since the newest definition is read through unsigned blocks, which the node may replace.
+    try read {
+      let state = try current()
       let newest = try specification(of: state, readsRecords: readsRecords)
       let length = try state.length(argument, newest)
       let isNewest = length == state.length || newest.definition == nil
