@@ -24,6 +24,7 @@ const { limited, safeUint } = require('./limits')
 
 const conditions = { none: 0, absent: 1, unchanged: 2 }
 const actions = ['set', 'add', 'subtract', 'eq', 'ne', 'lt', 'lte', 'gt', 'gte', 'merge']
+const settingActions = { set: 0, remove: 1, enforce: 2 }
 
 /** @type {(fields: Record<string, Encoding>) => Encoding} The fields, one after the other. */
 const sequence = (fields) => ({
@@ -55,6 +56,7 @@ const change = extended(
 const step = extended(
   sequence({ action: c.uint, position: c.uint }), 'operand', c.uint8array, ({ action }) => action > 0)
 const edits = c.array(extended(change, 'steps', c.array(step), () => true))
+const settingAction = limited(c.uint, (action) => action <= settingActions.enforce)
 
 /** @type {Record<string, { id: number, request: Encoding }>} Every database has these. */
 const common = {
@@ -74,7 +76,11 @@ const common = {
   rewrite: { id: 15, request: c.array(c.uint8array) },
   edit: { id: 2 ** 20, request: edits },
   'merge-edit': { id: 2 ** 20 + 3, request: sequence({ changes: edits, replies: c.bool }) },
-  'erase-replies': { id: 2 ** 20 + 4, request: c.array(c.uint8array) }
+  'erase-replies': { id: 2 ** 20 + 4, request: c.array(c.uint8array) },
+  configure: {
+    id: 2 ** 20 + 5,
+    request: sequence({ action: settingAction, name: c.uint8array, parent: c.fixed32, value: c.uint8array })
+  }
 }
 
 /** The bytes in the id of a version. */
@@ -138,4 +144,4 @@ function split (message) {
   return { id: c.uint.decode(state), bytes: message.subarray(state.start) }
 }
 
-module.exports = { actions, common, conditions, encode, idSize, ofRegistry, sequence, split }
+module.exports = { actions, common, conditions, encode, idSize, ofRegistry, sequence, settingActions, split }

@@ -4,10 +4,11 @@
 // cannot apply stops it: to skip that would part the views.
 const b4a = require('b4a')
 const c = require('compact-encoding')
+const crypto = require('hypercore-crypto')
 const changes = require('./changes')
 const Definition = require('./definition')
 const models = require('./models')
-const { common, conditions, ofRegistry, split } = require('./operations')
+const { common, conditions, ofRegistry, settingActions, split } = require('./operations')
 const { Seen, noteReply } = require('./seen')
 const View = require('./view')
 
@@ -199,6 +200,25 @@ const handlers = {
       const name = key.subarray(1)
       if (key[0] === 0xfb && /^(once\/.*\/)?reply\//.test(b4a.toString(name))) await view.setNote(name, null)
     }
+  },
+
+  async configure ({ action, name, parent, value }, place) {
+    const { definition, view } = place
+    const noteName = b4a.concat([b4a.from('setting/'), name])
+    const old = await view.note(noteName) ?? b4a.alloc(1)
+    const isRemoval = action === settingActions.remove
+    if (!isRemoval && !b4a.equals(parent, crypto.hash(old))) return 'CONDITION_FAILED 0'
+    if (action === settingActions.enforce) {
+      const inner = attempt(() => split(value))
+      // In another database, the number of `as-seen` can be that of a put.
+      if (!definition.isRegistry || inner?.id !== ofRegistry['as-seen'].id) return
+      return carryOut(value, inner.id, inner.bytes, place)
+    }
+    const removals = c.decode(c.uint, old) + (isRemoval ? 1 : 0)
+    const note = b4a.concat([c.encode(c.uint, removals), value])
+    const stamp = await view.note('settings') ?? b4a.alloc(32)
+    await view.setNote(noteName, note)
+    await view.setNote('settings', crypto.hash([stamp, crypto.hash(name), note]))
   },
 
   async reindex (_, { definition, view }) {
