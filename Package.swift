@@ -269,6 +269,7 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
+        "ModelToolKit",
       ]),
     tool(
       "ab-linearize",

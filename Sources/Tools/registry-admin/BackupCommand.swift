@@ -3,7 +3,8 @@ import ToolKit
 
 struct BackupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "backup", abstract: "Back up the whole store to one file, even while the node runs.")
+    commandName: "backup", abstract: "Back up the whole store to a file or a repository, even while the node runs.",
+    usage: "registry-admin backup [<options>] <file>\nregistry-admin backup [<options>] --repository <dir>")
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
@@ -21,6 +22,28 @@ struct BackupCommand: ParsableCommand {
   @Flag(name: .customLong("force"), help: "Replace a backup that has records, models or programs which this one lacks.")
   var isForced = false
 
-  @Argument(help: "The backup file; - is standard output.")
-  var file: String
+  @Option(
+    name: .customLong("repository"),
+    help: ArgumentHelp("Add a snapshot to this folder, which stores each large file once.", valueName: "dir"),
+    completion: .directory)
+  var repository: String?
+
+  @Option(
+    name: .customLong("keep-within"),
+    help: ArgumentHelp("After a complete snapshot, delete those older than this, such as 30d.", valueName: "age"),
+    transform: DurationArgument.keptAge)
+  var keptAge: DurationArgument?
+
+  @Argument(help: ArgumentHelp("The backup file; - is standard output.", valueName: "file"))
+  var target: String?
+
+  var file: String { target ?? "" }
+
+  func validate() throws {
+    if target == nil, repository == nil { throw ValidationError("Missing expected argument '<file>'") }
+    if repository != nil, target != nil || isForced {
+      throw ValidationError("--repository excludes a file and --force.")
+    }
+    if repository == nil, keptAge != nil { throw ValidationError("--keep-within needs --repository.") }
+  }
 }

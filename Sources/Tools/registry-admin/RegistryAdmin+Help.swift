@@ -33,6 +33,13 @@ extension RegistryAdmin: ToolHelp {
       registry-admin backup node.backup
     Include the node's secret keys; keep this file private:
       registry-admin backup --with-secrets full.backup
+    Add a snapshot to a repository, and keep those of the last 30 days:
+      registry-admin backup --repository backups --keep-within 30d
+    """,
+    "fetch-programs": """
+    See which programs this node lacks, then install them:
+      registry-admin fetch-programs --dry-run
+      registry-admin fetch-programs
     """,
     "doctor": """
     Check everything, including each stored block:
@@ -91,6 +98,26 @@ extension RegistryAdmin: ToolHelp {
     Print the registry's collections and indexes:
       registry-admin schema print db.json
     """,
+    "grant": """
+    Print a token that may write below team/ for 90 days:
+      registry-admin grant ci --right write:team/ --expires 90d
+    Let the owner of an identity file write:
+      registry-admin grant ann --key "$(rpc-call --make-identity ann.key)"
+    """,
+    "grants": """
+    See who may do what:
+      registry-admin grants
+    """,
+    "revoke": """
+    Grant a permission, and take it back:
+      registry-admin grant guest --right read
+      registry-admin revoke guest
+    """,
+    "retention": """
+    Preview keeping the last 10 versions of some models, then do it from now on:
+      registry-admin retention team/checkpoints/ --keep-last 10 --dry-run
+      registry-admin retention team/checkpoints/ --keep-last 10
+    """,
     "privacy": """
     Show the current setting:
       registry-admin privacy
@@ -136,6 +163,24 @@ extension RegistryAdmin: ToolHelp {
       registry-admin restore --store restored node.backup
     Start over from a backup after all nodes are lost for good:
       registry-admin restore --store new --new-cluster --force node.backup
+    Restore the newest complete snapshot of a repository:
+      registry-admin restore --store latest backups
+    """,
+    "snapshots": """
+    List the snapshots of a repository:
+      registry-admin snapshots backups
+    """,
+    "snapshots list": """
+    Print one JSON object for each snapshot:
+      registry-admin snapshots list --json backups
+    """,
+    "snapshots check": """
+    Look for damage:
+      registry-admin snapshots check backups
+    """,
+    "snapshots thin": """
+    Delete the snapshots that are older than a week:
+      registry-admin snapshots thin --keep-within 7d backups
     """,
     "adopt": """
     Make a store writable after moving it here from another disk:

@@ -13,9 +13,14 @@ struct RegistryAdmin: ToolCommand {
       CommandGroup(
         name: "Setup",
         subcommands: [
-          InitCommand.self, KeyCommand.self, SchemaCommand.self, PrivacyCommand.self, MakeTokenCommand.self,
+          InitCommand.self, KeyCommand.self, SchemaCommand.self, RetentionCommand.self,
           ConfigCommand.self,
-          StageOptionsCommand.self,
+          FetchProgramsCommand.self, StageOptionsCommand.self,
+        ]),
+      CommandGroup(
+        name: "Access",
+        subcommands: [
+          GrantCommand.self, GrantsCommand.self, RevokeCommand.self, PrivacyCommand.self, MakeTokenCommand.self,
         ]),
       CommandGroup(
         name: "Membership",
@@ -26,7 +31,8 @@ struct RegistryAdmin: ToolCommand {
       CommandGroup(
         name: "Recovery",
         subcommands: [
-          RestoreCommand.self, AdoptCommand.self, RecoverQuorumCommand.self, RecomputeCommand.self, CompactCommand.self,
+          RestoreCommand.self, SnapshotsCommand.self, AdoptCommand.self, RecoverQuorumCommand.self,
+          RecomputeCommand.self, CompactCommand.self,
         ]),
     ])
 }

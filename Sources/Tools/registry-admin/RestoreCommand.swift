@@ -41,10 +41,24 @@ struct RestoreCommand: ParsableCommand {
   @Flag(name: .customLong("dry-run"), help: "Check everything and make the store, then remove it again.")
   var isDryRun = false
 
-  @Argument(help: "The backup file; - is standard input.")
+  @Option(
+    name: .customLong("snapshot"),
+    help: ArgumentHelp("The snapshot of a repository (default: the newest complete one).", valueName: "number"))
+  var number: UInt64?
+
+  @Option(
+    name: .customLong("model"),
+    help: ArgumentHelp(
+      "Only bring NAME or NAME@REVISION from a snapshot back into the cluster of a running node.", valueName: "name"))
+  var model: String?
+
+  @Argument(help: "The backup file or repository; - is standard input.")
   var file: String
 
   func validate() throws {
+    if model != nil, asWriter || resurrect || isNewCluster || allowsDamage {
+      throw ValidationError("--model excludes --as-writer, --resurrect, --new-cluster and --allow-damage.")
+    }
     if asWriter, resurrect {
       throw ValidationError("--as-writer makes a new writer, --resurrect brings back the old one.")
     }

@@ -6,6 +6,8 @@ public import JSON
 public struct BackupManifest: Sendable, Equatable {
   /// Identifies the file as a backup.
   public static let format = "hypertools-backup"
+  /// Identifies a snapshot of a ``Repository``, which earlier programs must not take for a whole backup.
+  static let snapshotFormat = "hypertools-snapshot"
   /// The version that this program writes, unless the backup has files of the store's folder `files`.
   public static let version = 1
   /// The version of a backup with such files, which earlier programs would not restore.
@@ -54,16 +56,23 @@ public struct BackupManifest: Sendable, Equatable {
   public var logs: [Log]
   /// The files after the manifest, in their order.
   public var files: [File]
+  /// Nil unless the archive is a snapshot of a ``Repository``.
+  package var snapshot: SnapshotFacts?
 
   public var hasSecrets: Bool { files.contains(where: \.isSecret) }
   public var localLog: Log? { logs.first { $0.key == local } }
 
   /// The files with contents of drives.
   package var contents: [File] { files.filter { $0.contentHash != nil } }
+  /// The same files, whether the archive has them or its repository.
+  package var largeFiles: [LargeFile] {
+    files.compactMap { LargeFile(name: $0.name, size: $0.size) } + (snapshot?.files ?? [])
+  }
   package var programs: [String] { files.compactMap(\.program) }
   /// The bytes that a restored store takes.
   package var storeSize: UInt64 {
-    UInt64(clamping: files.filter { !$0.isSecret }.reduce(UInt128(0)) { $0 + UInt128($1.size) })
+    let sizes = files.filter { !$0.isSecret }.map(\.size) + (snapshot?.files ?? []).map(\.size)
+    return UInt64(clamping: sizes.reduce(UInt128(0)) { $0 + UInt128($1) })
   }
 
   static let storeName = "store.db"
@@ -72,7 +81,7 @@ public struct BackupManifest: Sendable, Equatable {
 extension BackupManifest {
   public var json: JSON {
     var object = JSONObject([
-      ("format", .string(Self.format)),
+      ("format", .string(snapshot == nil ? Self.format : Self.snapshotFormat)),
       (
         "version",
         .integer(
@@ -95,6 +104,7 @@ extension BackupManifest {
       files.map {
         ["name": .string($0.name), "size": .integer(Int64(clamping: $0.size)), "hash": .string($0.hash.description)]
       })
+    object["snapshot"] = snapshot?.json
     return .object(object)
   }
 
@@ -103,7 +113,7 @@ extension BackupManifest {
   /// - Throws: ``BackupError/notABackup(detail:)``, ``BackupError/newer(found:supported:)``.
   package init(_ bytes: [UInt8]) throws(BackupError) {
     func bad(_ what: String) -> BackupError { .notABackup(detail: "its manifest has no \(what)") }
-    guard let json = try? JSON(parsing: bytes), json["format"]?.string == Self.format,
+    guard let json = try? JSON(parsing: bytes), [Self.format, Self.snapshotFormat].contains(json["format"]?.string),
       let version = json["version"]?.integer
     else { throw .notABackup(detail: "it has no manifest of a backup") }
     guard version <= Self.versionWithPrograms else {
@@ -141,6 +151,9 @@ extension BackupManifest {
       files.append(file)
     }
     guard files.first?.name == Self.storeName else { throw bad("database") }
+    guard json["format"]?.string == Self.snapshotFormat else { return }
+    snapshot = SnapshotFacts(json["snapshot"])
+    if snapshot == nil { throw bad("valid list of large files") }
   }
 
   /// Whether a file of the folder `programs` can be carried. With that of the folder, its name must fit a header of tar.

@@ -23,7 +23,7 @@ public struct BackupWriter {
   private let directory: String
   private let temporaryFolder: String
   private let hasSecrets: Bool
-  private let salvages: Bool
+  let salvages: Bool
 
   /// - Parameters:
   ///   - store: open for reading or writing.
@@ -58,7 +58,6 @@ public struct BackupWriter {
   ) throws -> BackupManifest {
     let folder = try TemporaryFolder(in: temporaryFolder, name: Self.snapshotPrefix)
     defer { folder.remove() }
-    let database = folder.path + "/" + BackupManifest.storeName
     let snapshot = try takeSnapshot(in: folder.path)
     let contents = try blamingFolder(folder.path) { try soundFiles(of: snapshot) }
     let schema = try Corestore.restoreSchema(directory: folder.path)
@@ -67,12 +66,7 @@ public struct BackupWriter {
     if !contents.isEmpty { symlink(try store.fileFolder().path, folder.path + "/" + FileFolder.name) }
     // Another thread hashes the blocks while this one hashes and compresses the files.
     let audit = SnapshotAudit(folder.path, known: snapshot.damage)
-    var sources = try [BackupSource(BackupManifest.storeName, at: database, mode: 0o644)] + contents + programs()
-    if hasSecrets {
-      for name in try Self.names(in: directory + "/" + SecretDirectory.name).map({ SecretDirectory.name + "/" + $0 }) {
-        sources.append(try BackupSource(name, at: directory + "/" + name, mode: 0o600))
-      }
-    }
+    let sources = try sources(in: folder.path, contents: contents)
     let copy = try Corestore(directory: folder.path, options: StoreOptions(create: false, isReadOnly: true))
     var isJudged = false
     func judge() throws {
@@ -89,10 +83,31 @@ public struct BackupWriter {
     let manifest = BackupManifest(
       created: created, software: software, base: found.base, local: found.local, server: found.server,
       logs: try copy.headsOfLogs(), files: sources.map(\.file))
+    try pack(manifest, sources, beforeEnd: judge, to: sink)
+    return manifest
+  }
+
+  /// The files of the archive, for the copy of the database in `folder`.
+  func sources(in folder: String, contents: [BackupSource]) throws -> [BackupSource] {
+    let database = folder + "/" + BackupManifest.storeName
+    var sources = try [BackupSource(BackupManifest.storeName, at: database, mode: 0o644)] + contents + programs()
+    if hasSecrets {
+      for name in try Self.names(in: directory + "/" + SecretDirectory.name).map({ SecretDirectory.name + "/" + $0 }) {
+        sources.append(try BackupSource(name, at: directory + "/" + name, mode: 0o600))
+      }
+    }
+    return sources
+  }
+
+  /// - Parameter beforeEnd: can throw to leave the archive without its end.
+  func pack(
+    _ manifest: BackupManifest, _ sources: [BackupSource], beforeEnd: () throws -> Void,
+    to sink: @escaping ([UInt8]) throws -> Void
+  ) throws {
     let frames = FrameWriter(sink)
     func put(_ bytes: [UInt8]) throws { try bytes.withUnsafeBytes { try frames.write($0) } }
     func put(_ name: String, _ size: UInt64, _ mode: UInt32) throws {
-      try put(TapeHeader(name: name, size: size, mode: mode, time: created / 1000).encoded())
+      try put(TapeHeader(name: name, size: size, mode: mode, time: manifest.created / 1000).encoded())
     }
     let text = manifest.json.utf8(indentation: 1) + [UInt8(ascii: "\n")]
     guard text.count <= BackupManifest.maximumSize else {
@@ -107,10 +122,9 @@ public struct BackupWriter {
       try source.read { try $0.withUnsafeBytes { try frames.write($0) } }
       try put([UInt8](repeating: 0, count: TapeHeader.padding(source.file.size)))
     }
-    try judge()
+    try beforeEnd()
     try put([UInt8](repeating: 0, count: 2 * TapeHeader.blockSize))
     try frames.finish()
-    return manifest
   }
 
   /// The files in the folder `programs` that this user can read.
@@ -128,7 +142,7 @@ public struct BackupWriter {
       }
   }
 
-  private func takeSnapshot(in temporary: String) throws -> Snapshot {
+  func takeSnapshot(in temporary: String) throws -> Snapshot {
     let path = temporary + "/" + BackupManifest.storeName
     do {
       let snapshot = try blamingFolder(temporary) { try Snapshot(of: store, to: path) }

@@ -9,6 +9,10 @@ public struct Restoration {
   private let target: StoreTarget
   /// Decides whether to restore a store with damaged blocks. These blocks are left out, and can be fetched from peers.
   private let verdict: StoreInspection.Verdict
+  /// Copies a large file of a snapshot from its repository to a path.
+  package var copyFile: (LargeFile, _ path: String) throws -> Void = { _, _ in
+    throw BackupError.notABackup(detail: "it is a snapshot, which needs the files of its repository")
+  }
 
   public var manifest: BackupManifest { reader.manifest }
 
@@ -83,6 +87,7 @@ public struct Restoration {
     do {
       try checkSpace()
       try Unpacking(reader: reader, folder: work.path, withSecrets: withSecrets).run()
+      for file in manifest.snapshot?.files ?? [] { try copyFile(file, work.path + "/" + file.name) }
       try inspect(work.path)
       let result = try finish(work.path)
       if isRehearsal { work.remove() } else { try target.appear(work) }
@@ -105,7 +110,7 @@ public struct Restoration {
   /// Restores the schema before anything else is written, and checks every block.
   private func inspect(_ folder: String) throws {
     let schema = try Corestore.restoreSchema(directory: folder)
-    let carried = Dictionary(uniqueKeysWithValues: manifest.contents.map { ($0.name, $0.size) })
+    let carried = Dictionary(manifest.largeFiles.map { ($0.name, $0.size) }, uniquingKeysWith: max)
     guard try Snapshot.neededFiles(in: folder) == carried else {
       throw BackupError.unsound(detail: "the database needs other files than the backup has")
     }

@@ -26,6 +26,13 @@ final class TemporaryFolder {
     }
   }
 
+  /// A folder in a repository or a store, whose owner can remove it even if root has left it behind.
+  static func forSnapshot(in parent: String) throws -> TemporaryFolder {
+    let folder = try TemporaryFolder(in: parent, name: BackupWriter.snapshotPrefix)
+    StoreOwner.handOver(folder.path)
+    return folder
+  }
+
   deinit { close(descriptor) }
 
   func remove() { Self.remove(path) }

@@ -10,7 +10,7 @@ struct Unpacking {
 
   func run() throws {
     let folders =
-      (withSecrets ? [SecretDirectory.name] : []) + (reader.manifest.contents.isEmpty ? [] : [FileFolder.name])
+      (withSecrets ? [SecretDirectory.name] : []) + (reader.manifest.largeFiles.isEmpty ? [] : [FileFolder.name])
       + (reader.manifest.programs.isEmpty ? [] : [BackupManifest.programFolder])
     for name in folders where mkdir(folder + "/" + name, 0o700) != 0 {
       throw BackupError.system(path: folder, operation: "write into", code: errno)

@@ -29,6 +29,14 @@ extension BackupCommand {
         "`registry-admin backup --allow-damage` saves what can be read"
       ]
     }
+    if let repository {
+      do { return try addSnapshot(to: repository, of: store, in: directory, inspector) } catch {
+        if case StoreError.corrupt(_, let detail) = error {
+          throw try inspector.unreadable(store, directory + "/store.db", detail)
+        }
+        throw Repository.explain(error, at: repository)
+      }
+    }
     let writer = BackupWriter(
       store, directory: directory, temporaryFolder: temporaryFolder(directory), hasSecrets: hasSecrets,
       salvages: allowsDamage)
@@ -82,7 +90,7 @@ extension BackupCommand {
       Messages.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
       Messages.hint("it takes the regular files of \(directory)/programs, and no links")
     }
-    try Self.warnOfOutsideFiles(store)
+    Self.warn(ofOutside: try store.cores().flatMap { try store.outsideFiles(of: $0.key) })
     // A damaged store may not tell its logs.
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
   }
@@ -114,8 +122,7 @@ extension BackupCommand {
   }
 
   /// Says which contents the backup does not have.
-  private static func warnOfOutsideFiles(_ store: Corestore) throws {
-    let files = try store.cores().flatMap { try store.outsideFiles(of: $0.key) }
+  static func warn(ofOutside files: [Corestore.OutsideFile]) {
     guard let first = files.first else { return }
     let size = sizeText(files.reduce(0) { $0 + $1.byteCount })
     let count = files.count == 1 ? "a file" : "\(files.count) files"
@@ -135,7 +142,7 @@ extension BackupCommand {
     return access(directory, W_OK) == 0 ? directory : "/tmp"
   }
 
-  private static func labels(_ copy: Corestore, server: Fixed32?) throws -> BackupWriter.Labels {
+  static func labels(_ copy: Corestore, server: Fixed32?) throws -> BackupWriter.Labels {
     guard let base = try RegistryNode.baseKey(in: copy) else { return BackupWriter.Labels() }
     let local = try copy.namespace(RegistryNode.namespace).get(name: "local", isReadOnly: true).key
     return BackupWriter.Labels(base: base, local: local, server: server)

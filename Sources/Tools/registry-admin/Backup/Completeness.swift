@@ -43,6 +43,7 @@ struct Completeness {
   }
 
   var isComplete: Bool { hasRecords && gaps.isEmpty }
+  var lackingVersions: [ModelVersion] { gaps.compactMap(\.version) }
   var lacking: [String] { gaps.map(\.name) }
 
   /// Those of the lacking versions that another store has, or that need one of some files of its folder.

@@ -47,7 +47,7 @@ struct Predecessor {
       Messages.warning("\(path) had secrets, and the new backup has none; --with-secrets adds them")
     }
     let lengths = Dictionary(new.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max)
-    let drives = (try? store.read { try lackingDrives(among: old.logs.map(\.key)) }) ?? []
+    let drives = (try? store.read { try Self.lackingDrives(among: old.logs.map(\.key), in: store) }) ?? []
     // Most nights, the old one need not be unpacked.
     guard
       completeness?.isComplete != true || !drives.isEmpty
@@ -67,7 +67,7 @@ struct Predecessor {
   }
 
   /// The entries without versions that name one of these logs, and whose files are not all in the store.
-  private func lackingDrives(among logs: [Fixed32]) throws -> [(name: String, key: Fixed32)] {
+  static func lackingDrives(among logs: [Fixed32], in store: Corestore) throws -> [(name: String, key: Fixed32)] {
     let node = try RegistryNode(store)
     guard try node.records.definition().isRegistry else { return [] }
     return try logs.compactMap { key in

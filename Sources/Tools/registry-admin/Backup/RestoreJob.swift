@@ -28,7 +28,15 @@ extension RestoreCommand {
 
   func run() throws {
     let path = try location.resolve().path
-    let source = try ArchiveSource(file)
+    let snapshot = try Repository.snapshot(at: file, number: number)
+    // The repository stays locked against thinning.
+    defer { withExtendedLifetime(snapshot) {} }
+    snapshot?.warnOfFlaws()
+    if let model {
+      guard let snapshot else { throw Repository.NotARepository(path: file) }
+      return try ModelRestoration.run(model, from: snapshot, self)
+    }
+    let source = try ArchiveSource(snapshot?.path ?? file)
     let reader = try BackupReader { try source.read(into: $0) }
     try check(reader.manifest)
     let inspector = Inspector(allowsDamage: allowsDamage, options) { _ in
@@ -37,22 +45,33 @@ extension RestoreCommand {
         "--allow-damage leaves out the damaged blocks; peers can send them again",
       ]
     }
+    func restoration(to path: String) throws -> Restoration {
+      var restoration = try Restoration(reader, to: path, verdict: inspector.judge)
+      if let snapshot { restoration.copyFile = { try copy($0, of: snapshot, to: $1) } }
+      return restoration
+    }
     func restored() throws -> (Restored?, OwnLogs?) {
-      do { return try restore(Restoration(reader, to: path, verdict: inspector.judge)) } catch let error as BackupError
-      {
+      do { return try restore(restoration(to: path)) } catch let error as BackupError {
         guard isDryRun, error.isTaken else { throw error }
         // Check the archive anyway, next to the place that is taken.
-        _ = try restore(Restoration(reader, to: path + ".dry-run", verdict: inspector.judge))
+        _ = try restore(restoration(to: path + ".dry-run"))
         Messages.note("the archive is sound, but cannot be restored to \(path)")
         throw error
       }
     }
     let (restored, ownLogs) = try restored()
-    try report(reader.manifest, path, restored)
+    try report(reader.manifest, snapshot?.number, path, restored)
     if isResurrection { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {
       Messages.hint(Remedy(store: path).refetching(inspector.logs))
     }
+  }
+
+  private func copy(_ file: LargeFile, of snapshot: StoredSnapshot, to path: String) throws {
+    if try file.copy(from: snapshot.repository, to: path) { return }
+    guard !allowsDamage else { return Messages.warning(snapshot.loss(of: file)) }
+    throw ToolError(
+      .integrity, snapshot.loss(of: file), hint: "--allow-damage leaves the file out; peers can send it again")
   }
 
   private func restore(_ restoration: Restoration) throws -> (Restored?, OwnLogs?) {
@@ -149,7 +168,7 @@ extension RestoreCommand {
 
   private var isResurrection: Bool { if case .resurrect = mode { true } else { false } }
 
-  private func report(_ manifest: BackupManifest, _ path: String, _ restored: Restored?) throws {
+  private func report(_ manifest: BackupManifest, _ number: UInt64?, _ path: String, _ restored: Restored?) throws {
     let output = Output.standard()
     if options.json {
       var object = Setup.members(restored?.keys, restored?.standing, storage: Setup.absolute(path), options)
@@ -168,13 +187,14 @@ extension RestoreCommand {
       object["oldLocalKey"] = manifest.local.map { .string(options.text($0)) } ?? .null
       object["oldRpcKey"] = manifest.server.map { .string(options.text($0)) } ?? .null
       object["logs"] = .integer(Int64(manifest.logs.count))
-      object["files"] = .integer(Int64(manifest.contents.count))
+      object["files"] = .integer(Int64(manifest.largeFiles.count))
+      object["snapshot"] = number.map { .integer(Int64($0)) }
       object["created"] = .integer(Int64(manifest.created))
       try output.line(.object(object))
     } else {
       let age = Age.text(since: manifest.created)
       try output.line(
-        "\(manifest.summary), backed up \(age)")
+        (number.map { "snapshot \($0): " } ?? "") + "\(manifest.summary), backed up \(age)")
       if isDryRun { try output.line("the archive is sound") }
       if !isDryRun { try output.line("Using storage: \(Setup.absolute(path))") }
       if !isDryRun { try restored?.keys.write(to: output, options) }

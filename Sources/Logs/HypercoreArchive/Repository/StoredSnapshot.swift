@@ -1,0 +1,71 @@
+internal import Basics
+package import Corestore
+internal import SystemPackage
+
+/// A snapshot in a ``Repository``, and its condition when it was listed.
+package struct StoredSnapshot {
+  static let suffix = ".tar.zst"
+
+  package let repository: Repository
+  package let number: UInt64
+  package let path: String
+  /// Nil if the snapshot is unreadable.
+  package private(set) var manifest: BackupManifest?
+  /// The files that the repository lacks, or that are known to be damaged.
+  package var lostFiles: [LargeFile] = []
+  private var failure: String?
+
+  static func number(inName name: String) -> UInt64? {
+    name.hasSuffix(suffix) ? UInt32(name.prefix { $0 != "-" }).map(UInt64.init) : nil
+  }
+
+  init?(name: String, in repository: Repository) {
+    guard let number = Self.number(inName: name) else { return nil }
+    self.init(number, name: name, in: repository)
+  }
+
+  init(_ number: UInt64, name: String, in repository: Repository) {
+    (self.repository, self.number, path) = (repository, number, repository.snapshotFolder + "/" + name)
+    do { manifest = try reader().manifest } catch { failure = "\(error)" }
+    lostFiles = files.filter { !repository.has($0) }
+  }
+
+  package var files: [LargeFile] { manifest?.snapshot?.files ?? [] }
+  package var size: UInt64 { Repository.size(path) ?? 0 }
+
+  /// Why the snapshot is not complete, as the predicate of a sentence; nil if it is.
+  package var flaw: String? {
+    if let failure { return "is unreadable: \(failure)" }
+    if !lostFiles.isEmpty { return "needs \(counted(lostFiles.count, "missing or damaged file"))" }
+    return manifest?.snapshot?.lacks.map { "lacks \($0)" }
+  }
+
+  package func reader() throws -> BackupReader { try BackupReader(path: path) }
+
+  /// Reads the whole archive, but not the large files. A damaged one counts as unreadable from then on.
+  package mutating func verify() {
+    do { try reader().read() } catch { (manifest, failure) = (nil, "\(error)") }
+  }
+
+  /// Opens the store of the snapshot for reading. Only its database is unpacked.
+  package func withStore<R>(in temporaryFolder: String, _ body: (Corestore) throws -> R) throws -> R {
+    try reader().preview(in: temporaryFolder) { store in
+      try repository.link(files, into: store.fileFolder().store)
+      return try body(store)
+    }
+  }
+}
+
+extension BackupReader {
+  private final class Input {
+    let file: FileDescriptor
+
+    init(_ path: String) throws { file = try FileDescriptor.open(path, .readOnly, options: .closeOnExec) }
+    deinit { try? file.close() }
+  }
+
+  init(path: String) throws {
+    let input = try BackupError.naming("read", path) { try Input(path) }
+    try self.init { buffer in try BackupError.naming("read", path) { try input.file.read(into: buffer) } }
+  }
+}

@@ -1,0 +1,60 @@
+import ByteCoding
+import Corestore
+import Hypercore
+import Models
+import Registry
+import RegistryClient
+import RegistryNode
+
+/// Has the running node fetch blocks into its store for a moment. The node has the connections to its peers, and the
+/// permission to read from them.
+final class BlockLender {
+  /// The most that a caller should ask for at once, since the node's disk may be small.
+  static let windowByteCount: UInt64 = 16 << 20
+
+  private let directory: String
+  /// Nil if no node runs.
+  private let client: NodeClient?
+  /// The store of a node without `--drives`, which never deletes what it has fetched.
+  private var unswept: Corestore?
+
+  init(directory: String) throws {
+    let member = try StoreMember(directory: directory)
+    (self.directory, client) = (directory, member.isRunning ? try? member.client(timeoutMilliseconds: 60_000) : nil)
+    do { _ = try client?.call(NodeMethod.holdVersion.rawValue, [0]) } catch {
+      guard (error as? NodeClient.Refusal)?.code == .noDrives else { return }
+      unswept = try Corestore(directory: directory, options: StoreOptions(create: false))
+    }
+  }
+
+  deinit { _ = try? client?.call(NodeMethod.lendBlocks.rawValue) }
+
+  /// Calls `take` until it finds what it needs in the node's store, and returns whether it has.
+  ///
+  /// - Parameter blocks: of the log `contents`; none for the drive's list of files.
+  func borrow(
+    _ blocks: [Range<UInt64>] = [], of drive: Fixed32, contents: Fixed32? = nil, take: () throws -> Bool
+  ) throws -> Bool {
+    if try take() { return true }
+    guard let client else { return false }
+    let log = try contents.flatMap { try unswept?.get(key: $0) }
+    let absent = try blocks.joined().filter { try log?.has($0) == false }.sorted().map { $0..<$0 + 1 }
+    defer { if let log { _ = try? unswept?.free(absent.joiningNeighbours(), of: log) } }
+    let watcher = StoreWatcher(directory: directory)
+    // The node gives up after two silent seconds, which a busy peer can exceed.
+    var failures = 0
+    for _ in 0..<100 where failures < 4 {
+      let lease = ReadThroughClient(drive, nodes: [{ client }])
+      let isReady = lease.lend(blocks) != nil
+      if try take() { return true }
+      if isReady {
+        // The node reports the list that it has as ready, and hears of a longer one afterward.
+        _ = watcher.wait(timeoutMilliseconds: 200)
+      } else {
+        failures += 1
+        _ = try? client.call(NodeMethod.lendBlocks.rawValue)
+      }
+    }
+    return false
+  }
+}

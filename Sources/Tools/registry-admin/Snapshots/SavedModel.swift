@@ -1,0 +1,94 @@
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreArchive
+import HypercoreCrypto
+import Hyperdrive
+import Models
+import Registry
+import RegistryNode
+import ToolKit
+
+/// A model, or one of its versions, as a snapshot has it.
+struct SavedModel {
+  typealias Version = (id: VersionID, bytes: [UInt8], version: ModelVersion)
+
+  let name: String
+  let entry: Entry?
+  let isMirror: Bool
+  let refs: [VersionTable.Ref]
+  /// The version of `main` comes first, since the first one makes the entry.
+  let versions: [Version]
+  private let snapshot: StoredSnapshot
+  private let store: Corestore
+
+  /// - Parameter text: `NAME` or `NAME@REVISION`.
+  init(_ text: String, in store: Corestore, of snapshot: StoredSnapshot) throws {
+    let node = try RegistryNode(store)
+    let table = VersionTable(node.records.bee)
+    let end = try table.has(text) ? nil : text.lastIndex(of: "@")
+    let name = String(text[..<(end ?? text.endIndex)])
+    var ids = try table.standings(of: name).filter(\.standing.isFinished).map(\.id)
+    if let revision = end.map({ String(text[$0...].dropFirst()) }) {
+      ids =
+        try table.ref(name, revision).map { [$0.id] }
+        ?? ids.filter { revision.count >= 7 && "\($0)".hasPrefix(revision) }
+    }
+    guard !ids.isEmpty else {
+      throw ToolError(
+        .negative, "snapshot \(snapshot.number) has no version of \(text)",
+        hint: "--snapshot NUMBER names an earlier snapshot")
+    }
+    let main = try table.ref(name, ModelOperation.main)?.id
+    versions = try (ids.filter { $0 == main } + ids.filter { $0 != main }).map {
+      ($0, try table.bytes(ofVersion: $0, name) ?? [], try table.requireVersion(name, $0))
+    }
+    refs = try table.refs(of: name).filter { ids.contains($0.id) }
+    (self.name, self.snapshot, self.store) = (name, snapshot, store)
+    (entry, isMirror) = (try node.view.get(name), try table.isMirror(name))
+  }
+
+  func requireFiles(of saved: Version) throws {
+    guard try !saved.version.isStored(in: store) else { return }
+    throw ToolError(
+      .integrity, "snapshot \(snapshot.number) lacks files of \(name)@\(saved.id.short)",
+      hint: "name another snapshot, or another version with --model NAME@REVISION")
+  }
+
+  /// Copies the files of a version into a node's store. The caller has the `LogLock` of its contents.
+  func copyFiles(of version: ModelVersion, to target: Corestore) throws {
+    let conflict = ToolError(
+      .integrity, "the drive \(KeyIdentifier.encode(version.drive)) has another history here than in the snapshot",
+      hint: "restore the snapshot into a new store, get the files there, and publish them")
+    guard try LogCopy(version.drive, from: store, to: target)?.copyBlocks(0..<version.list.length) == true else {
+      throw conflict
+    }
+    guard let logs = try LogCopy(version.contents.key, from: store, to: target) else { return }
+    for file in try Drive(key: version.drive, in: store).checkout(version.list.length).files().collect() {
+      guard let content = try file.content else { continue }
+      guard let place = try content.ownFile(in: store), let hash = try content.knownHash(in: store) else {
+        guard try content.blocks().allSatisfy(logs.copyBlocks) else { throw conflict }
+        continue
+      }
+      guard try logs.copyHashes(content.blob.blocks) else { throw conflict }
+      if try Content(content.blob, in: logs.target).ownFile(in: target) != nil { continue }
+      let (folder, large) = (try target.fileFolder(), LargeFile(hash: hash, size: content.blob.byteLength))
+      // The node deletes a part of this name if the command is killed.
+      let part = FileFolder.partPrefix(logs.target) + "restored"
+      guard Room.spare(folder.store) ?? .max >= large.size else { throw StoreError.diskFull(path: folder.store) }
+      try folder.make()
+      try FileFolder.remove(folder.path(part))
+      defer { try? FileFolder.remove(folder.path(part)) }
+      guard try large.copy(from: snapshot.repository, to: folder.path(part)) else {
+        throw ToolError(.integrity, snapshot.loss(of: large))
+      }
+      try folder.syncPart(part)
+      try target.write {
+        try folder.admit(part, as: hash)
+        let own = folder.file(hash, byteCount: large.size, blockByteCount: place.blockByteCount)
+        try logs.target.leave(FiledBlocks(content.blob.blocks, in: own))
+        try folder.sync()
+      }
+    }
+  }
+}

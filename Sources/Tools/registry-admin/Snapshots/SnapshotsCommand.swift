@@ -1,0 +1,108 @@
+import ArgumentParser
+import HypercoreArchive
+import JSON
+import ToolKit
+
+struct SnapshotsCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "snapshots", abstract: "List, check or thin the snapshots of a backup repository.",
+    subcommands: [List.self, Check.self, Thin.self], defaultSubcommand: List.self)
+
+  struct Target: ParsableArguments {
+    @OptionGroup var options: OutputOptions
+
+    @Argument(help: "The folder of `backup --repository`.", completion: .directory)
+    var repository: String
+
+    func show(_ snapshots: [StoredSnapshot]) throws {
+      let output = Output.standard()
+      var table = Table(("SNAPSHOT", .left), ("CREATED", .left), ("SIZE", .right), ("FILES", .right), ("STATE", .left))
+      for snapshot in snapshots {
+        if options.json { try output.line(.object(snapshot.json(options))) }
+        let manifest = snapshot.manifest
+        table.add(
+          "\(snapshot.number)", manifest.map { timeText(milliseconds: $0.created).prefix(19) + "Z" } ?? "-",
+          manifest.map { sizeText($0.storeSize) } ?? "-", "\(snapshot.files.count)",
+          SafeText.line(snapshot.flaw ?? "complete") + (manifest?.hasSecrets == true ? ", with secrets" : "")
+            + (snapshot.isStale ? ", may be stale" : ""))
+      }
+      guard !snapshots.isEmpty else { throw ToolError(.negative, "\(repository) has no snapshots") }
+      if !options.json { try table.write(to: output) }
+      try output.flush()
+    }
+  }
+
+  struct List: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "List the snapshots, oldest first.")
+
+    @OptionGroup var target: Target
+
+    func run() throws { try target.show(Repository(target.repository, .list).snapshots()) }
+  }
+
+  struct Check: ParsableCommand {
+    static let configuration = CommandConfiguration(abstract: "Read all snapshots and files, and compare their hashes.")
+
+    @OptionGroup var target: Target
+
+    func run() throws {
+      let repository = try Repository(target.repository, .read)
+      var (all, seen, lost) = (try repository.snapshots(), Set<LargeFile>(), Set<LargeFile>())
+      var progress = Progress("checked", unit: .bytes)
+      for position in all.indices {
+        all[position].verify()
+        for file in all[position].files where seen.insert(file).inserted {
+          if try file.read(in: repository, { progress.advance(by: UInt64($0.count)) }) { continue }
+          Messages.warning(all[position].loss(of: file))
+          repository.setAside(file)
+          lost.insert(file)
+        }
+        all[position].lostFiles = all[position].files.filter(lost.contains)
+      }
+      try target.show(all)
+      if case let count = all.count(where: { $0.manifest == nil || !$0.lostFiles.isEmpty }), count > 0 {
+        throw ToolError(
+          .integrity, "found damage in \(count) of \(counted(all.count, "snapshot"))",
+          hints: lost.isEmpty ? [] : ["the next backup replaces the files that the cluster still has"])
+      }
+      guard all.contains(where: { $0.flaw == nil }) else {
+        throw ToolError(.integrity, "\(repository.path) has no complete snapshot")
+      }
+    }
+  }
+
+  struct Thin: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Delete old snapshots, and the files that only they need.")
+
+    @OptionGroup var target: Target
+
+    @Option(
+      name: .customLong("keep-within"),
+      help: ArgumentHelp("Keep the snapshots up to this age, and the last complete one.", valueName: "age"),
+      transform: DurationArgument.keptAge)
+    var age: DurationArgument
+
+    @Flag(name: .customLong("dry-run"), help: "Only say what would be deleted.")
+    var isDryRun = false
+
+    func run() throws {
+      let thinning = try Thinning(
+        Repository(target.repository, isDryRun ? .read : .write), age: age, keepsCount: false, isDryRun: isDryRun)
+      let output = Output.standard()
+      if target.options.json { try output.line(thinning.json) } else { try output.line(thinning.text) }
+      try output.flush()
+      try thinning.requireSuccess()
+    }
+  }
+}
+
+extension DurationArgument {
+  /// Parses an age for thinning. A bare 30 would mean seconds, and delete what was meant to stay for 30 days.
+  @Sendable static func keptAge(_ text: String) throws -> DurationArgument {
+    guard text.last?.isLetter == true, let age = DurationArgument(argument: text) else {
+      throw ValidationError("give a number and a unit, such as 30d")
+    }
+    return age
+  }
+}
