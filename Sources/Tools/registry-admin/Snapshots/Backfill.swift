@@ -87,6 +87,8 @@ struct Backfill {
 
   /// Returns false if the blocks differ in size, so that only the database can hold them.
   private func addFile(_ content: Content, _ expected: Fixed32?, _ log: Hypercore, of drive: Fixed32) throws -> Bool {
+    // Two files of a drive can name the same blocks.
+    if try content.isStored() { return true }
     let (blob, saved) = (content.blob, try from(previous, log.key))
     let hasHashes = try saved?.copyHashes(blob.blocks) == true || from(live, log.key)?.copyHashes(blob.blocks) == true
     if hasHashes, try content.blockByteCount() == nil { return false }

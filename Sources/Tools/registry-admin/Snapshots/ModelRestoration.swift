@@ -22,6 +22,9 @@ struct ModelRestoration {
   static func run(_ text: String, from snapshot: StoredSnapshot, _ command: RestoreCommand) throws {
     let (store, directory) = (try command.location.openNode(isReadOnly: false), try command.location.resolve().path)
     let member = try StoreMember(directory: directory)
+    guard member.isRunning else {
+      throw ToolError(.temporary, "no node runs on \(directory)", hint: "--model needs the store of a running member")
+    }
     let timeout = UInt64(clamping: try Settings.timeoutMilliseconds(nil))
     let access = RegistryAccess(.store(member, client: StoreClients(timeoutMilliseconds: timeout).way(to: member)))
     var snapshot = snapshot

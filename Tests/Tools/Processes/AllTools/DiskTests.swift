@@ -10,6 +10,26 @@ import Testing
     return (try? Command("sh", ["-c", "\(way) mount -t tmpfs none ."], folder: folder.path).run().status) == 0
   }
 
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func repositorySurvivesAFullDiskAndIsRestoredFromAReadOnlyOne() throws {
+    let result = try Store().shell(
+      """
+      mkdir disk m; head -c 2000000 /dev/urandom >m/big
+      { hc-drive create d; hc-drive import m d; } >/dev/null 2>&1
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=4m none disk
+        for night in 1 2; do registry-admin backup --repository disk/r >/dev/null 2>&1; done
+        cat /dev/zero >disk/filler 2>/dev/null
+        registry-admin backup --repository disk/r 2>messages; echo $? $(grep -c "error.*disk/r is full" messages)
+        registry-admin snapshots thin --keep-within 0s --json disk/r | jq -c .snapshots
+        mount -o remount,bind,ro disk
+        registry-admin snapshots check disk/r >/dev/null; echo $?
+        registry-admin restore --store new disk/r >/dev/null 2>&1; hc-drive cat --store new d /big | cmp - m/big; echo $?
+      '
+      """)
+    #expect(result.text == "7 1\n[1]\n0\n0\n")
+  }
+
   /// The database would fit, but not the files of the store.
   @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
   func backupAndRestoreLeaveNothingOnAFullDisk() throws {
