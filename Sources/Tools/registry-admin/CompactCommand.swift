@@ -18,7 +18,12 @@ struct CompactCommand: AuditedCommand {
   @OptionGroup var options: OutputOptions
 
   @Option(name: .customLong("keep-changes"), help: ArgumentHelp("Keep at least the last n changes.", valueName: "n"))
-  var keptCount: UInt64
+  var keptCount: UInt64?
+
+  @Option(
+    name: .customLong("before"),
+    help: ArgumentHelp("Instead, keep every state of the view from this length on.", valueName: "length"))
+  var firstState: UInt64?
 
   @Flag(name: .customLong("dry-run"), help: "Say what would be deleted, and delete nothing.")
   var isDryRun = false
@@ -30,6 +35,16 @@ struct CompactCommand: AuditedCommand {
 
   /// The bytes of the keys in one operation.
   private static let keyByteCount = 32 << 10
+
+  func validate() throws {
+    if keptCount == nil, firstState == nil { throw ValidationError("Missing expected argument '--keep-changes <n>'") }
+    if keptCount != nil, firstState != nil {
+      throw ValidationError("only one of --keep-changes and --before can be given")
+    }
+  }
+
+  /// Whether to erase overwritten values wherever they are, or only to free space without disturbing the node.
+  private var erases: Bool { firstState == nil }
 
   func perform() throws {
     let directory = try location.resolve().path
@@ -52,7 +67,7 @@ struct CompactCommand: AuditedCommand {
     let node =
       try isDryRun
       ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
-    if let trash = try? look(node, { try VersionTable(node.records.bee).trash() }), let newest = trash.first {
+    if erases, let trash = try? look(node, { try VersionTable(node.records.bee).trash() }), let newest = trash.first {
       Messages.warning(
         "the trash still holds the records and files of \(counted(trash.count, "deletion")), such as \(newest.name)")
       Messages.hint("to erase them, run `hc-drive trash --empty`, and compact again")
@@ -60,14 +75,14 @@ struct CompactCommand: AuditedCommand {
     if keptCount == 0, (try? look(node, node.hasUnsignedChanges)) == true {
       Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
     }
-    guard var plan = try look(node, { try Compaction(node, keeping: keptCount) }) else {
+    guard var plan = try look(node, { try Compaction(node, keeping: keptCount ?? 0, statesFrom: firstState) }) else {
       return try report(
         try look(node) { try node.base.view(RegistryView.name).cut }, blockCount: 0, freed: 0, staleCount: 0)
     }
     if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
     try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
     var obstacle = store.tendReserve() ? "run this again, now that the disk has room" : nil
-    var replies = try look(node, plan.outdatedReplies)
+    var replies = try erases ? look(node, plan.outdatedReplies) : []
     if obstacle == nil, keptCount == 0, !replies.isEmpty {
       obstacle = try append(DatabaseOperation.eraseReplies, replies, node, directory)
       plan = try look(node) { try Compaction(node, keeping: 0) } ?? plan
@@ -75,14 +90,14 @@ struct CompactCommand: AuditedCommand {
     }
     try look(node) { try plan.review() }
     // The second one makes the votes on the first one final, which then are the last entries of the other indexers.
-    for _ in 0..<2 where obstacle == nil && (!plan.staleKeys.isEmpty || plan.keptWriteCount > 0) {
+    for _ in 0..<2 where erases && obstacle == nil && (!plan.staleKeys.isEmpty || plan.keptWriteCount > 0) {
       obstacle = try append(DatabaseOperation.rewrite, plan.staleKeys, node, directory)
       try look(node) { try plan.review() }
     }
     try plan.announce()
     // Root must not delete other files where the store's owner has put a link.
     for name in Folder.names(in: directory + "/index") ?? []
-    where name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
+    where erases && name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
       unlink("\(directory)/index/\(name)")
     }
     var count = try plan.carryOut()
@@ -91,7 +106,7 @@ struct CompactCommand: AuditedCommand {
       usleep(500_000)
       count += try plan.carryOut()
     }
-    let isFreed = try store.releaseSpace() || store.releaseSpace()
+    let isFreed = try store.releaseSpace(mayTakeLong: erases) || store.releaseSpace(mayTakeLong: erases)
     try report(
       plan.cut, blockCount: count, freed: before - min(before, Self.space(directory)),
       staleCount: plan.staleCount + replies.count)
@@ -100,7 +115,7 @@ struct CompactCommand: AuditedCommand {
         "\(counted(plan.staleCount, "overwritten value stays", "overwritten values stay")) in blocks that the tree needs"
       )
     }
-    if plan.keptWriteCount > 0 {
+    if erases, plan.keptWriteCount > 0 {
       Messages.warning(
         "\(counted(plan.keptWriteCount, "earlier write stays", "earlier writes stay")) with the signatures of a log")
     }

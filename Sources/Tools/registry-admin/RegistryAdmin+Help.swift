@@ -115,8 +115,8 @@ extension RegistryAdmin: ToolHelp {
     """,
     "retention": """
     Preview keeping the last 10 versions of some models, then do it from now on:
-      registry-admin retention team/checkpoints/ --keep-last 10 --dry-run
-      registry-admin retention team/checkpoints/ --keep-last 10
+      registry-admin retention team/checkpoints- --keep-last 10 --dry-run
+      registry-admin retention team/checkpoints- --keep-last 10
     """,
     "privacy": """
     Show the current setting:

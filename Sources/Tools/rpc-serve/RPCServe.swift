@@ -99,6 +99,11 @@ struct RPCServe: ToolCommand {
   )
   var joins = false
 
+  @Flag(
+    name: .customLong("founds-private"),
+    help: ArgumentHelp("With --check: the store will have a private database.", visibility: .hidden))
+  var foundsPrivate = false
+
   @OptionGroup var readiness: ReadinessOptions
 
   func validate() throws {
@@ -114,7 +119,10 @@ struct RPCServe: ToolCommand {
       throw ValidationError("\(text) belongs to another stage than --calls-only: give it to `\(stage.command)`")
     }
     if keyFile != nil {
-      let ofStore = ["--calls-only", "--http", "--peer", "--drives", "--share", "--name", "--advertise", "--store"]
+      let ofStore = [
+        "--calls-only", "--http", "--peer", "--drives", "--share", "--name", "--advertise", "--store", "--backup",
+        "--keep-history",
+      ]
       if let option = ofStore.first(where: given.contains) {
         throw ValidationError("only one of \(option) and --key-file can be given")
       }
@@ -140,7 +148,7 @@ struct RPCServe: ToolCommand {
     let nodes = try callsOnly ? .none : dht.serverNodes()
     try requireNamedWriters(nodes)
     if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
-    try http.check(hasRights: node.rightsFile != nil)
+    try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
     let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
     if checksOnly { return }
     SQLiteLibrary.countNoMemory()
@@ -151,7 +159,7 @@ struct RPCServe: ToolCommand {
     configuration.addresses = usesStandardAddress ? nil : addresses
     (configuration.peers, configuration.drainMilliseconds) = (peers.map(\.peer), timeout.milliseconds)
     let rights = configuration.rights
-    let web = try http.setup(rights, hasRights: node.rightsFile != nil)
+    let web = try http.setup(rights, hasRights: node.rightsFile != nil || leavesAccessToGrants)
     // Only files need large blocks, and threads that share their memory wait for each other.
     if web != nil, node.sharesDrives { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket.
@@ -199,12 +207,24 @@ struct RPCServe: ToolCommand {
     usesStandardAddress ? [ListenAddress.standard.address] : listen.map(\.address).filter { $0 != .dht }
   }
 
+  /// Whether the node needs no option about access: its database has grants or was made private, or it has joined a
+  /// cluster, whose grants it may not have yet. Other machines can then write only with a grant.
+  private var leavesAccessToGrants: Bool {
+    if checksOnly, joins || foundsPrivate { return true }
+    guard keyFile == nil, let store = try? location.open(isReadOnly: true) else { return false }
+    let isLeft = try? store.read {
+      let node = try RegistryNode(store)
+      return try node.privacy() != Privacy() || node.joined() != nil || node.settings().isRestricted()
+    }
+    return isLeft == true
+  }
+
   /// If other machines can reach the server, the operator must say who may write, so that it is never open by oversight.
   private func requireNamedWriters(_ nodes: DHTNodes) throws {
     let place =
       addresses.first { !$0.isLocal }.map { "\($0)" }
       ?? (nodes.isLocal ? nil : "this server through the DHT")
-    if !node.namesWriters, let place {
+    if !node.namesWriters, let place, !leavesAccessToGrants {
       throw ToolError(
         .usage, "other machines can reach \(place), but no option says which callers may write",
         hints: [

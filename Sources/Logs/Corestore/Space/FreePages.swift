@@ -9,7 +9,7 @@ import SystemPackage
 /// keeps its size and gets holes. SQLite never reads the leaves of its list of free pages (sqlite.org/fileformat.html,
 /// 1.5), so zeros in them do no harm.
 final class FreePages {
-  /// The copy is made in memory, and others cannot write meanwhile.
+  /// The largest copy that is made in memory. Others cannot write during a copy.
   private static let largestCopyByteCount: Int64 = 16 << 20
   private static let patience = Duration.seconds(2)
 
@@ -87,9 +87,14 @@ final class FreePages {
     let (free, size) = (try number("freelist_count"), try number("page_size"))
     let rest = try (number("page_count") - free) * size
     guard isWanted || free * size > rest, rest <= Self.largestCopyByteCount * (isWanted ? 16 : 1),
-      Room.free(database.fullPath) ?? 0 > 3 * rest,
-      (try? database.execute("VACUUM")) != nil
+      Room.free(database.fullPath) ?? 0 > 3 * rest
     else { return false }
+    if rest > Self.largestCopyByteCount {
+      // Not in /tmp, which may be memory. This sets the folder for the whole process, which has no other temporary files.
+      let folder = storage.directory.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''")
+      try database.execute("PRAGMA temp_store = FILE; PRAGMA temp_store_directory = '\(folder)'")
+    }
+    guard (try? database.execute("VACUUM")) != nil else { return false }
     storage.copyLog(patience: Self.patience)
     return database.walIndex?.isCopied == true
   }

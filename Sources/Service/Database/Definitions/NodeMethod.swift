@@ -14,6 +14,8 @@ package enum NodeMethod: String, CaseIterable, Sendable {
   /// The dot keeps these apart from the operations that descriptions have had before them.
   case ages = "models.ages"
   case uses = "models.uses"
+  case readProgram = "programs.read"
+  case relayProgram = "programs.relay"
 
   /// Whether a caller needs no right, also in a private database. An invitation is a right of its own.
   package var isOpenToStrangers: Bool { self == .useInvitation }

@@ -52,8 +52,10 @@ package struct Compaction {
 
   /// Plans a compaction. Returns nil if the node has no history before its last `changeCount` changes.
   ///
+  /// - Parameter length: keeps every state of the view from this length on. The plan then has no stale blocks, since
+  ///   freeing those gives up newer states.
   /// - Throws: `LogError` when a block is missing that must stay.
-  package init?(_ node: RegistryNode, keeping changeCount: UInt64) throws {
+  package init?(_ node: RegistryNode, keeping changeCount: UInt64, statesFrom length: UInt64? = nil) throws {
     let shown = try node.base.view(RegistryView.name)
     (self.node, view, system) = (
       node, try node.viewLog(), try node.store.get(key: node.base.systemKey, isReadOnly: node.store.isReadOnly)
@@ -62,7 +64,8 @@ package struct Compaction {
     var changes = try node.records.signed(signed).database().changes(Bounds(gte: Int64(old.start)), reverse: true)
     var end = signed
     for _ in 0..<min(changeCount, signed) where end > old.start { end = try changes.next()?.sequence ?? old.start }
-    guard let point = try FinalPoint(node.base, view: shown, atMost: end), point.viewLength > 1 else { return nil }
+    guard let point = try FinalPoint(node.base, view: shown, atMost: min(end, length ?? end)), point.viewLength > 1
+    else { return nil }
     for (log, kept) in [(view, point.viewLength..<signed), (system, point.systemCut.start..<node.base.signedLength)] {
       guard try log.has(kept) else { throw LogError.blockNotAvailable(index: log.wholeLength, length: log.length) }
     }
@@ -72,6 +75,7 @@ package struct Compaction {
     let (all, live) = try Self.walk(Hyperbee(view), at: cut.state, before: cut.start)
     let bee = Hyperbee(view)
     marks = all
+    guard length == nil else { return }
     let records = try Self.recordIDs(node)
     staleBlocks = Set(
       try (1..<cut.start).filter { sequence in

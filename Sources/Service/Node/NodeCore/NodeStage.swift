@@ -21,7 +21,8 @@ package enum NodeStage: String, CaseIterable, Sendable {
     switch option {
     case "-s", "--store", "--storage", "--sync", "-q", "--quiet", "--errors", "--color", "--colour", "--json": true
     case "--ack-interval", "--ack-threshold", "--write-delay": self == .order
-    case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd":
+    case "--listen", "--peer", "--dht", "--dht-port", "--advertise", "--name", "--share", "--keep", "--ready-fd",
+      "--backup", "--backup-secrets", "--keep-backups", "--keep-history":
       self == .peers
     // The `peers` stage admits callers that have a permission, and the `calls` stage decides what they may do.
     case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",

@@ -17,6 +17,7 @@ package struct NodeConfiguration {
   package var programs: @Sendable (Corestore) -> (any OperationPrograms)? = { _ in nil }
   /// Applies log entries in place of the database's rule.
   package var application: (any Application)?
+  package var jobs: (any ScheduledJobs)?
 
   /// Where to listen. Nil means the default address, or a free port if that is taken; named addresses have no fallback.
   package var addresses: [TransportAddress]? = []

@@ -69,6 +69,12 @@ enum Metrics {
       metrics.add("scrub_damaged_total", "Damaged blocks and hashes in them, or in files of models.", scrub.damageCount)
       metrics.add("scrub_lost_blocks", "Those that no peer has sent again yet.", scrub.lostCount)
     }
+    for case (let name, let job?) in [("backup", status.live?.backup), ("compaction", status.live?.compaction)] {
+      metrics.add("\(name)_time_seconds", "When the last successful \(name) began, or 0.", (job.time ?? 0) / 1_000)
+    }
+    if let age = status.live?.backup?.age {
+      metrics.add("backup_age_seconds", "Age of the last good snapshot.", age / 1_000)
+    }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }
 }

@@ -75,7 +75,7 @@ extension NodeConfiguration {
   package static func forTool(_ stage: NodeStage?) throws(ToolError) -> Self {
     var configuration = Self(stage: stage)
     configuration.cacheByteCount = try Settings.cacheByteCount()
-    configuration.programs = { StorePrograms(of: $0) }
+    configuration.programs = { StorePrograms(of: $0, isOfNode: true) }
     return configuration
   }
 }

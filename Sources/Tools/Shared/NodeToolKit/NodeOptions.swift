@@ -60,6 +60,8 @@ package struct NodeOptions: ParsableArguments {
   )
   var keptSize: SizeArgument?
 
+  @OptionGroup var jobs: JobOptions
+
   @Option(
     name: .customLong("max-connections"),
     help: ArgumentHelp("How many connections to keep; further ones are closed at once (default: 1024).", valueName: "n")
@@ -78,7 +80,7 @@ package struct NodeOptions: ParsableArguments {
       ("--open-write", openWrite), ("--rights", rightsFile != nil), ("--advertise", !advertised.isEmpty),
       ("--share", !shared.isEmpty), ("--drives", sharesDrives), ("--keep", keptSize != nil),
       ("--max-connections", maximumConnections != nil), ("--verbose", verbose),
-    ].filter(\.1).map(\.0)
+    ].filter(\.1).map(\.0) + jobs.given
   }
 
   /// Whether an option says who may write. If none does, callers on this machine may.
@@ -94,7 +96,7 @@ package struct NodeOptions: ParsableArguments {
       RegistryRights(
         unnamedWriters: openWrite ? .all : namesWriters ? .none : .onThisMachine, writers: Set(writers.map(\.key)),
         administrators: Set(administrators.map(\.key))), sources: files)
-    configuration.advertised = advertised
+    (configuration.advertised, configuration.jobs) = (advertised, JobCommands(jobs))
     configuration.driver.sharesDrives = sharesDrives
     configuration.driver.copies.limit = keptSize.map { UInt64($0.bytes) }
     if let name { configuration.driver.name = name }

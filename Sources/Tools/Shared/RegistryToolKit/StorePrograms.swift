@@ -17,6 +17,10 @@ package final class StorePrograms: LinePrograms {
   private var listed: [String: ProgramFile] = [:]
   package private(set) var replacementCount = 0
   private var blocks = true
+  /// The last program that was needed, and was absent or not the pinned file.
+  package private(set) var lastMissing: Definition.Program?
+  /// Whether a running node uses the programs, so that missing ones can be fetched.
+  private var isOfNode = false
 
   /// A file with this ending takes the place of a program, whatever its hash. Operations that are in the logs name the old pin
   /// for good, so a new description cannot help them.
@@ -26,9 +30,10 @@ package final class StorePrograms: LinePrograms {
 
   package init(ofStore directory: String) { folder = Self.folder(ofStore: directory) }
 
-  package convenience init?(of store: Corestore) {
+  package convenience init?(of store: Corestore, isOfNode: Bool = false) {
     guard let directory = (store.context.storage as? SQLiteStorage)?.directory else { return nil }
     self.init(ofStore: directory)
+    self.isOfNode = isOfNode
   }
 
   package func exchange(_ line: JSON, with program: Definition.Program) throws -> JSON {
@@ -62,6 +67,12 @@ package final class StorePrograms: LinePrograms {
 
   package var isAwaited: Bool { files.values.contains(where: \.isAwaited) }
 
+  package func has(_ name: String, pin: Fixed32?) -> Bool {
+    guard let file = try? file(named: name, known: listed[name]) else { return false }
+    listed[name] = file
+    return pin == nil || file.path.hasSuffix(Self.mendedEnding) || file.hash == pin
+  }
+
   /// Why an executable that is there will not be run.
   package func flaw(of program: Definition.Program) -> String? {
     (try? anyFile(of: program)).flatMap { flaw(of: $0, as: program) }
@@ -72,19 +83,26 @@ package final class StorePrograms: LinePrograms {
     let found = file.hash.map { "has the SHA-256 \(Hex.encode($0.bytes))" } ?? "cannot be read"
     return "the program \(file.path) \(found), but the schema pins \(Hex.encode(pin.bytes)); copy the pinned file "
       + "there, or give every member its replacement as \(program.fileName)\(Self.mendedEnding)"
+      + "; once it is removed, \(ProgramRequest.command) gets the pinned file"
   }
 
   private func file(of program: Definition.Program) throws -> ProgramFile {
-    let file = try anyFile(of: program)
-    try flaw(of: file, as: program).map { throw CannotApply.program($0) }
-    return file
+    do {
+      let file = try anyFile(of: program)
+      try flaw(of: file, as: program).map { throw CannotApply.program($0) }
+      return file
+    } catch {
+      lastMissing = program
+      throw error
+    }
   }
 
   private func anyFile(of program: Definition.Program) throws -> ProgramFile {
     let old = files[program.fileName]
     let new: ProgramFile
     do { new = try file(named: program.fileName, known: old) } catch {
-      throw CannotApply.program("the operation \(program.operation) needs the executable \(error.text)")
+      let advice = isOfNode && program.pin != nil ? "; \(ProgramRequest.command) gets it from another member" : ""
+      throw CannotApply.program("the operation \(program.operation) needs the executable \(error.text)\(advice)")
     }
     guard new !== old else { return new }
     files[program.fileName] = new
@@ -110,6 +128,18 @@ package final class StorePrograms: LinePrograms {
     let isForeign = geteuid() == 0 && stat(folder + "/..", &owner) == 0 && owner.st_uid != 0
     let user = isForeign ? ["setpriv", "--reuid=\(owner.st_uid)", "--regid=\(owner.st_gid)", "--clear-groups"] : []
     return ProgramFile(path: path, identity: identity, user: user)
+  }
+}
+
+extension StorePrograms: ProgramSource {
+  package func read(_ request: ProgramRequest) -> (answer: ProgramRequest.Answer, part: [UInt8]) {
+    guard has(request.name, pin: request.hash), let program = listed[request.name] else { return (.absent, []) }
+    guard program.hash == request.hash else { return (.mended, []) }
+    guard case let file = open(program.path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), file >= 0 else { return (.absent, []) }
+    defer { close(file) }
+    var part = [UInt8](repeating: 0, count: ProgramRequest.partByteCount)
+    let count = pread(file, &part, part.count, off_t(clamping: request.offset))
+    return count < 0 ? (.absent, []) : (.found, Array(part[..<count]))
   }
 }
 

@@ -18,7 +18,7 @@ struct RegistryFindings {
     return [.ok("database", definition.title)] + wrong
       + report.schema.gaps.map { .warn("database", $0, hint: KnownSchema.completion) }
       + definition.missingPrograms(in: report.storage).map {
-        .warn("database", "the executable \($0) is missing", hint: Definition.programAdvice)
+        .warn("database", "the executable \($0) is missing", hint: Definition.fetchAdvice)
       }
   }
 

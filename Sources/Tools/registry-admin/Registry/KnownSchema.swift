@@ -68,13 +68,14 @@ extension Definition {
     Set(programs.compactMap(StorePrograms(ofStore: directory).flaw)).sorted()
   }
 
-  func warnOfMissingPrograms(in directory: String) {
+  func warnOfMissingPrograms(in directory: String, hasPeers: Bool = false) {
     for line in wrongPrograms(in: directory) { Messages.warning(line) }
     let missing = missingPrograms(in: directory)
     for path in missing { Messages.warning("the database needs the executable \(path)") }
-    if !missing.isEmpty { Messages.hint(Self.programAdvice) }
+    if !missing.isEmpty { Messages.hint(hasPeers ? Self.fetchAdvice : Self.programAdvice) }
   }
 
-  static let programAdvice =
+  static let fetchAdvice = "\(ProgramRequest.command) gets a pinned program from another member; copy any other there"
+  private static let programAdvice =
     "copy it there, at every member: a node waits at the first operation whose program it lacks"
 }

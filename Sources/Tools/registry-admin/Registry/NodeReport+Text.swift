@@ -43,6 +43,10 @@ extension NodeReport {
         scrub.damageCount == 0 ? "no damage" : "\(scrub.damageCount) damaged, \(scrub.lostCount) not mended yet"
       table.add("scrubbed", "\(Age.text(since: scrub.time)): \(findings)")
     }
+    if let backup = status.live?.backup { table.add("backup", backup.text) }
+    if let job = status.live?.compaction {
+      table.add("compaction", job.time == nil && !job.isDue ? "no history is old enough yet" : job.text)
+    }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
     if let reach = status.live?.reach { table.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {

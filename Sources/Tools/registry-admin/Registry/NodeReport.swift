@@ -87,6 +87,8 @@ struct NodeReport {
     object["entries"] = entries.map { .integer(Int64($0)) } ?? .null
     object["copies"] = status.live?.copies?.counts ?? .null
     object["scrub"] = status.live?.scrub?.json ?? .null
+    object["backup"] = status.live?.backup?.json ?? .null
+    object["compaction"] = status.live?.compaction?.json ?? .null
     object["schema"] = schema.json
     object["viewLength"] = .integer(Int64(view.length))
     object["indexedLength"] = .integer(Int64(view.indexedLength))

@@ -80,13 +80,13 @@ struct SchemaJob {
       }
       (node, plan) = try command.isDryRun ? store.read { try begin() } : store.write { try begin() }
     }
-    try plan.shortage.map { try tell($0, KnownNodes(node, nil)) }
+    try plan.shortage.map { try tell($0, of: plan.definition, KnownNodes(node, nil)) }
     if !command.json {
       let output = Output.standard()
       for addition in plan.additions { try output.line(addition.text) }
       try output.flush()
     }
-    plan.definition.warnOfMissingPrograms(in: directory)
+    plan.definition.warnOfMissingPrograms(in: directory, hasPeers: node.base.info.members > 1)
     guard !command.isDryRun else { return try report(plan, steps: 0) }
     try report(plan, steps: finish(plan.change, node))
   }
@@ -128,7 +128,7 @@ struct SchemaJob {
 
   private func isHeldUp(_ plan: Plan) -> Bool { !command.isForced && plan.shortage?.lacking.isEmpty == false }
 
-  private func tell(_ shortage: ProgramShortage, _ nodes: KnownNodes) throws {
+  private func tell(_ shortage: ProgramShortage, of definition: Definition, _ nodes: KnownNodes) throws {
     func name(_ key: Fixed32) -> String { nodes.beside(KeyIdentifier.encode(key)) }
     for key in shortage.untold {
       Messages.warning("\(name(key)) does not say which programs it has: it needs the new ones before they are called")
@@ -136,10 +136,14 @@ struct SchemaJob {
     guard !shortage.lacking.isEmpty else { return }
     let text = "members would stop at a new program; as far as this node has heard, \(shortage.text(name))"
     guard !command.isForced else { return Messages.warning(text) }
+    let lacked = definition.programs.filter { one in shortage.lacking.contains { $0.names.contains(one.fileName) } }
+    let pins = Set(lacked.compactMap { one in one.pin.map { "\(one.fileName)=\(Hex.encode($0.bytes))" } }).sorted()
     throw ToolError(
       .refused, text,
       hints: [
-        "copy the file, with the pinned hash if there is one, into the folder programs of their stores, and make it executable",
+        lacked.allSatisfy { $0.pin != nil }
+          ? "once one member has it, run at the others: registry-admin fetch-programs \(pins.joined(separator: " "))"
+          : "copy the executable into the folder programs of their stores, or pin it for \(ProgramRequest.command)",
         "only members that run can tell this node of it; --force goes on without that",
       ])
   }

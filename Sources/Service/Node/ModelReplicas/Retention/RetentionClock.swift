@@ -13,18 +13,7 @@ import Registry
 /// Events that the node has not seen count from when it began to measure. So an age can be too low, but no single wrong
 /// clock makes it too high.
 struct RetentionClock {
-  fileprivate struct Moment {
-    /// The node's accumulated uptime at this moment, in milliseconds.
-    let running: UInt64
-    var time: UInt64
-    var isAgreed = false
-
-    /// Replaces the local timestamp with one derived from the members' clocks. Call it as soon as they agree.
-    mutating func agree(_ clocks: MemberClocks, running now: UInt64) {
-      guard !isAgreed, let end = clocks.agreed.map({ max($0.upperBound, clocks.own) }) else { return }
-      (time, isAgreed) = (end - min(end, now - min(now, running)), true)
-    }
-  }
+  fileprivate typealias Moment = RetentionMoment
 
   fileprivate struct Position {
     /// The length of the signed view up to which changes have been read.
@@ -52,9 +41,7 @@ struct RetentionClock {
 
   func age(of key: [UInt8], _ clocks: MemberClocks, at now: UInt64) -> UInt64 {
     guard let position, case let moment = table.moments[key] ?? position.start else { return 0 }
-    let running = position.running + now - min(now, lastTime)
-    let time = moment.isAgreed ? clocks.agreed?.lowerBound ?? 0 : 0
-    return max(running - min(running, moment.running), time - min(time, moment.time))
+    return moment.age(clocks, running: position.running + now - min(now, lastTime))
   }
 
   /// Makes the next step save.
@@ -140,17 +127,6 @@ struct RetentionClock {
       }
       (saved.length, hasNewMoments) = (length, false)
     } catch { saved.time += 5_000 }
-  }
-}
-
-extension RetentionClock.Moment: CompactCodable {
-  func encode(into writer: inout Writer) {
-    for number in [running, time] { writer.uint(number) }
-    writer.bool(isAgreed)
-  }
-
-  init(from reader: inout Reader) throws(DecodingError) {
-    (running, time, isAgreed) = try (reader.uint(), reader.uint(), reader.bool())
   }
 }
 

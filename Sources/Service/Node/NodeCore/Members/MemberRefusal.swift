@@ -61,7 +61,10 @@ package struct MemberRefusal: Error {
       ["no operation can prevent that: start the node, and run this command again when it is an indexer"]
     case .viewDiffers: ["`registry-admin status` on that node names the operation; give it the same programs first"]
     case .tooOld: ["upgrade that node first"]
-    case .missingProgram: ["copy the executable from another member into its store; the node reports it within seconds"]
+    case .missingProgram:
+      [
+        "run \(ProgramRequest.command) there, or copy an unpinned program into its store; the node reports it within seconds"
+      ]
     case .lastIndexer: ["add another one first"]
     case .tooMany(let excess): [excess.remedy]
     case .noMajority(let change, _, _):

@@ -42,6 +42,10 @@ package final class FeatureGate {
 
   package func doubt(about operation: DatabaseOperation) throws -> MembersInDoubt? {
     guard !isOpen, let (id, name) = Self.requirement(of: operation) else { return nil }
+    // A member that came after the first setting must not stand in the way of a revocation.
+    if case .configure(let change) = operation, change.action == .remove, try node.settings().stamp() != nil {
+      return nil
+    }
     if let judge, case .removeWriter(let bytes) = operation, let key = Fixed32(bytes) {
       return try judge(.removeWriter(WriterKey(key)))
     }
@@ -58,7 +62,7 @@ package final class FeatureGate {
   }
 
   /// The members that may not know the newest operation. A program that knows one knows all with lower ids.
-  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .eraseReplies([])) }
+  package func doubtAboutAll() throws -> MembersInDoubt? { try doubt(about: .configure(SettingOperation(.set, []))) }
 
   /// Whether all members support deletions that use the trash and keep concurrent changes.
   package func allKnowTrash() throws -> Bool { try doubt(about: Self.trash) == nil }
@@ -91,6 +95,7 @@ package final class FeatureGate {
     case .edit: return common(.edit)
     case .mergeEdit: return common(.mergeEdit)
     case .eraseReplies: return common(.eraseReplies)
+    case .configure: return common(.configure)
     // The second format came with `extend`.
     case .setSchema(_, let text):
       return (
@@ -145,7 +150,8 @@ extension RegistryNode {
     guard base.withholdsFirstNode else { return }
     if try DivergenceReport(self).hasDiverged { throw AutobaseError.notWritable }
     if let name = records.programs(missingIn: application.programs?.list).first {
-      throw CannotApply.program("the node gets its vote, and writes, only once it has programs/\(name)")
+      throw CannotApply.program(
+        "the node gets its vote, and writes, only once it has programs/\(name) (\(records.advice(forMissing: [name])))")
     }
     throw RegistryFailure.missingBlock(
       "The node is still fetching or checking the view, and gets its vote only after that")

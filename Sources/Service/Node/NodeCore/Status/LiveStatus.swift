@@ -37,6 +37,8 @@ public struct LiveStatus: Sendable {
     package var clockSkew: Int64?
     /// The programs that the node has; nil if its card does not list them.
     var programs: ProgramList?
+    /// The settings that the node enforces; nil if it has none, or does not say.
+    package var settings: SettingStamps?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -47,6 +49,7 @@ public struct LiveStatus: Sendable {
       operations = card?.operations
       isPrivate = card?.contact?.privacy.isPrivate
       parting = card?.parting
+      settings = card?.capabilities?.settings
       programs = card?.capabilities?.programs
     }
   }
@@ -116,6 +119,9 @@ public struct LiveStatus: Sendable {
   /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.
   package var copies: ReplicaStatus?
   package var scrub: ScrubReport?
+  /// The scheduled jobs; nil for one that the node does not run.
+  package var backup: JobStatus?
+  package var compaction: JobStatus?
   /// The addresses `HOST:PORT` at which the node accepts peers and callers. Paths of Unix sockets are not disclosed.
   package var listening: [String] = []
   /// The addresses that the node advertises to other members. `dht` is its `--dht`, or empty.

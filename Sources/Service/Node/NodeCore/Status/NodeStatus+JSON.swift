@@ -35,8 +35,12 @@ extension NodeStatus {
       object["reachable"] = live.reach?.json
       object["copies"] = live.copies?.json
       object["scrub"] = live.scrub?.json
+      object["backup"] = live.backup?.json
+      object["compaction"] = live.compaction?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
       if !isPublic {
+        object["settingStamps"] = .array(
+          (live.nodes ?? []).map { node in node.settings.map { .string(Hex.encode($0.encoded())) } ?? .null })
         object["programLists"] = .array(
           (live.nodes ?? []).map { node in node.programs.map { .string(Hex.encode($0.encoded())) } ?? .null })
       }
@@ -62,6 +66,9 @@ extension LiveStatus {
     for (index, item) in zip((nodes ?? []).indices, json["programLists"]?.array ?? []) {
       nodes?[index].programs = item.string.flatMap { Hex.decode($0) }.flatMap { try? ProgramList(decoding: $0) }
     }
+    for (index, item) in zip((nodes ?? []).indices, json["settingStamps"]?.array ?? []) {
+      nodes?[index].settings = item.string.flatMap { Hex.decode($0) }.flatMap { try? SettingStamps(decoding: $0) }
+    }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     standstill = json["standstill"]?.unsigned
@@ -69,6 +76,7 @@ extension LiveStatus {
     listening = list("listening") { $0.string } ?? []
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []
+    (backup, compaction) = (json["backup"].map { JobStatus($0) }, json["compaction"].map { JobStatus($0) })
     reach = ReachStatus(json["reachable"])
     (copies, scrub) = (ReplicaStatus(json["copies"]), json["scrub"].map { ScrubReport($0) })
     func wait(_ json: JSON) -> NodeWait? { json["reason"]?.string.map { NodeWait($0, json["text"]?.string ?? "") } }

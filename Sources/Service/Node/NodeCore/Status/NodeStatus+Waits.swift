@@ -63,13 +63,14 @@ extension NodeStatus {
     let present = members.filter { !$0.member.isRemoved }.map(\.key)
     guard present.count > 1 else { return [] }
     return (live?.nodes ?? []).filter { present.contains($0.key) && $0.presence == .up }.compactMap { member in
-      let files = node.records.programs(missingIn: member.programs).map { "programs/" + $0 }
+      let names = node.records.programs(missingIn: member.programs)
+      let files = names.map { "programs/" + $0 }
       guard !files.isEmpty else { return nil }
       let effect = base.info.pendingIndexers.contains(member.key) ? "gets no vote" : "stops at the first call"
       return NodeWait(
         .missingProgram,
         "\(files.joined(separator: ", ")) in the store of \(name(member.key)), which otherwise \(effect): "
-          + "copy the executable from another member", from: [member.key])
+          + node.records.advice(forMissing: names), from: [member.key])
     }
   }
 

@@ -57,6 +57,7 @@ public struct NodeStatus: Sendable {
     // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])
+    waits += [live?.backup?.wait(.backup), live?.compaction?.wait(.compaction)].compactMap(\.self)
     waits += try doubtWaits(node, name)
     memberProblems = MemberLiveness(self).problems(name)
   }

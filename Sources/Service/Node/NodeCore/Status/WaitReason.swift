@@ -11,7 +11,7 @@ extension NodeStatus {
     case foreignBlock = "foreign-block"
     case viewBlocks = "view-blocks"
     case fastForward = "fast-forward"
-    case behind
+    case behind, backup, compaction
     case copies, files, damaged, upstream
     case peer, dht, peers, silent, quorum
     case foreignPeer = "foreign-peer"
@@ -44,7 +44,7 @@ extension NodeStatus {
       case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
         .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged, .otherCluster, .clone,
-        .clock:
+        .backup, .compaction, .clock:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream:

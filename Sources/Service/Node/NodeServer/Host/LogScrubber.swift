@@ -171,13 +171,6 @@ final class LogScrubber: @unchecked Sendable {
   /// Sets the report and writes it to its file. If writing fails, as on a full disk, the update is lost at a restart.
   private func save(_ new: ScrubReport) {
     report = new
-    unlink(path + ".new")
-    let options: FileDescriptor.OpenOptions = [.create, .exclusiveCreate, .closeOnExec]
-    guard
-      let file = try? FileDescriptor.open(path + ".new", .writeOnly, options: options, permissions: .ownerReadWrite),
-      (try? file.closeAfter({ try file.writeAll(new.json.utf8() + [10]) })) != nil
-    else { return }
-    rename(path + ".new", path)
-    StoreOwner.handOver(path)
+    replaceStateFile(path, with: new.json.utf8() + [10])
   }
 }

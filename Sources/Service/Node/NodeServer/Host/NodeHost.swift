@@ -3,7 +3,7 @@ import Basics
 import ByteCoding
 package import Corestore
 import Glibc
-import Hypercore
+package import Hypercore
 package import HypercoreCrypto
 package import JSON
 import Registry
@@ -41,15 +41,17 @@ package final class NodeHost: @unchecked Sendable {
   var peers: PeerKeeper?
   private let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
+  private var grants = GrantFollower()
   private var lock: NodeLock?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
   package let sharesDrives: Bool
-  private let survey = PeerSurvey()
+  let survey = PeerSurvey()
   private let stageSurvey: StageSurvey?
   private var loop: TransportLoop?
   private var backgroundApplier: BackgroundApplier?
   private var scrubber: LogScrubber?
+  private(set) var jobs: JobScheduler?
   private var alarm: Alarm?
   private var callAlarm: Alarm?
   /// The requests that ``ask(_:_:)`` has collected for the next batch.
@@ -101,7 +103,6 @@ package final class NodeHost: @unchecked Sendable {
       node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
       generator: DelayGenerator(), notes: notes)
     service = RegistryService(node, rights: rights.last.rights, software: settings.software)
-    service.presentRights = { [rights] in rights.current.rights }
     index = IndexUpdater(node, directory: directory, reporter)
     service.index = index.index
     calls = RequestScheduler(
@@ -114,6 +115,12 @@ package final class NodeHost: @unchecked Sendable {
       driver, rights, ownKeys: Set([driver.cards.contact.tools, relay?.keyPair.publicKey].compactMap(\.self)))
     joined = try node.joined()
     self.reporter = reporter
+    jobs = configuration.jobs.map { JobScheduler($0, of: self, reporter, at: TransportLoop.now) }
+    service.presentRights = { [unowned self] in
+      // Grants that have not arrived may have ended anonymous writes.
+      if let missing = followGrants(), rights.last.rights.unnamedWriters == .onThisMachine { throw missing }
+      return rights.current.rights
+    }
     if orders, node.base.isRecovering {
       reporter.notice(
         "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
@@ -202,6 +209,7 @@ package final class NodeHost: @unchecked Sendable {
   func stop() {
     assertOnThread()
     scrubber.take()?.stop()
+    jobs.take()?.save(at: TransportLoop.now)
     index.stop()
     backgroundApplier?.stop()
     calls.close()
@@ -231,6 +239,8 @@ package final class NodeHost: @unchecked Sendable {
     if driver.problem != nil { node.store.tendReserve() }
     node.store.context.turn {
       body()
+      // A stage would have to reload the view for this, so it looks only when it must decide about a caller.
+      if stage == nil { followGrants() }
       calls.wake()
       onTick?()
       index.follow()
@@ -251,6 +261,20 @@ package final class NodeHost: @unchecked Sendable {
     node.store.tendReserve()
   }
 
+  /// Updates ``rights`` from the grants in the view.
+  ///
+  /// - Returns: the error if the node lacks blocks for that, which it then fetches.
+  @discardableResult
+  package func followGrants() -> LogError? {
+    guard stage != .order, case let before = grants.stamps else { return nil }
+    do { try grants.update(rights, from: node) } catch { return error as? LogError }
+    if grants.stamps != before {
+      driver.cards.settingStamps = grants.stamps
+      alarm?.set(driver.nextDeadline)
+    }
+    return nil
+  }
+
   /// Handles newly stored blocks of other writers after all sockets that are ready have been read.
   private func setNeedsTick() {
     guard !isTickScheduled, let loop else { return }
@@ -264,6 +288,7 @@ package final class NodeHost: @unchecked Sendable {
   /// The protocols to run on a new connection: replication and heartbeats, if the peer is admitted.
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
     assertOnThread()
+    followGrants()
     let pass = gate.open(to: peer.publicKey) { [weak connection] in connection?.close() }
     let passHolder = PassHolder(pass)
     guard pass.isAdmitted else {
@@ -354,6 +379,7 @@ package final class NodeHost: @unchecked Sendable {
       live.isForeign = self.peers?.isNamed(peer.peer.publicKey) == true && driver.isForeign(peer.peer.publicKey)
       return live
     }
+    driver.jobs = (jobs?.backupStatus, jobs?.compactionStatus(at: now))
     driver.reach = loop?.dht?.reach.map {
       ReachStatus(kind: $0.kind.rawValue, port: Int($0.port), text: $0.text, nextStep: $0.nextStep)
     }

@@ -17,17 +17,19 @@ final class PeerCall: ConnectionPart {
 
   var isConnected: Bool { connection != nil }
 
-  /// Calls `method` with an empty request, on a channel that closes after the answer.
+  /// Calls `method` on a channel that closes after the answer.
   ///
   /// - Parameter onAnswer: called once; with nil when the peer refuses, or does not answer in time.
-  func ask(_ method: String, timeoutMilliseconds: UInt64, onAnswer: @escaping ([UInt8]?) -> Void) {
+  func ask(
+    _ method: String, _ request: [UInt8] = [], timeoutMilliseconds: UInt64, onAnswer: @escaping ([UInt8]?) -> Void
+  ) {
     let key = PairKey(ProtomuxRPC.protocolName, serverKey.bytes)
     guard let connection, self.onAnswer == nil, let channel = try? connection.mux.open(key, handshake: []) else {
       return onAnswer(nil)
     }
     var endpoint = RPCEndpoint(channel: channel)
     let call = try? endpoint.call(
-      method, [], timeoutMilliseconds: timeoutMilliseconds, now: connection.now, on: &connection.mux)
+      method, request, timeoutMilliseconds: timeoutMilliseconds, now: connection.now, on: &connection.mux)
     endpoint.end(on: &connection.mux)
     (self.endpoint, self.onAnswer) = (endpoint, onAnswer)
     connection.setNeedsFlush()

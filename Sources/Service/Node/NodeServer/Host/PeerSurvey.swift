@@ -15,11 +15,13 @@ final class PeerSurvey {
     connections.append(peerCall)
   }
 
+  func connection(to server: Fixed32) -> PeerCall? { connections.last { $0.isConnected && $0.serverKey == server } }
+
   /// - Parameters:
   ///   - servers: the keys of the nodes. Other connections are those of callers and readers.
   ///   - completion: gets an object for each node that has answered.
   func ask(_ servers: Set<Fixed32>, completion: @escaping ([JSON]) -> Void) {
-    let asked = servers.sorted().compactMap { key in connections.last { $0.isConnected && $0.serverKey == key } }
+    let asked = servers.sorted().compactMap(connection)
     guard !asked.isEmpty else { return completion([]) }
     callers.append(completion)
     guard callers.count == 1 else { return }

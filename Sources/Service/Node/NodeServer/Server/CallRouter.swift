@@ -51,6 +51,8 @@ final class CallRouter: RPCService, @unchecked Sendable {
       }
       return RPCOutcome(.failure(.refused("Not authorized: the registry is private", .notAuthorized)))
     }
+    if method == .readProgram { return host.readProgram(call) }
+    if method == .relayProgram, isOfStore { return host.relayProgram(call) }
     guard let method, method.isAnsweredWithPeers, let copies = host.driver.copies else { return extra?.answer(call) }
     let result = copies.answer(
       method, call.request.value, from: call.connectionID, isOfStore: isOfStore, at: TransportLoop.now

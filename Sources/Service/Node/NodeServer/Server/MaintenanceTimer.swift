@@ -4,7 +4,7 @@ import RegistryNode
 import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
-/// that are not connected.
+/// that are not connected. It also drives the ``JobScheduler``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node's own addresses are looked up again. They seldom change.
@@ -33,9 +33,11 @@ final class MaintenanceTimer: @unchecked Sendable {
   private func tick(at now: UInt64) {
     host.assertOnThread()
     alarm?.set(now + Self.intervalMilliseconds)
+    host.followGrants()
     host.gate.review()
     if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
     guard host.hasPeers else { return }
+    host.jobs?.tick(at: now)
     if now >= addressTime {
       (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
     }

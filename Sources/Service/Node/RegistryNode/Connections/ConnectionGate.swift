@@ -48,8 +48,17 @@ package final class ConnectionGate {
     !isClosed || method?.isOpenToStrangers == true || admits(key, rights.last.rights)
   }
 
-  private func admits(_ key: Fixed32, _ rights: RegistryRights) -> Bool {
-    !isClosed || ownKeys.contains(key) || roster.has(key) || rights.names(key)
+  private func admits(_ key: Fixed32, _ rights: RegistryRights) -> Bool { !isClosed || knows(key, rights) }
+
+  /// Whether a key would be admitted even if the registry were private.
+  package func knows(_ key: Fixed32) -> Bool {
+    // The member may have been added since the last review.
+    if !roster.has(key) { try? roster.update(driver) }
+    return knows(key, rights.last.rights)
+  }
+
+  private func knows(_ key: Fixed32, _ rights: RegistryRights) -> Bool {
+    ownKeys.contains(key) || roster.has(key) || rights.names(key)
       || (vouched.contains(key) || driver.node.base.isRecovering && remembered.members.contains(key))
         && !roster.removed.contains(key)
   }

@@ -17,6 +17,7 @@ extension NodeDriver {
   ) throws -> NodeStatus {
     var live = self.peers?.status(at: now) ?? LiveStatus()
     live.peers = peers
+    (live.backup, live.compaction) = jobs
     (live.listening, live.dht, live.reach) = (listening, dht, reach)
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
@@ -38,6 +39,9 @@ extension NodeDriver {
     }
     do { return try node.base.reading(status) } catch LogError.blockNotAvailable { return try status() }
   }
+
+  /// Nil in a stage that does not talk to the peers.
+  package func clocks(at now: UInt64) -> MemberClocks? { peers?.cards.clocks(at: now) }
 
   /// The problems that stop this stage, for its ``StageNote``.
   func stageWaits(at now: UInt64) -> [NodeWait] {

@@ -60,6 +60,8 @@ public final class NodeDriver {
   package var dht = ""
   /// The value for ``LiveStatus/reach``, which the owner of the sockets sets.
   package var reach: ReachStatus?
+  /// The state of the scheduled jobs, for the status.
+  package var jobs: (backup: JobStatus?, compaction: JobStatus?)
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called for events that have no ``NodeEvent``, with a text for the operator and a word for programs.

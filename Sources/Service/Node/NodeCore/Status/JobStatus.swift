@@ -1,0 +1,47 @@
+import Corestore
+package import JSON
+
+/// The state of a node's scheduled backups or compactions. Times are in milliseconds, by the node's clock.
+package struct JobStatus: Sendable {
+  /// When the last successful run began; nil before the first.
+  package var time: UInt64?
+  package var age: UInt64?
+  /// Whether a run is under way, or waits to start.
+  package var isDue = false
+  package var isRunning = false
+  /// Why the last run failed; nil if it succeeded.
+  package var failure: String?
+  /// What the node waits for before it starts a run that is due.
+  package var delay: String?
+  package var needsOperator = false
+
+  package init() {}
+
+  /// One line for people.
+  package var text: String {
+    let last = age.map { "last succeeded " + Age.text(milliseconds: $0) } ?? "none has succeeded yet"
+    return [
+      last, isRunning ? "one is running" : delay.map { "the next waits for \($0)" }, failure.map { "failed: \($0)" },
+    ]
+    .compactMap(\.self).joined(separator: "; ")
+  }
+
+  func wait(_ reason: NodeStatus.Reason) -> NodeWait? {
+    needsOperator ? NodeWait(reason, "a \(reason.rawValue): \(text)") : nil
+  }
+
+  package var json: JSON {
+    func number(_ value: UInt64?) -> JSON { value.map { .integer(Int64(clamping: $0)) } ?? .null }
+    return [
+      "time": number(time), "age": number(age), "due": .bool(isDue), "running": .bool(isRunning),
+      "failure": failure.map { .string($0) } ?? .null, "waits": delay.map { .string($0) } ?? .null,
+      "healthy": .bool(!needsOperator),
+    ]
+  }
+
+  init(_ json: JSON) {
+    (time, age) = (json["time"]?.unsigned, json["age"]?.unsigned)
+    (isDue, isRunning) = (json["due"]?.bool == true, json["running"]?.bool == true)
+    (failure, delay, needsOperator) = (json["failure"]?.string, json["waits"]?.string, json["healthy"]?.bool == false)
+  }
+}

@@ -1,0 +1,63 @@
+import Basics
+import ByteCoding
+import RegistryNode
+
+/// The results of a scheduled job, and the rules for when it is due, retried and reported. Times are in milliseconds
+/// since 1970.
+struct JobRecord: Equatable {
+  static let day: UInt64 = 86_400_000
+  /// A clock that is set back by less than this repeats no run.
+  private static let tolerance: UInt64 = 300_000
+
+  /// What the results are about.
+  let subject: String
+  /// From when on the first run could have succeeded.
+  var since: UInt64
+  /// When the last successful run began.
+  private(set) var successTime: UInt64?
+  /// The failures since then, and the cause of the last.
+  private(set) var failureCount: UInt64 = 0
+  private var failure = ""
+  /// When not to retry. It is not stored, so an operator can retry at once by a restart.
+  private var pause: Range<UInt64> = 0..<0
+
+  init(subject: String, since: UInt64) { (self.subject, self.since) = (subject, since) }
+
+  mutating func succeed(begunAt time: UInt64) { (successTime, failureCount, failure, pause) = (time, 0, "", 0..<0) }
+
+  /// The pauses grow quickly, since each failed backup may leave an incomplete snapshot.
+  mutating func fail(_ cause: String, at time: UInt64) {
+    pause = time..<time + TimeScale.scaled(UInt64(60_000) << (2 * min(failureCount, 4)))
+    (failureCount, failure) = (failureCount + 1, cause)
+  }
+
+  func isPaused(at time: UInt64) -> Bool { pause.contains(time) }
+
+  func isDailyRunDue(at time: UInt64) -> Bool {
+    guard let successTime, failureCount == 0 else { return true }
+    return time >= successTime + Self.day || time + Self.tolerance < successTime
+  }
+
+  func isDailyRunOverdue(at time: UInt64) -> Bool {
+    successTime == nil && failureCount > 0 || time > (successTime ?? since) + Self.day * 3 / 2
+  }
+
+  func status(at time: UInt64) -> JobStatus {
+    var status = JobStatus()
+    (status.time, status.age) = (successTime, successTime.map { time - min(time, $0) })
+    (status.failure, status.needsOperator) = (failureCount > 0 ? failure : nil, failureCount >= 3)
+    return status
+  }
+}
+
+extension JobRecord: CompactCodable {
+  func encode(into writer: inout Writer) {
+    for text in [subject, failure] { writer.string(text) }
+    for number in [since, failureCount, successTime ?? 0] { writer.uint(number) }
+  }
+
+  init(from reader: inout Reader) throws(DecodingError) {
+    (subject, failure, since, failureCount) = try (reader.string(), reader.string(), reader.uint(), reader.uint())
+    if case let time = try reader.uint(), time > 0 { successTime = time }
+  }
+}

@@ -1,0 +1,170 @@
+import Autobase
+import Basics
+import ByteCoding
+import Corestore
+import Registry
+import RegistryNode
+
+/// Starts a node's backups and compactions when they are due, and keeps their results (docs/internals/adr/0053). It runs
+/// on the event loop of the process that talks to the peers, since that knows their clocks.
+final class JobScheduler {
+  /// How long one job waits for the other, and the first backup for ``joiningReasons``.
+  private static let patienceMilliseconds = TimeScale.scaled(UInt64(3_600_000))
+  /// How much uptime a crash may lose.
+  private static let saveMilliseconds = TimeScale.scaled(UInt64(600_000))
+  /// With these waits, the store lacks much of the database.
+  private static let incompleteReasons: Set<NodeStatus.Reason?> = [
+    .bootstrap, .recovery, .behind, .fastForward, .viewBlocks,
+  ]
+  /// A new node has these waits until it has joined. Other nodes may have them for long, and still need backups.
+  private static let joiningReasons: Set<NodeStatus.Reason?> = [
+    .notAdmitted, .peer, .firstNode, .blocks, .missingNode, .files, .program,
+  ]
+
+  private unowned let host: NodeHost
+  private let jobs: any ScheduledJobs
+  private let reporter: Reporter
+  private var state: JobFile
+  /// The time of the event loop at the start, and up to which `state` has the uptime.
+  private let startTime: UInt64
+  private var saveTime: UInt64
+  private var folderCheck: JobRun?
+  private var isFolderUnusable = false
+  private var backup: JobRun?
+  private var backupDelay: String?
+  private var compaction: (run: JobRun, length: UInt64)?
+
+  init(_ jobs: any ScheduledJobs, of host: NodeHost, _ reporter: Reporter, at now: UInt64) {
+    (self.jobs, self.host, self.reporter, startTime, saveTime) = (jobs, host, reporter, now, now)
+    state = JobFile.read(in: host.directory)
+    guard let target = jobs.backupTarget.map({ "\(Hex.encode(host.registryKey.bytes)) \($0)" }) else { return }
+    if !state.backup.subject.isExactly(target) {
+      state.backup = JobRecord(subject: target, since: SystemClock.milliseconds())
+      save(at: now)
+    }
+    let wasUsed = state.backup.successTime != nil
+    folderCheck = JobRun { jobs.checkBackupFolder(wasUsed: wasUsed).map { .unusableFolder($0) } }
+  }
+
+  func tick(at now: UInt64) {
+    let (before, time) = (state, SystemClock.milliseconds())
+    collectResults(at: time)
+    if jobs.backupTarget != nil { startBackupIfDue(at: now, time) }
+    markHistory(at: now, time)
+    startCompactionIfDue(at: now, time)
+    if state != before || now >= saveTime + Self.saveMilliseconds { save(at: now) }
+  }
+
+  func save(at now: UInt64) {
+    (state.uptime, saveTime) = (uptime(at: now), now)
+    state.write(in: host.directory)
+  }
+
+  private func uptime(at now: UInt64) -> UInt64 { state.uptime + now - min(now, saveTime) }
+
+  private func collectResults(at time: UInt64) {
+    if let outcome = folderCheck?.outcome, let check = folderCheck.take(), outcome != .success { backup = check }
+    if let outcome = backup?.outcome, let run = backup.take() {
+      isFolderUnusable = if case .unusableFolder = outcome { true } else { false }
+      note(run, "backup", in: &state.backup, at: time)
+    }
+    if let outcome = compaction?.run.outcome, let (run, length) = compaction.take() {
+      if outcome == .success { state.marks.forget(through: length) }
+      note(run, "compaction", in: &state.compaction, at: time)
+    }
+  }
+
+  private func note(_ run: JobRun, _ name: String, in record: inout JobRecord, at time: UInt64) {
+    switch run.outcome {
+    case nil: break
+    case .success:
+      record.succeed(begunAt: run.time)
+      reporter.notice("The scheduled \(name) is done", event: name)
+    case .failure(let cause), .unusableFolder(let cause):
+      record.fail(cause, at: time)
+      reporter.problem("the scheduled \(name) failed: \(cause)")
+    }
+  }
+
+  private func mayStart(beside other: JobRun?) -> Bool {
+    other?.hasTaken(milliseconds: Self.patienceMilliseconds) != false
+  }
+
+  // MARK: Backups
+
+  private func startBackupIfDue(at now: UInt64, _ time: UInt64) {
+    backupDelay = folderCheck == nil ? nil : "the check of its folder"
+    guard backup == nil, folderCheck == nil, state.backup.isDailyRunDue(at: time), !state.backup.isPaused(at: time),
+      mayStart(beside: compaction?.run)
+    else { return }
+    let wasUsed = state.backup.successTime != nil
+    // A node that was down gets a moment to catch up, or its snapshot of the day would be stale.
+    backupDelay = delay(mayBeJoining: now < startTime + Self.patienceMilliseconds / (wasUsed ? 60 : 1))
+    // A node that has nothing to back up is not overdue.
+    if host.node.base.info.members == 0, time > state.backup.since + Self.saveMilliseconds { state.backup.since = time }
+    guard backupDelay == nil else { return }
+    backup = JobRun { [jobs, store = host.directory] in
+      jobs.checkBackupFolder(wasUsed: wasUsed).map { .unusableFolder($0) }
+        ?? jobs.backUp(store: store).map { .failure($0) }
+    }
+  }
+
+  /// What the node must have before a job is of use.
+  private func delay(mayBeJoining: Bool) -> String? {
+    do {
+      let status = try host.status()
+      var reasons = Self.incompleteReasons
+      if mayBeJoining { reasons.formUnion(Self.joiningReasons.union(host.joined == nil ? [] : [.membership])) }
+      return status.waits.first { reasons.contains($0.knownReason) }?.text
+        ?? (status.base.info.members == 0 ? "the database" : nil)
+    } catch { return "the store: \(error)" }
+  }
+
+  var backupStatus: JobStatus? {
+    guard jobs.backupTarget != nil, case let time = SystemClock.milliseconds() else { return nil }
+    var status = state.backup.status(at: time)
+    (status.isDue, status.isRunning, status.delay) = (state.backup.isDailyRunDue(at: time), backup != nil, backupDelay)
+    if isFolderUnusable || state.backup.isDailyRunOverdue(at: time) { status.needsOperator = true }
+    return status
+  }
+
+  // MARK: Compactions
+
+  private func markHistory(at now: UInt64, _ time: UInt64) {
+    guard let age = jobs.historyMilliseconds, let clocks = host.driver.clocks(at: now), case let base = host.node.base,
+      let length = try? base.reading({ try base.view(RegistryView.name).signedLength })
+    else { return }
+    // A forced replacement of the indexers can undo signed changes, so lengths from before it say nothing.
+    let history = "\(Hex.encode(base.key.bytes)) \(base.info.encryptionLength)"
+    if state.compaction.subject != history {
+      (state.compaction, state.marks) = (JobRecord(subject: history, since: time), HistoryMarks())
+    }
+    state.marks.note(length, keeping: age, clocks, uptime: uptime(at: now))
+  }
+
+  /// The length of the view before which history is due to be deleted.
+  private func expiredLength(at now: UInt64) -> UInt64? {
+    guard let age = jobs.historyMilliseconds, let clocks = host.driver.clocks(at: now) else { return nil }
+    return state.marks.length(olderThan: age, clocks, uptime: uptime(at: now))
+  }
+
+  private func startCompactionIfDue(at now: UInt64, _ time: UInt64) {
+    guard compaction == nil, !state.compaction.isPaused(at: time), mayStart(beside: backup ?? folderCheck),
+      let length = expiredLength(at: now)
+    else { return }
+    // Later, a store that lacks blocks lets the compaction fail, so that it is reported.
+    if now < startTime + Self.patienceMilliseconds, delay(mayBeJoining: false) != nil { return }
+    let run = JobRun { [jobs, store = host.directory] in jobs.compact(store: store, before: length).map { .failure($0) }
+    }
+    compaction = (run, length)
+  }
+
+  func compactionStatus(at now: UInt64) -> JobStatus? {
+    guard jobs.historyMilliseconds != nil else { return nil }
+    var status = state.compaction.status(at: SystemClock.milliseconds())
+    (status.isDue, status.isRunning) = (expiredLength(at: now) != nil, compaction != nil)
+    status.needsOperator =
+      status.isDue && status.needsOperator || compaction?.run.hasTaken(milliseconds: JobRecord.day) == true
+    return status
+  }
+}
