@@ -4,7 +4,10 @@ import ToolKit
 struct BackupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "backup", abstract: "Back up the whole store to a file or a repository, even while the node runs.",
-    usage: "registry-admin backup [<options>] <file>\nregistry-admin backup [<options>] --repository <dir>")
+    usage: """
+      registry-admin backup [<options>] <file>
+      registry-admin backup [<options>] --repository <dir>
+      """)
 
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions

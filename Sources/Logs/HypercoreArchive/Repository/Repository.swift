@@ -63,7 +63,8 @@ package final class Repository {
 
   /// Missing parents are not made, since they usually mean that a disk is not mounted.
   private static func create(_ path: String) throws {
-    try makeFolder(path)
+    // The owner is taken from what precedes the last slash.
+    try makeFolder((path.hasPrefix("/") ? "/" : "./") + path.split(separator: "/").joined(separator: "/"))
     let names = try names(in: path)
     guard !names.contains(marker) else { return }
     guard names.allSatisfy({ $0 == "lost+found" || $0.hasPrefix(".") }) else { throw NotARepository(path: path) }

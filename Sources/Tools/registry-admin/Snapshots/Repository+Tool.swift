@@ -29,7 +29,7 @@ extension Repository {
     case StoreError.diskFull, BackupError.system(_, _, ENOSPC), BackupError.system(_, _, EDQUOT):
       ToolError(
         .localIO, "the disk of \(path) is full, so no snapshot was added",
-        hint: "`registry-admin snapshots thin --keep-within AGE \(SafeText.word(path))` deletes old snapshots")
+        hint: "`registry-admin snapshots thin --keep-within 7d \(SafeText.word(path))` keeps only the last week")
     default: error
     }
   }

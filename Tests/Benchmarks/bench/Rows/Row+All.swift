@@ -4,5 +4,5 @@ extension Row {
     machine + logs + growth + proofs + bees + databases + bases + orders + graphs + causal + classicViews + streams
     + applyPrograms + archives
     + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + mirror + nodes + queries
-    + processes
+    + processes + backups
 }
