@@ -1,7 +1,5 @@
 import ArgumentParser
-import ByteCoding
 import Glibc
-import HypercoreCrypto
 import RegistryNode
 import SystemPackage
 import ToolKit
@@ -24,8 +22,12 @@ struct MakeTokenCommand: ParsableCommand {
   @Argument(help: "The name of the token's user, shown as the author of uploads.")
   var name: String
 
-  func validate() throws {
-    if RightsLine.grant(right) == nil { throw ValidationError("--right takes read, write, write:PREFIX or admin") }
+  func validate() throws { try Self.check([right], name) }
+
+  static func check(_ rights: [String], _ name: String) throws {
+    if rights.contains(where: { RightsLine.grant($0) == nil }) {
+      throw ValidationError("--right takes read, write, write:PREFIX or admin")
+    }
     guard !name.allSatisfy(\.isWhitespace), name.utf8.count <= 200,
       !name.unicodeScalars.contains(where: { $0.value < 32 }),
       !name.contains(where: \.isNewline)
@@ -33,7 +35,7 @@ struct MakeTokenCommand: ParsableCommand {
   }
 
   func run() throws {
-    let token = RightsLine.tokenPrefix + Hex.encode(Array(Fixed32.random().bytes.prefix(20)))
+    let token = RightsLine.newToken()
     do {
       let output = try FileDescriptor.open(file, .readWrite, options: [.create, .append], permissions: .ownerReadWrite)
       try output.closeAfter {

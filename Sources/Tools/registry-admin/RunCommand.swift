@@ -33,7 +33,9 @@ struct RunCommand: ParsableCommand {
       ["rpc-serve", "--storage", path, "--sync", sync.rawValue] + (options.json ? ["--json"] : [])
       + Messages.arguments + serverOptions
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
-    try Self.check(program ?? "rpc-serve", arguments + ((founding.join ?? founding.joinFile) == nil ? [] : ["--joins"]))
+    let plan =
+      (founding.join ?? founding.joinFile) != nil ? ["--joins"] : founding.isPrivate ? ["--founds-private"] : []
+    try Self.check(program ?? "rpc-serve", arguments + plan)
     try Setup(location: location, options: options, founding: founding).perform()
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }

@@ -28,6 +28,7 @@ struct StageOptionsCommand: ParsableCommand {
       return isTaken
     }
     if stage == "check", words.contains(where: { $0.hasPrefix("--join") }) { taken.append("--joins") }
+    if stage == "check", words.contains("--private") { taken.append("--founds-private") }
     try Output.standard().line(taken.map(SafeText.word).joined(separator: " "))
   }
 

@@ -101,6 +101,10 @@ package struct DatabaseRule {
       try note(reply: answer.reply, of: origin, in: view)
       reply = answer.reply
     case .eraseReplies(let keys): try Replies(view).erase(keys)
+    case .configure(let setting):
+      try SettingTable(view.bee).apply(setting)
+      guard let deletion = definition.carried(by: setting) else { break }
+      return try carryOut(deletion, definition, from: origin, in: view, host: host, reply: &reply)
     case .reindex: try view.reindex()
     case .rewrite(let keys):
       for key in keys { if let entry = try view.bee.get(key) { try view.bee.put(key, entry.value ?? []) } }

@@ -16,6 +16,7 @@ package import Hypercore
 /// | `refused/WRITER/LENGTH` | the ``WriteRefusal`` of that log entry |
 /// | `once/…` | see ``IdempotencyTable`` |
 /// | `reply/…` | see ``Replies`` |
+/// | `setting/…`, `settings` | see ``SettingTable`` |
 /// | `rewritten` | empty: the end of a `rewrite`, or of an `edit` that has mended an index |
 /// | `model/…`, `moved/…`, `stand-in/…` | in the registry: see ``VersionTable`` |
 package final class DatabaseView {

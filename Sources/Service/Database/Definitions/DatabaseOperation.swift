@@ -20,6 +20,7 @@ package enum DatabaseOperation: Sendable {
     case extend
     case mergeEdit = 0x10_0003
     case eraseReplies
+    case configure
 
     package var name: String {
       switch self {
@@ -36,6 +37,7 @@ package enum DatabaseOperation: Sendable {
       case .extend: "extend"
       case .mergeEdit: "merge-edit"
       case .eraseReplies: "erase-replies"
+      case .configure: "configure"
       }
     }
   }
@@ -67,6 +69,7 @@ package enum DatabaseOperation: Sendable {
   case rewrite([[UInt8]])
   /// Keys of the bee to delete, if they are those of replies.
   case eraseReplies([[UInt8]])
+  case configure(SettingOperation)
 
   /// Whether it may be a part of ``once(_:)``, which must not change what its other parts mean.
   package var changesOnlyRecords: Bool {
@@ -119,6 +122,7 @@ package enum DatabaseOperation: Sendable {
     case .reindex: return message(.reindex)
     case .program(let program, let request): return prefixed(program.id, request)
     case .model(let operation): return operation.encoded()
+    case .configure(let operation): return message(.configure, operation.encoded())
     case .once(let operation): return message(.once, operation.encoded())
     case .rewrite(let keys): return message(.rewrite, prefixed(UInt64(keys.count), keys.flatMap(counted)))
     case .eraseReplies(let keys): return message(.eraseReplies, prefixed(UInt64(keys.count), keys.flatMap(counted)))
@@ -144,6 +148,7 @@ extension Definition {
     case .setSchema: return try .setSchema(parent: reader.fixed32(), text: reader.buffer())
     case .extend: return isRegistry ? try .extend(parent: reader.fixed32(), text: reader.buffer()) : nil
     case .reindex: return .reindex
+    case .configure: return .configure(try reader.value())
     case .once: return .once(try reader.value())
     case .rewrite, .eraseReplies:
       var keys: [[UInt8]] = []
@@ -224,6 +229,14 @@ extension Definition {
     try operation(seen.message).flatMap { $0.modelsAtStake == nil ? nil : $0 }
   }
 
+  /// The deletion that a setting has asked for; nil for anything else.
+  package func carried(by setting: SettingOperation) -> DatabaseOperation? {
+    guard setting.action == .enforce, let inner = try? operation(setting.value), case .model(.asSeen) = inner else {
+      return nil
+    }
+    return inner
+  }
+
   /// The operations that a `once` has in it, or else the message itself.
   package func parts(of message: [UInt8]) -> [[UInt8]] {
     if case .once(let once)? = try? operation(message) { once.writes.flatMap(\.messages) } else { [message] }
@@ -270,6 +283,12 @@ extension Definition {
       let part = try shown(inner)
       (request["operation"], request["request"]) = (.string(part.name), part.request)
       return (operation.kind.name, .object(request))
+    case .configure(let operation):
+      var request = operation.json
+      if let part = try carried(by: operation).map(shown) {
+        (request["operation"], request["request"]) = (.string(part.name), part.request)
+      }
+      return common(.configure, .object(request))
     case .once(let once):
       let writes = try once.writes.map { write -> JSON in
         let parts = try write.messages.compactMap { try? self.operation($0) }.filter(\.changesOnlyRecords).map(shown)

@@ -22,7 +22,7 @@ package import Replication
 /// | `Transfer` | fetches and verifies files, and decides which logs peers may read |
 /// | `Leases` | stores versions and blocks temporarily, for publishers and readers |
 /// | `Publishing` | turns a drive into a version, and keeps each entry's drive at `main` |
-/// | `Retention` | tracks ages and last uses, and expires trash and abandoned versions |
+/// | `Retention` | tracks ages and last uses, enforces retention rules, and expires trash and abandoned versions |
 ///
 /// ``ReplicaManager`` drives the node's work in short ticks on the event loop. It acts on the signed view, which no
 /// reordering of log entries can undo. A replica that the view lists is never deleted: the node first appends an
@@ -62,6 +62,7 @@ package final class ReplicaManager {
   private var leases = ReplicaLeases()
   private var longPolls = LongPolls()
   private var expiry = Expiry()
+  private var rules = RuleEnforcer()
   private var ages = RetentionClock()
   private let uses: UseExchange
   private var mainDriveSync: MainDriveSync
@@ -226,6 +227,7 @@ package final class ReplicaManager {
     }
     var operations = corrections.isEmpty ? [] : [ModelOperation.noteCopies(corrections)]
     if isCurrent { operations += try expired() }
+    let surplus = try isCurrent ? surplus() : []
     uses.save(at: now)
     if isCurrent, keepsFiles { operations += try mainDriveSync.step(catalog, at: node, now: now) }
     try leases.step(logs, in: node.store, at: now)
@@ -239,16 +241,17 @@ package final class ReplicaManager {
     if replicas.hasDeleted.take() != nil { try replicator.logsChanged() }
     for time in [
       replicas.nextDeadline, leases.nextDeadline, models.plain.nextDeadline, planning.time, expiry.nextDeadline,
-      keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline,
+      keepsFiles ? mainDriveSync.nextDeadline : nil, ages.nextDeadline, uses.nextDeadline, rules.nextDeadline,
     ] { wake(at: time) }
     if replicas.queue.isBusy || !isCurrent { wake(at: now) }
     // Hold back operations that some member may not support. The next plan retries them.
-    guard !operations.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
-      case let known = try operations.filter({ try gate.doubt(about: .model($0)) == nil }), !known.isEmpty
+    let all = operations.map(DatabaseOperation.model) + surplus
+    guard !all.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
+      case let known = try all.filter({ try gate.doubt(about: $0) == nil }), !known.isEmpty
     else { return false }
     try node.store.write {
       try node.base.advance()
-      try node.append(known.map { try gate.admit(.model($0)) })
+      try node.append(known.map(gate.admit))
     }
     return true
   }
@@ -280,6 +283,14 @@ package final class ReplicaManager {
     }
   }
 
+  private func surplus() throws -> [DatabaseOperation] {
+    guard let signed = models.notes, !catalog.items.isEmpty || rules.nextDeadline != nil else { return [] }
+    return try node.base.reading {
+      try rules.operations(
+        catalog, signed: signed, newest: VersionTable(node.records.bee), time: node.store.context.clock(), at: now)
+    }
+  }
+
   /// The feature gate. As for calls, it uses the heartbeats in memory, because the node stores none for a member whose
   /// log it lacks.
   private var gate: FeatureGate { FeatureGate(node) { [heartbeats] in heartbeats.exchange.table[$0]?.card } }
@@ -304,6 +315,7 @@ package final class ReplicaManager {
     let before = models.plain.drives
     defer {
       let changed = models.takeChanged()
+      rules.noteChanges(of: models.takeChangedNames())
       replicas?.pending.formUnion(changed.ids)
       replicas?.changedDrives.formUnion(changed.drives)
       mainDriveSync.pending.formUnion(changed.drives)

@@ -84,6 +84,7 @@ package enum Refounding {
         DatabaseOperation.model(.redirect(name: "\0", newName: $0.newName, formerNames: [$0.name]))
       }
       try append(redirects, node)
+      try suspend(old.settings(), at: node)
       return node
     }
     for record in try store.cores() {
@@ -91,6 +92,16 @@ package enum Refounding {
       if try log.userData(UserDataKey.referrer) == old.base.key.bytes { try store.free([0..<log.length], of: log) }
     }
     return node
+  }
+
+  /// Gives a restored node the grants and retention rules of its backup, all suspended: any may have been removed since.
+  package static func suspend(_ old: SettingTable, at node: RegistryNode) throws {
+    let target = node.settings()
+    var operations = try (old.isRestricted() ? target.restricting() : []) + old.grants(suspended: true, for: target)
+    var rules: [RetentionRule] = try old.retention().items()
+    for index in rules.indices { rules[index].isSuspended = true }
+    if !rules.isEmpty { operations.append(try target.retention().setting(rules)) }
+    try append(operations, node)
   }
 
   private static func copy(model name: String, _ notes: VersionTable, to node: RegistryNode) throws {

@@ -39,7 +39,7 @@ struct PresignedURLs {
       case .model(let name, .file(let revision, let path)): [name, revision, path]
       default: []
       }
-    let texts = [caller?.token ?? "", size ?? "", until] + subject
+    let texts = [caller.map { Hex.encode($0.keyPair.publicKey.bytes) } ?? "", size ?? "", until] + subject
     return Blake2b.hash(Writer.bytes { writer in for text in texts { writer.string(text) } }, key: key)
   }
 }

@@ -47,6 +47,8 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
   /// collections.
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)? {
     loop.assertOnThread()
+    // Each request comes here first, so its token is judged by the present grants.
+    host.followGrants()
     return hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
   }
 

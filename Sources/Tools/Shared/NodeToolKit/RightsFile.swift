@@ -95,6 +95,6 @@ extension Grant {
 
 extension RightsLine.Holder {
   fileprivate func isNamed(by word: String) -> Bool {
-    self == .token(word) || self == (try? KeyIdentifier.decode(word)).map { .key($0) }
+    self == Self(token: word) || self == (try? KeyIdentifier.decode(word)).map { .key($0) }
   }
 }

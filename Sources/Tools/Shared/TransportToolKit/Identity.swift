@@ -15,7 +15,7 @@ package struct Identity: ParsableArguments {
   private static let state = Mutex<(file: String?, keyPair: KeyPair?)>((nil, nil))
 
   package static let hint =
-    "`rpc-call --make-identity FILE` makes a key, --identity FILE uses it, and the node's --rights admit it"
+    "`rpc-call --make-identity FILE` makes a key, --identity FILE uses it, and `registry-admin grant NAME --key KEY` admits it"
 
   package init() {}
 

@@ -71,6 +71,9 @@ struct UndeleteCommand: ParsableCommand {
     let list = TrashList(zip(items, held).filter(\.1).map(\.0), signed)
     if options.json { try list.write(options) }
     if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
+    if (try SettingTable(signed.notes.bee).retention().items() as [RetentionRule]).rule(for: target) != nil {
+      Messages.note("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
+    }
     guard list.items.count == items.count else {
       throw ToolError(
         .refused, "not all is back: \(target) has other branches or tags of the same names by now, or has just changed",

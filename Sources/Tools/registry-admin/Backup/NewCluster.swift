@@ -14,6 +14,13 @@ struct NewCluster {
   let completeness: Completeness
   /// The deletions in the trash of a registry that got a new key, which are not carried over.
   private let lostTrashCount: Int
+  private let suspended: (grantCount: Int, ruleCount: Int)
+
+  private init(_ node: RegistryNode, keepsKey: Bool, _ completeness: Completeness, lostTrashCount: Int) throws {
+    (self.keepsKey, self.completeness, self.lostTrashCount) = (keepsKey, completeness, lostTrashCount)
+    let rules: [RetentionRule] = try node.settings().retention().items()
+    suspended = (try node.settings().holders().flatMap(\.grants).count, rules.count)
+  }
 
   /// - Parameter describe: is called before the store is moved into place.
   static func make<R>(
@@ -34,13 +41,14 @@ struct NewCluster {
         let old = try RegistryNode(reader)
         let count = try VersionTable(old.records.bee).trash().count
         let node = try Refounding.copy(old, into: store, programs: StorePrograms(of: store))
-        return try describe(node, ownLogs, NewCluster(keepsKey: false, completeness: found, lostTrashCount: count))
+        return try describe(node, ownLogs, NewCluster(node, keepsKey: false, found, lostTrashCount: count))
       }
       _ = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
       let node = try RegistryNode.forTool(store)
       try Refounding.takeOver(node)
+      try Refounding.suspend(node.settings(), at: node)
       try node.markAsRestored(from: member)
-      return try describe(node, ownLogs, NewCluster(keepsKey: true, completeness: found, lostTrashCount: 0))
+      return try describe(node, ownLogs, NewCluster(node, keepsKey: true, found, lostTrashCount: 0))
     }
   }
 
@@ -56,6 +64,15 @@ struct NewCluster {
   func warn() {
     if !keepsKey { Messages.warning("the backup has no secrets of a member, so the registry gets a new key") }
     if lostTrashCount > 0 { Messages.warning("the trash, with \(counted(lostTrashCount, "deletion")), is left behind") }
+    if suspended.grantCount > 0 {
+      Messages.warning(
+        "\(counted(suspended.grantCount, "grant is", "grants are")) suspended, since the backup may lack revocations")
+      Messages.hint(GrantsCommand.resumingHint)
+    }
+    if suspended.ruleCount > 0 {
+      Messages.warning("\(counted(suspended.ruleCount, "retention rule is", "retention rules are")) suspended")
+      Messages.hint(RetentionCommand.resumingHint)
+    }
     completeness.warnOfFiles(in: "the new cluster")
   }
 

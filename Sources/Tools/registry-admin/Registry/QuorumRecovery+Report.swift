@@ -59,6 +59,7 @@ extension RecoverQuorumCommand {
       table.add(
         "given up", "what \(text(key, plan)) wrote after block \(length) of its log and sent to no remaining node")
     }
+    if plan.hasGrants { table.add("check", "`registry-admin grants`, since what is given up may include revocations") }
     table.add("changes", "the database view key: JavaScript readers of \(options.text(plan.viewKey)) get nothing new")
     table.add(
       "first", "make sure that no lost node runs: it would decide separately until it is connected again")

@@ -26,6 +26,7 @@ extension RecoverQuorumCommand {
     /// Nil unless it is a registry whose entries are all here.
     var entryCount: Int?
     var refusal: ToolError?
+    var hasGrants = false
   }
 
   func perform() throws {
@@ -34,7 +35,8 @@ extension RecoverQuorumCommand {
     let live = LiveStatus.listen(directory: directory)
     func proceed() throws -> (node: RegistryNode, plan: Plan) {
       let node = try RegistryNode.forTool(store)
-      let plan = try decide(node, live)
+      var plan = try decide(node, live)
+      plan.hasGrants = (try? node.settings().isRestricted()) == true
       if let replacement = plan.replacement, isCarriedOut(plan) {
         // Only a member that has written can become an indexer, and a plain writer need never have.
         if node.base.local?.length == 0 { try node.base.appendAck() }

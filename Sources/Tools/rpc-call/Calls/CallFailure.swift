@@ -80,7 +80,7 @@ extension CallFailure {
       let key = KeyIdentifier.encode(settings.identity.publicKey)
       hints = [
         settings.hasKeptIdentity
-          ? "this caller's key is \(key); the server must allow it, as `rpc-serve --rights` does"
+          ? "this caller's key is \(key); the server must allow it, as `registry-admin grant NAME --key KEY` does"
           : settings.isOfStore
             ? "the store's own key may only read and write; `registry-admin` changes the members"
             : "this caller's key is \(key), and a new one each time; \(Identity.hint)"

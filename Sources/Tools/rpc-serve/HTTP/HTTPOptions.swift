@@ -94,11 +94,13 @@ struct HTTPOptions: ParsableArguments {
 
   /// Checks that the options and the settings fit together, without opening the file of tokens.
   ///
-  /// - Parameter hasRights: whether there is a file of rights, which may have tokens.
-  func check(hasRights: Bool) throws { if let listen { _ = try access(at: listen.address, hasRights) } }
+  /// - Parameter hasRights: whether tokens may come from a permissions file or from grants.
+  func check(hasRights: @autoclosure () -> Bool) throws {
+    if let listen { _ = try access(at: listen.address, hasRights) }
+  }
 
   /// Nil without `--http`.
-  func setup(_ rights: Rights, hasRights: Bool) throws -> HTTPSetup? {
+  func setup(_ rights: Rights, hasRights: @autoclosure () -> Bool) throws -> HTTPSetup? {
     guard let address = listen?.address else { return nil }
     try address.checkPlace()
     var access = try access(at: address, hasRights)
@@ -110,7 +112,7 @@ struct HTTPOptions: ParsableArguments {
   }
 
   /// Other machines need a token even to read, unless the operator says otherwise.
-  private func access(at address: TransportAddress, _ hasRights: Bool) throws -> Access {
+  private func access(at address: TransportAddress, _ hasRights: () -> Bool) throws -> Access {
     let settings = try Settings()
     let url = self.url ?? settings.value(.httpURL)
     var publicAddress: PublicAddress?
@@ -123,7 +125,7 @@ struct HTTPOptions: ParsableArguments {
     let chosen = try chosenReaders(settings)
     let reached = url ?? (address.isLocal ? nil : "\(address)")
     let needsToken = chosen.map { $0 == .token } ?? (reached != nil)
-    if needsToken, tokenFile == nil, !hasRights {
+    if needsToken, tokenFile == nil, !hasRights() {
       let cause = reached.map { "other machines can reach \($0)" } ?? "the server needs a token for reading"
       throw ToolError(
         .usage, "\(cause), but no option names the tokens of those who may use it",

@@ -32,6 +32,8 @@ struct SignedModels {
     exchange(&catalog.changed, with: ([], []))
   }
 
+  mutating func takeChangedNames() -> Set<ExactText> { exchange(&catalog.changedNames, with: []) }
+
   /// - Returns: whether the catalogue has all that is signed, and whether all offers have been looked up.
   mutating func read(at now: UInt64, _ logs: DriveLogs, work: inout Int) throws -> (versions: Bool, offers: Bool) {
     let node = sharing.node

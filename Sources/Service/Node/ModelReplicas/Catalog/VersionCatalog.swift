@@ -43,6 +43,8 @@ struct VersionCatalog {
   private(set) var cursor = ViewCursor(VersionTable.range)
   /// The versions that have changed, and their drives.
   var changed = (ids: Set<VersionID>(), drives: Set<Fixed32>())
+  /// The models whose versions, branches or tags have changed.
+  var changedNames: Set<ExactText> = []
   private let keepsSizes: Bool
 
   init(keepsSizes: Bool) { self.keepsSizes = keepsSizes }
@@ -56,7 +58,9 @@ struct VersionCatalog {
     var cursor = cursor
     defer { self.cursor = cursor }
     return try cursor.advance(in: signed, to: length, work: &work) { key, value in
-      switch VersionTable.subject(of: key) {
+      let subject = VersionTable.subject(of: key)
+      if let subject { changedNames.insert(ExactText(subject.name)) }
+      switch subject {
       case (let name, .version(let id))?: set(Key(name: ExactText(name), id: id), value)
       case (let name, .standing(let id))?:
         // A version's key sorts before the key of its `Standing`, so the item exists by now.

@@ -8,7 +8,8 @@ package import RegistryCalls
 /// authorizes all writes, over RPC or HTTP.
 package struct PermissionTable: Sendable {
   package struct Bearer: Sendable {
-    package let token: String
+    /// The token as the client has sent it; empty in ``PermissionTable/allBearers``, since the table has only hashes.
+    package fileprivate(set) var token = ""
     package let keyPair: KeyPair
     package fileprivate(set) var grant: Grant
   }
@@ -23,9 +24,9 @@ package struct PermissionTable: Sendable {
     for line in lines {
       switch line.holder {
       case .key(let key): self.rights.add(line.grant, for: key)
-      case .token(let token):
-        let seed = Self.seed(token)
-        var bearer = bearers[seed] ?? Bearer(token: token, keyPair: KeyPair(seed: seed), grant: line.grant)
+      case .token(let hash):
+        let seed = Self.seed(hash)
+        var bearer = bearers[seed] ?? Bearer(keyPair: KeyPair(seed: seed), grant: line.grant)
         self.rights.add(line.grant, for: bearer.keyPair.publicKey)
         bearer.grant = self.rights.grants[bearer.keyPair.publicKey] ?? line.grant
         bearers[seed] = bearer
@@ -33,8 +34,13 @@ package struct PermissionTable: Sendable {
     }
   }
 
-  private static func seed(_ token: String) -> Fixed32 { Blake2b.hash(Array(token.utf8), key: secret) }
+  private static func seed(_ hash: Fixed32) -> Fixed32 { Blake2b.hash(hash.bytes, key: secret) }
 
-  package func bearer(of token: String) -> Bearer? { bearers[Self.seed(token)] }
+  package func bearer(of token: String) -> Bearer? {
+    var bearer = bearers[Self.seed(RightsLine.hash(ofToken: token))]
+    bearer?.token = token
+    return bearer
+  }
+
   package var allBearers: [Bearer] { Array(bearers.values) }
 }

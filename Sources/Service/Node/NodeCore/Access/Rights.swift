@@ -11,14 +11,15 @@ package protocol RightsSource: Sendable {
   mutating func follow() -> Bool
 }
 
-/// The permissions from a server's options and files, which may change while it runs. Thread-safe.
+/// The permissions from a server's options and files and its cluster's grants, which may change while it runs. Thread-safe.
 package final class Rights: Sendable {
   private struct State {
     var fixed: RegistryRights
     var sources: [any RightsSource]
+    var granted: [RightsLine] = []
     var table = PermissionTable()
 
-    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines)) }
+    mutating func update() { table = PermissionTable(fixed, sources.flatMap(\.lines) + granted) }
   }
 
   private let state: Mutex<State>
@@ -36,6 +37,18 @@ package final class Rights: Sendable {
       $0.fixed.add(grant, for: key)
       $0.update()
     }
+  }
+
+  /// Replaces the cluster's grants.
+  ///
+  /// - Parameter isRestricted: whether callers on this machine need a permission to write from now on.
+  func setGranted(_ lines: [RightsLine], isRestricted: Bool) {
+    state.withLock {
+      if isRestricted, $0.fixed.unnamedWriters == .onThisMachine { $0.fixed.unnamedWriters = .none }
+      $0.granted = lines
+      $0.update()
+    }
+    changes.add(1, ordering: .relaxed)
   }
 
   /// The permissions after reloading changed sources, so that a change applies to the very next request.

@@ -7,7 +7,9 @@ package import RegistryCalls
 package struct RightsLine: Sendable, Hashable {
   package enum Holder: Sendable, Hashable {
     case key(Fixed32)
-    case token(String)
+    case token(hash: Fixed32)
+
+    package init(token: String) { self = .token(hash: RightsLine.hash(ofToken: token)) }
   }
 
   /// Why a line is invalid. The text never contains a token.
@@ -21,6 +23,15 @@ package struct RightsLine: Sendable, Hashable {
   package let holder: Holder
   package let grant: Grant
 
+  init(_ grant: Grant, to holder: Holder) {
+    var grant = grant
+    if case .token = holder { grant.isOfToken = true }
+    (self.grant, self.holder) = (grant, holder)
+  }
+
+  package static func newToken() -> String { tokenPrefix + Hex.encode(Array(Fixed32.random().bytes.prefix(20))) }
+  static func hash(ofToken token: String) -> Fixed32 { Blake2b.hash(Array(token.utf8)) }
+
   /// Parses a line; nil for a blank line or a comment.
   ///
   /// - Parameter hasKeys: whether the file names keys. Its tokens must then look like tokens: a key is no secret, and a
@@ -29,14 +40,14 @@ package struct RightsLine: Sendable, Hashable {
     let words = line.split { $0.isWhitespace }.map { String($0) }
     guard let first = words.first, !first.hasPrefix("#") else { return nil }
     let name = words.dropFirst(2).drop { $0 == "#" }.joined(separator: " ")
-    guard var grant = Self.grant(first, name) else {
+    guard let grant = Self.grant(first, name) else {
       throw Fault(description: "a line begins with read, write or admin, or with write:PREFIX")
     }
     guard words.count > 1 else {
       throw Fault(description: "the \(hasKeys ? "key or token" : "token") is missing after \(first)")
     }
-    grant.isOfToken = !hasKeys || words[1].hasPrefix(Self.tokenPrefix)
-    (self.grant, holder) = (grant, try grant.isOfToken ? Self.token(words[1]) : Self.key(words[1]))
+    self.init(
+      grant, to: try !hasKeys || words[1].hasPrefix(Self.tokenPrefix) ? Self.token(words[1]) : Self.key(words[1]))
   }
 
   /// Parses the first word of a line; nil if it names no permission.
@@ -62,6 +73,6 @@ package struct RightsLine: Sendable, Hashable {
     guard word.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._~+/=".contains($0)) }) else {
       throw Fault(description: "a token has only letters, digits and -._~+/=")
     }
-    return .token(word)
+    return Holder(token: word)
   }
 }

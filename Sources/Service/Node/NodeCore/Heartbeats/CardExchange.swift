@@ -75,6 +75,10 @@ public final class CardExchange {
   package var contact = Contact()
   /// The ``NodeCard/parting`` for the next card of this node.
   var parting: Checkout?
+  /// The settings that this node enforces. A command may be waiting to hear of a change, so the next card is due soon.
+  package var settingStamps: SettingStamps? {
+    didSet { renewalTime = renewalTime.map { min($0, earliestRenewalTime) } }
+  }
   var makeCapabilities: () -> NodeCapabilities? = { nil }
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]

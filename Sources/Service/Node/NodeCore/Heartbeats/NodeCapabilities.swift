@@ -10,6 +10,8 @@ package struct NodeCapabilities: Hashable {
   var programs: ProgramList?
   /// See ``NodeRun/place``; nil from an earlier release.
   var place: UInt64?
+  /// The settings that the node enforces; nil before the first one.
+  var settings: SettingStamps?
 }
 
 extension NodeCapabilities: CompactCodable {
@@ -17,12 +19,15 @@ extension NodeCapabilities: CompactCodable {
     writer.bool(takesTurns)
     writer.bool(programs != nil)
     if let programs { writer.value(programs) }
-    if let place { writer.uint64(place) }
+    guard let place else { return }
+    writer.uint64(place)
+    if let settings { writer.value(settings) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     takesTurns = try reader.bool()
     if try reader.bool() { programs = try reader.value(ProgramList.self) }
     place = try? reader.uint64()
+    settings = try? reader.value()
   }
 }

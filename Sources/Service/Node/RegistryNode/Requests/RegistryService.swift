@@ -80,7 +80,7 @@ public final class RegistryService {
   public let node: RegistryNode
   public let rights: RegistryRights
   /// Gives the rights for each batch in place of ``rights``, for a server in which they change.
-  package var presentRights: (() -> RegistryRights)?
+  package var presentRights: (() throws -> RegistryRights)?
   /// Whether writes record their names in their ``CallState``, for the audit log.
   package var notesNames = false
   /// Number of connected peers, reported by `status`.
@@ -140,10 +140,11 @@ public final class RegistryService {
     var writes: [(index: Int, operations: MethodHandler.Operations, grant: Grant)] = []
     var looksAtRecords = false
     shares = [:]
-    let rights = calls.contains(where: \.writes) ? presentRights?() ?? rights : rights
+    let present = Result { try calls.contains(where: \.writes) ? presentRights?() : nil }
     let isShutOut = calls.contains(where: \.writes) && isShutOut()
     for (index, call) in calls.enumerated() {
       do {
+        let rights = try (call.writes ? present.get() : nil) ?? rights
         let grant = call.provenRight.map { Grant($0) } ?? rights.grant(of: call.caller, isLocal: call.isLocal)
         switch try admit(call, grant.right) {
         case .read(let answer): reads.append((index, answer))

@@ -95,19 +95,19 @@ package struct WriteBatch {
         remedy: "delete or prune models, or give the node more space", isDamaged: false)
     }
     let operations = try asked.map { try asSeen($0) }
-    let (admitted, redirects) = (
-      try operations.map(gate.admit), try operations.flatMap { try self.redirects(after: $0) }
+    let (admitted, followUps) = (
+      try operations.map(gate.admit), try operations.flatMap { try self.followUps(after: $0) }
     )
     unread += asked
     defer {
       if hasTicket, context.hasAdded { issueTicket() }
-      if context.id == nil { waiting += redirects }
+      if context.id == nil { waiting += followUps }
     }
     guard let id = context.id else {
       waiting += admitted
       return context.hasAdded = true
     }
-    var once = OnceOperation(id, messages: try (operations + redirects.map(\.operation)).map { try $0.encoded() })
+    var once = OnceOperation(id, messages: try (operations + followUps.map(\.operation)).map { try $0.encoded() })
     var size = once.writes[0].messages.reduce(0) { $0 + $1.count }
     if context.wasMissing {
       once.writes += OnceOperation(WriteID(series: id.series, number: id.number + 1), messages: []).writes
@@ -122,9 +122,11 @@ package struct WriteBatch {
     (context.hasAdded, joinedSize) = (true, hasTicket ? nil : size)
   }
 
-  private func redirects(after operation: DatabaseOperation) throws -> [FeatureGate.Admitted] {
+  private func followUps(after operation: DatabaseOperation) throws -> [FeatureGate.Admitted] {
     guard case .model(let operation) = operation else { return [] }
-    let all = try VersionTable(records.bee).redirects(after: operation).map(DatabaseOperation.model)
+    let table = VersionTable(records.bee)
+    let all = try (table.redirects(after: operation) + table.protectingTags(after: operation)).map(
+      DatabaseOperation.model)
     return try all.filter { try gate.doubt(about: $0) == nil }.map(gate.admit)
   }
 
@@ -329,7 +331,7 @@ extension DatabaseOperation {
     case .write(let changes), .edit(let changes), .mergeEdit(let changes, _): changes.allSatisfy { $0.kind == .delete }
     case .model(let operation): operation.kind != .putVersion
     case .program, .setSchema, .extend, .reindex, .once, .rewrite, .eraseReplies: false
-    case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers: true
+    case .addWriter, .addPlainWriter, .removeWriter, .replaceIndexers, .configure: true
     }
   }
 }

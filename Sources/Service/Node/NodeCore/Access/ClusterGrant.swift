@@ -1,0 +1,96 @@
+import Autobase
+package import ByteCoding
+import Hyperbee
+import HypercoreCrypto
+package import Registry
+import RegistryCalls
+
+/// The permissions that `registry-admin grant` has given to one key or token, at all nodes.
+package struct ClusterGrant: Hashable {
+  package let isOfToken: Bool
+  /// The caller key, or the hash of the token.
+  package let credential: Fixed32
+  /// The permissions, as the first words of ``RightsLine``s.
+  package let rights: [String]
+  /// In milliseconds since 1970; nil for never.
+  package let expiry: UInt64?
+  /// Whether the grant came from a backup, and waits for the operator.
+  package var isSuspended = false
+
+  package init(_ holder: RightsLine.Holder, rights: [String], expiry: UInt64?) {
+    (self.rights, self.expiry) = (rights, expiry)
+    switch holder {
+    case .key(let key): (isOfToken, credential) = (false, key)
+    case .token(let hash): (isOfToken, credential) = (true, hash)
+    }
+  }
+
+  package func hasExpired(at time: UInt64) -> Bool { expiry ?? .max <= time }
+
+  /// The lines of a permissions file that would have the same effect at this time.
+  func lines(named name: String, at time: UInt64) -> [RightsLine] {
+    guard !isSuspended, !hasExpired(at: time) else { return [] }
+    return rights.compactMap { RightsLine.grant($0, name) }.map {
+      RightsLine($0, to: isOfToken ? .token(hash: credential) : .key(credential))
+    }
+  }
+}
+
+extension ClusterGrant: CompactCodable {
+  package func encode(into writer: inout Writer) {
+    writer.bool(isOfToken)
+    writer.fixed32(credential)
+    writer.texts(rights)
+    writer.uint(expiry ?? 0)
+    writer.bool(isSuspended)
+  }
+
+  package init(from reader: inout Reader) throws(DecodingError) {
+    (isOfToken, credential) = try (reader.bool(), reader.fixed32())
+    var rights: [String] = []
+    for _ in 0..<(try reader.count()) { rights.append(try reader.string()) }
+    let time = try reader.uint()
+    (self.rights, expiry, isSuspended) = (rights, time == 0 ? nil : time, try reader.bool())
+  }
+}
+
+extension SettingTable {
+  fileprivate static let holderPrefix = "grant/"
+
+  /// The setting that has the ``ClusterGrant``s of one name.
+  package func holder(_ name: String) throws -> Setting { try setting((Self.holderPrefix + name).utf8) }
+  package func holders() throws -> [Setting] { try settings(beginning: Self.holderPrefix) }
+
+  /// Whether anything was ever granted. Callers on a node's machine then need a permission to write, too.
+  package func isRestricted() throws -> Bool { try restricting().isEmpty }
+
+  /// The operation that must accompany a grant, if that is the first.
+  package func restricting() throws -> [DatabaseOperation] {
+    let flag = try setting("restricted".utf8)
+    return flag.value.isEmpty ? [flag.operation(.set, [1])] : []
+  }
+
+  /// The operations that give `target` the grants of this table, all suspended or all active.
+  package func grants(suspended: Bool, for target: SettingTable) throws -> [DatabaseOperation] {
+    try holders().compactMap { holder in
+      var grants = holder.grants
+      for index in grants.indices { grants[index].isSuspended = suspended }
+      let present = try target.setting(holder.name)
+      return present.grants == grants ? nil : present.setting(grants)
+    }
+  }
+}
+
+extension SettingTable.Setting {
+  package var holderName: String { String(decoding: name.dropFirst(SettingTable.holderPrefix.count), as: UTF8.self) }
+  package var grants: [ClusterGrant] { items() }
+}
+
+extension RegistryNode {
+  /// The settings in the newest state, signed or not.
+  package func settings() -> SettingTable { SettingTable(records.bee) }
+
+  package func signedSettings() throws -> SettingTable {
+    SettingTable(records.bee.at(max(1, try base.view(RegistryView.name).signedLength)))
+  }
+}

@@ -1,0 +1,76 @@
+import ArgumentParser
+import ByteCoding
+import Corestore
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct GrantsCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(commandName: "grants", abstract: "List the grants of the cluster.")
+  static let resumingHint =
+    "revoke those in `registry-admin grants` that must not return, then run `registry-admin grants --resume`"
+
+  @Flag(name: .customLong("resume"), help: "Reactivate the grants that a restore has suspended.")
+  var resumes = false
+
+  @OptionGroup var change: SettingChange
+
+  var location: StoreLocation { change.location }
+  var isDryRun: Bool { !resumes }
+
+  private enum State: String { case active, unsigned, suspended, expired }
+
+  func perform() throws {
+    try change.catchUp(isRequired: resumes)
+    if resumes,
+      case let tickets = try change.append({ try $0.settings().grants(suspended: false, for: $0.settings()) }),
+      !tickets.isEmpty
+    {
+      try change.awaitSignatures(tickets, otherwise: "the grants hold once it is signed")
+      _ = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grants")
+    }
+    let (rows, output) = (try change.read(Self.rows), Output.standard())
+    var table = Table(("NAME", .left), ("PERMISSION", .left), ("EXPIRES", .left), ("STATE", .left), ("FOR", .left))
+    for (name, grant, state) in rows {
+      if change.options.json {
+        var object = grant.object(of: name, change.options)
+        object["state"] = .string(state.rawValue)
+        try output.line(.object(object))
+      } else {
+        table.add(
+          SafeText.line(name), SafeText.line(grant.rights.joined(separator: " ")), grant.expiryText, state.rawValue,
+          grant.isOfToken ? "a token" : change.options.text(grant.credential))
+      }
+    }
+    if !change.options.json, !rows.isEmpty { try table.write(to: output) }
+    try output.flush()
+    if rows.isEmpty { Messages.note("the cluster has no grants; each node's options and files are not listed") }
+    if rows.contains(where: { $0.2 == .suspended }) { Messages.hint(Self.resumingHint) }
+  }
+
+  private static func rows(_ node: RegistryNode) throws -> [(String, ClusterGrant, State)] {
+    let now = SystemClock.milliseconds()
+    return try node.settings().holders().flatMap { holder in
+      let signed = try node.signedSettings().setting(holder.name)
+      let holding = signed.removalCount == holder.removalCount ? signed.grants : []
+      return holding.map {
+        (holder.holderName, $0, $0.hasExpired(at: now) ? .expired : $0.isSuspended ? .suspended : .active)
+      }
+        + holder.grants.filter { !holding.contains($0) }.map { (holder.holderName, $0, State.unsigned) }
+    }
+  }
+}
+
+extension ClusterGrant {
+  var expiryText: String { expiry.map { timeText(milliseconds: $0).dropLast(5) + "Z" } ?? "never" }
+
+  func object(of name: String, _ options: OutputOptions) -> JSONObject {
+    JSONObject([
+      ("name", .string(name)), ("rights", .array(rights.map { .string($0) })),
+      ("key", isOfToken ? .null : .string(options.text(credential))),
+      ("expires", expiry.map { .string(timeText(milliseconds: $0)) } ?? .null),
+    ])
+  }
+}

@@ -1,0 +1,132 @@
+import ArgumentParser
+import ByteCoding
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct RetentionCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "retention", abstract: "List or set the rules that move old versions of models to the trash.",
+    discussion: "A version that has a branch or tag always stays. Of several rules, the longest prefix decides.")
+  static let resumingHint =
+    "check the rules in `registry-admin retention`, then run `registry-admin retention --resume`"
+
+  @Argument(help: "The beginning of the models' names, such as team/.")
+  var prefix: String?
+
+  @Option(name: .customLong("keep-last"), help: ArgumentHelp("Keep the newest n versions of each.", valueName: "n"))
+  var keptCount: UInt32?
+
+  @Option(
+    name: .customLong("trash"),
+    help: ArgumentHelp("How long the others can be undeleted (default: 7d).", valueName: "time"))
+  var trashTime: DurationArgument?
+
+  @Flag(name: .customLong("remove"), help: "Remove the rule for this prefix.")
+  var removes = false
+
+  @Flag(name: .customLong("resume"), help: "Reactivate the rules that a restore has suspended.")
+  var resumes = false
+
+  @Flag(name: .customLong("dry-run"), help: "Say which versions would go to the trash, and change nothing.")
+  var previews = false
+
+  @OptionGroup var confirmation: Confirmation
+  @OptionGroup var change: SettingChange
+
+  var location: StoreLocation { change.location }
+  var isDryRun: Bool { previews || prefix == nil && !resumes }
+
+  func validate() throws {
+    guard [keptCount != nil, removes].count(where: \.self) == (prefix == nil ? 0 : 1), !resumes || prefix == nil else {
+      throw ValidationError("give a prefix with either --keep-last or --remove, or --resume alone")
+    }
+    if trashTime != nil, keptCount == nil { throw ValidationError("--trash needs --keep-last") }
+    if keptCount == 0 || trashTime?.milliseconds == 0 {
+      throw ValidationError("--keep-last and --trash must be above 0")
+    }
+    if let prefix, !(1...1_024).contains(prefix.utf8.count) || prefix.contains("*") {
+      throw ValidationError("the prefix is the beginning of the names, such as team/, without *")
+    }
+  }
+
+  func perform() throws {
+    try change.catchUp(isRequired: !isDryRun)
+    let (setting, rules, plan, doubt) = try change.read { node in
+      guard try node.newestDefinition().isRegistry else {
+        throw ToolError(
+          .usage, "only a registry has versions of models", hint: "--keep-history of a node limits its history")
+      }
+      let setting = try node.settings().retention()
+      let rules = try changed(setting.items())
+      return (
+        setting, rules, try Self.plan(rules, VersionTable(node.records.bee)), try FeatureGate(node).doubtAboutAll()
+      )
+    }
+    let surplusCount = plan.values.joined().joined().count
+    if !isDryRun, rules != setting.items() {
+      if surplusCount > 0 { try confirmation.ask("move \(counted(surplusCount, "version")) to the trash") }
+      try change.awaitSignatures(
+        change.append { _ in [setting.setting(rules)] }, otherwise: "it holds once it is signed")
+    }
+    try report(rules, plan)
+    if rules.isEmpty { return Messages.note("the cluster \(previews ? "would have" : "has") no retention rules") }
+    if surplusCount > 0 || previews {
+      Messages.note("the nodes \(previews ? "would" : "will") move \(counted(surplusCount, "version")) to the trash")
+    }
+    if rules.contains(where: \.isSuspended) { Messages.hint(Self.resumingHint) }
+    if let doubt { Messages.warning("the rules wait: \(doubt)") }
+  }
+
+  private func changed(_ old: [RetentionRule]) throws -> [RetentionRule] {
+    var rules = old.filter { $0.prefix != prefix.map { ExactText($0) } }
+    if removes, rules == old {
+      throw ToolError(
+        .negative, "there is no rule for \(prefix ?? "")", hint: "`registry-admin retention` lists the rules")
+    }
+    if let prefix, let keptCount {
+      let before = old.first { $0.prefix == ExactText(prefix) }?.trashMilliseconds
+      let time = trashTime.map { UInt64($0.milliseconds) } ?? before ?? NodeDriver.Settings().trashMilliseconds
+      rules.append(RetentionRule(prefix: prefix, keptCount: UInt64(keptCount), trashMilliseconds: time))
+    }
+    for index in rules.indices where resumes { rules[index].isSuspended = false }
+    return rules.sorted { $0.prefix < $1.prefix }
+  }
+
+  /// For each rule and each model that it covers, the versions that it takes.
+  private static func plan(_ rules: [RetentionRule], _ table: VersionTable) throws -> [RetentionRule: [[String]]] {
+    var (plan, last) = ([RetentionRule: [[String]]](), String?.none)
+    while !rules.isEmpty, let name = try table.name(after: last) {
+      last = name
+      guard let rule = rules.rule(for: name) else { continue }
+      plan[rule, default: []].append(try rule.surplus(of: name, in: table).map { VersionTable.text(name, $0) })
+    }
+    return plan
+  }
+
+  private func report(_ rules: [RetentionRule], _ plan: [RetentionRule: [[String]]]) throws {
+    let output = Output.standard()
+    var table = Table(("PREFIX", .left), ("KEEP", .right), ("TRASH", .right), ("MODELS", .right))
+    for rule in rules {
+      let (models, time) = (plan[rule] ?? [], Int64(clamping: rule.trashMilliseconds))
+      if change.options.json {
+        try output.line([
+          "prefix": .string(rule.prefix.text), "keepLast": .integer(Int64(clamping: rule.keptCount)),
+          "trash": .integer(time),
+          "suspended": .bool(rule.isSuspended), "models": .integer(Int64(models.count)),
+          "surplus": .array(models.joined().map { .string($0) }),
+        ])
+        continue
+      }
+      for version in models.joined() where previews { try output.line(SafeText.line("would delete \(version)")) }
+      table.add(
+        SafeText.line(rule.prefix.text), "\(rule.keptCount)",
+        time % 86_400_000 == 0 ? "\(time / 86_400_000)d" : "\(DurationArgument(milliseconds: time))",
+        rule.isSuspended ? "suspended" : "\(models.count)")
+    }
+    if !change.options.json, !rules.isEmpty { try table.write(to: output) }
+    try output.flush()
+  }
+}

@@ -1,0 +1,59 @@
+import ArgumentParser
+import ByteCoding
+import JSON
+import Registry
+import RegistryNode
+import StoreToolKit
+import ToolKit
+
+struct RevokeCommand: AuditedCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "revoke", abstract: "End all grants of a name at all nodes, even without a majority.")
+
+  @Argument(help: "The holder's name, as `registry-admin grants` lists it.")
+  var name: String
+
+  @OptionGroup var change: SettingChange
+
+  var location: StoreLocation { change.location }
+  var isDryRun: Bool { false }
+
+  func validate() throws {
+    try MakeTokenCommand.check([], name)
+    try GrantCommand.refuseToken(as: name)
+  }
+
+  func perform() throws {
+    try change.catchUp(isRequired: false)
+    var (grants, wasGranted, otherNames) = ([ClusterGrant](), false, [String]())
+    // An unknown name is revoked, too, since its grant may still be on the way from another node.
+    try change.append { node in
+      let holder = try node.settings().holder(name)
+      let keys = Set(holder.grants.map(\.credential))
+      otherNames = try node.settings().holders()
+        .filter { $0 != holder && $0.grants.contains { keys.contains($0.credential) } }.map(\.holderName)
+      (grants, wasGranted) = (holder.grants, !holder.value.isEmpty)
+      // The empty list marks a name that was in use. So a repeated revocation succeeds, and a repeated typo does not.
+      return [holder.operation(.remove, wasGranted ? [0] : [])]
+    }
+    let unheard = try change.awaitNodes(
+      \.newest, warning: "these nodes have not confirmed the revocation, and may admit \(name) until they get it")
+    let output = Output.standard()
+    if change.options.json {
+      try output.line(["name": .string(name), "revoked": .integer(Int64(grants.count)), "unconfirmed": unheard])
+    } else if wasGranted {
+      try output.line(
+        SafeText.line(
+          grants.isEmpty ? "\(name) is already revoked" : "revoked \(counted(grants.count, "grant")) of \(name)"))
+    }
+    try output.flush()
+    guard wasGranted else {
+      throw ToolError(
+        .negative, "this node knows no grant for \(name); any that is still on its way will not hold",
+        hint: "`registry-admin grants` lists the names; a node's options and permissions file must be edited there")
+    }
+    if !otherNames.isEmpty {
+      Messages.warning("the same key still has the grants of \(otherNames.joined(separator: ", "))")
+    }
+  }
+}

@@ -1,0 +1,138 @@
+import ArgumentParser
+import Autobase
+import ByteCoding
+import Corestore
+import Hypercore
+import JSON
+import NodeAdmin
+import Registry
+import RegistryNode
+import RegistryToolKit
+import StoreToolKit
+import ToolKit
+
+/// The options and steps that the commands for grants and retention rules share (docs/internals/adr/0051).
+struct SettingChange: ParsableArguments {
+  @OptionGroup var location: StoreLocation
+  @OptionGroup var options: OutputOptions
+
+  @Option(help: ArgumentHelp("How long to wait for the other nodes (default: 15s).", valueName: "time"))
+  var timeout: DurationArgument?
+
+  private var directory: String { get throws { try location.resolve().path } }
+
+  private func deadline() throws -> WaitDeadline {
+    try WaitDeadline(directory: directory, milliseconds: Settings.timeoutMilliseconds(timeout, default: 15_000))
+  }
+
+  /// Lets the node catch up with a majority.
+  ///
+  /// - Parameter isRequired: whether to fail if a change could not be signed, instead of warning.
+  func catchUp(isRequired: Bool) throws {
+    let (store, live) = try (location.openNode(isReadOnly: true), LiveStatus.ask(directory: directory).status)
+    guard let obstacle = try FreshRead.perform(on: store, directory: directory, live: live, isForced: !isRequired)
+    else { return }
+    // Members without heartbeats confirm no reads, but may sign.
+    let maySign = obstacle == .unsupported || live?.nodes?.contains { $0.operations == nil } == true
+    guard isRequired, !maySign else {
+      return Messages.warning("this node's state may be stale: \(obstacle.rawValue)")
+    }
+    throw ToolError(
+      .temporary, "nothing was changed, because \(obstacle.rawValue)",
+      hint: "this needs the node and a majority of the indexers; `registry-admin status` shows which are up")
+  }
+
+  func read<R>(_ body: (RegistryNode) throws -> R) throws -> R {
+    let store = try location.openNode(isReadOnly: true)
+    return try awaitingBlocks { try store.read { try body(RegistryNode(store)) } }
+  }
+
+  /// A node that has just joined is still fetching its view.
+  private func awaitingBlocks<R>(_ body: () throws -> R) throws -> R {
+    var patience = try deadline()
+    while true {
+      do { return try body() } catch LogError.blockNotAvailable {
+        if NodeLock.holder(directory: try directory) != nil, patience.wait() { continue }
+        throw ToolError(
+          .temporary, "the node has not fetched the settings from its peers yet",
+          hint: "run this at another node, or after `registry-admin status --wait-synced`")
+      }
+    }
+  }
+
+  /// Appends operations in the transaction in which they were planned.
+  ///
+  /// - Returns: the log entry of each.
+  @discardableResult
+  func append(_ plan: (RegistryNode) throws -> [DatabaseOperation]) throws -> [Ticket] {
+    let store = try location.openNode(isReadOnly: false)
+    return try awaitingBlocks {
+      try store.write {
+        let node = try RegistryNode.existing(in: store)
+        guard try node.isWriter(), let log = node.base.local else { throw Recovery.unwritable(node) }
+        let (operations, length) = (try plan(node), log.length)
+        try WriteBatch.commit(operations, at: node, gate: node.gate(directory: directory))
+        return operations.indices.map { Ticket(writer: log.key, length: length + UInt64($0) + 1) }
+      }
+    }
+  }
+
+  /// Waits until operations are signed, and fails if a concurrent change has come first.
+  ///
+  /// - Parameter otherwise: what it means for the user if they are signed only later.
+  func awaitSignatures(_ tickets: some Collection<Ticket>, otherwise: String) throws {
+    var patience = try deadline()
+    let progress = CallState()
+    func isSigned(_ node: RegistryNode) throws -> Bool {
+      try node.base.refresh()
+      return try progress.isSigned(by: node)
+    }
+    while try !read(isSigned) {
+      if NodeLock.holder(directory: try directory) != nil, patience.wait() { continue }
+      throw ToolError(.temporary, "the change is stored, but a majority has not signed it yet", hint: otherwise)
+    }
+    guard try read({ node in try tickets.allSatisfy { try node.records.refusal(of: $0) == nil } }) else {
+      throw ToolError(
+        .refused, "another node has changed or removed the same setting meanwhile, so this change does not hold",
+        hint: "look at the present state, and run this again if you still want it")
+    }
+  }
+
+  /// Waits until the nodes that are up enforce the settings of this store, and warns about all others.
+  ///
+  /// - Parameter state: the state of the view in which the change counts.
+  /// - Returns: the nodes that have not confirmed it, for the JSON output.
+  func awaitNodes(_ state: (SettingStamps) -> Fixed32, warning: String) throws -> JSON {
+    var patience = try deadline()
+    while true {
+      let answer = LiveStatus.ask(directory: try directory)
+      let behind = try read { node in
+        let own = state(try SettingStamps(node))
+        let members = try node.members().filter { !$0.member.isRemoved }.map(\.key)
+        guard let nodes = answer.status?.nodes else {
+          // A stopped node has the change when it starts.
+          let isStopped = NodeLock.holder(directory: try directory) == nil
+          return try members.filter { !isStopped || $0 != node.localKey }.map {
+            LiveStatus.Node(key: $0, card: try node.card(of: $0))
+          }
+        }
+        // A node that is no member and has no settings was not let in.
+        return nodes.filter { ($0.settings != nil || members.contains($0.key)) && $0.settings.map(state) != own }
+      }
+      if behind.contains(where: \.mayConfirm) || answer.silence(processID: nil) != nil, patience.wait() { continue }
+      if !behind.isEmpty {
+        let names = behind.map {
+          ($0.name ?? options.text($0.key)) + ($0.supportsSettings ? "" : " (not known to enforce grants)")
+        }
+        Messages.warning("\(warning): \(names.sorted().joined(separator: ", "))")
+      }
+      return .array(
+        behind.map { ["key": .string(options.text($0.key)), "name": $0.name.map { .string($0) } ?? .null] })
+    }
+  }
+}
+
+extension LiveStatus.Node {
+  fileprivate var supportsSettings: Bool { operations?.contains(DatabaseOperation.Common.configure.rawValue) == true }
+  fileprivate var mayConfirm: Bool { supportsSettings && (presence == .up || presence == .checking) }
+}
