@@ -48,7 +48,7 @@ final class Whereabouts {
     let states = new.offers.compactMap { offer in (try? Excerpt(decoding: offer.state)).map { ($0, offer) } }
     offeredStates = states.map(\.0)
     offeredCuts = Dictionary(states.map { ($0.key, $1.isWhole ? [] : $1.cuts.isEmpty ? nil : $1.cuts) }) { a, b in
-      [a, b].compactMap(\.self).min { $0.last?.start ?? 0 < $1.last?.start ?? 0 }
+      [a, b].compactMap(\.self).min { $0.reversed().lexicographicallyPrecedes($1.reversed()) { $0.start < $1.start } }
     }
     return before != (offeredLinks.map(\.key), offeredStates.map(\.key))
   }
@@ -59,7 +59,7 @@ final class Whereabouts {
     offeredCuts[core].map { cuts in
       guard let cuts else { return false }
       // The cut of the base comes to another core only with the move.
-      if core != base.systemKey { return cuts.isEmpty && base.system.view.cut == .none }
+      if core != base.systemKey { return cuts.isEmpty && !base.hasCuts }
       return zip(cuts, base.allViews).allSatisfy { $0.start <= $1.fixedLength }
     }
   }
@@ -135,10 +135,13 @@ extension Autobase {
       offer.links = try whereabouts.completedChain(&logs).map(\.bytes)
       offer.state = state?.encoded() ?? []
       guard isWhole, state?.length ?? .max <= signedLength else { return offer }
-      if system.view.cut == .none { offer.isWhole = true } else { offer.cuts = allViews.map(\.cut) }
+      if hasCuts { offer.cuts = allViews.map(\.cut) } else { offer.isWhole = true }
       return offer
     }
   }
+
+  /// A node that has adopted cuts has them only for the views of which it lacked blocks.
+  var hasCuts: Bool { allViews.contains { $0.cut != .none } }
 
   /// Stores the links to the present core, for a base that moves on before a running node has done that.
   package func storeChain() throws {
