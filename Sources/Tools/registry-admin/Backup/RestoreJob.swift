@@ -4,6 +4,7 @@ import Corestore
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
+import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
@@ -97,7 +98,13 @@ extension RestoreCommand {
         guard try RegistryNode.baseKey(in: store) != nil else { return (nil, ownLogs) }
         let node = try RegistryNode.forTool(store)
         // Even with --force: if there are other writers, ask them before the node writes.
-        if try node.hasOtherWriters() { try node.base.beginRecovery() }
+        if try node.hasOtherWriters() {
+          try node.base.beginRecovery()
+        } else if (try? node.settings().stamp()) != nil {
+          // No other member can send later removals.
+          Messages.warning("grants and retention rules that were removed after the backup are in force again")
+          Messages.hint("check `registry-admin grants` and `registry-admin retention` before you start the node")
+        }
         return (try Restored(node, follows: nil, options), ownLogs)
       }
     }

@@ -50,11 +50,14 @@ extension BackupCommand {
     if let first = drives.first {
       Messages.warning(
         "the snapshot lacks files of \(counted(drives.count, "drive")) without versions, such as \(first.name)")
+      if keptAge != nil { Messages.warning("nothing is thinned, since an older snapshot may have the last copy") }
     }
     Self.warn(ofOutside: outside)
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
     let thinning = Result {
-      try keptAge.flatMap { snapshot.flaw == nil ? try Thinning(repository, age: $0, keepsCount: true) : nil }
+      try keptAge.flatMap {
+        snapshot.flaw == nil && drives.isEmpty ? try Thinning(repository, age: $0, keepsCount: true) : nil
+      }
     }
     try report(snapshot, draft.added, try? thinning.get())
     try thinning.get()?.requireSuccess()
