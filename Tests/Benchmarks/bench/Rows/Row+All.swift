@@ -3,6 +3,6 @@ extension Row {
   static let all: [Row] =
     machine + logs + growth + proofs + bees + databases + bases + orders + graphs + causal + classicViews + streams
     + applyPrograms + archives
-    + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + mirror + nodes + queries
-    + processes + backups
+    + clusters + wire + datagrams + dht + calls + replication + drives + publishing + hub + mirror + smallFiles
+    + nodes + queries + processes + backups
 }
