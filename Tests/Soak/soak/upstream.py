@@ -20,7 +20,7 @@ FOLDER/.fault may hold a JSON object, or a list of them, that spoils the answers
   endless        let each page of a list lead to another
   flip           change the first byte of a file
   cut            close the connection after so many bytes
-  outage         after the first `cut`, drop requests for so many seconds, and then end the fault
+  outage         after the first `cut`, drop requests for so many seconds from the next one, and then end the fault
   stall          stand still after so many bytes while the fault lasts
   rate           send so many bytes a second
 """
@@ -111,6 +111,7 @@ class Hub(ThreadingHTTPServer):
         self.log = log
         self.commits: dict[tuple[Path, str], dict[str, Content]] = {}
         self.begun: dict[tuple[int, str], float] = {}  # when each timed fault began
+        self.broken: set[tuple[int, str]] = set()  # the outages whose cut has happened
         self.address = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -136,9 +137,9 @@ class Hub(ThreadingHTTPServer):
                 merged |= {**fault, "left": math.ceil(left)} if left > 0 else {}
             elif "outage" not in fault:
                 merged |= fault
-            elif clock not in self.begun:
+            elif clock not in self.broken:
                 merged |= {**fault, "clock": clock}
-            elif now < self.begun[clock] + fault["outage"]:
+            elif now < self.begun.setdefault(clock, now) + fault["outage"]:
                 merged["drop"] = True
         return merged
 
@@ -292,7 +293,7 @@ class Handler(BaseHTTPRequestHandler):
                     self.outlast("stall")
                 if count >= fault.get("cut", content.size):
                     if "clock" in fault:
-                        self.server.begun.setdefault(fault["clock"], time.monotonic())
+                        self.server.broken.add(fault["clock"])
                     self.close_connection = True
                     return
                 self.wfile.write(block)
