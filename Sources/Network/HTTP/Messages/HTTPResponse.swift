@@ -39,6 +39,7 @@ public enum HTTPStatus: Int, Sendable {
   case unsupportedMedia = 415
   case rangeOutside = 416
   case misdirected = 421
+  case tooManyRequests = 429
   case fieldsTooLarge = 431
   case serverError = 500
   case notImplemented = 501

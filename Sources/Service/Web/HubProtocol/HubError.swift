@@ -7,6 +7,8 @@ package struct HubError: Error, Equatable {
   package let code: String?
   /// The version that lacks a file. Clients remember that for ever.
   package let version: VersionID?
+  /// How long the client should wait before it asks again.
+  package private(set) var waitSeconds: UInt64?
 
   package init(_ status: Int, _ text: String, code: String? = nil, version: VersionID? = nil) {
     (self.status, self.text, self.code, self.version) = (status, text, code, version)
@@ -20,6 +22,12 @@ package struct HubError: Error, Equatable {
       id.contains("/")
       ? "" : "; a \(noun) that was uploaded so is OWNER/\(id), after the first word of its token's name"
     return Self(404, "the registry has no \(noun) \(id)\(hint)", code: "RepoNotFound")
+  }
+
+  package static func limit(_ text: String, seconds: UInt64) -> Self {
+    var error = Self(429, text)
+    error.waitSeconds = seconds
+    return error
   }
 
   /// For a parameter that would change what the client gets.

@@ -43,12 +43,14 @@ struct DownloadHandler {
       let file = try commit.file(path)
       var (waiting, read) = (Optional(commit), Read?.none)
       // An empty file is never read, so start its fetch here to have it mirrored like the others.
-      if file.byteCount == 0, request.head.method == "GET" { _ = try? mirrors.fetches.reader(of: file, in: commit) }
+      if file.byteCount == 0, request.head.method == "GET" {
+        _ = try? mirrors.fetches.reader(of: 0..<0, file, in: commit, for: request)
+      }
       return Found(
         commit: commit.snapshot.commit, path: path, tag: file.tag, byteCount: file.byteCount,
         isDoubted: commit.snapshot.doubted.contains(file.tag)
-      ) { [mirrors] in
-        if let commit = waiting.take() { read = try mirrors.fetches.reader(of: file, in: commit) }
+      ) { [mirrors, request] in
+        if let commit = waiting.take() { read = try mirrors.fetches.reader(of: $0, file, in: commit, for: request) }
         try read?($0, $1)
       }
     }
@@ -66,7 +68,7 @@ struct DownloadHandler {
   }
 
   func file(_ name: String, _ revision: String, _ path: String, _ resumption: Resumption) throws {
-    let found = try mirrors.revision(name, revision, for: request)
+    let found = try mirrors.revision(name, revision, for: request, needing: .file(path))
     let file = try find(path, in: found)
     // Refuse with 412. Given the whole file with 200, wget would skip its beginning and append the rest.
     guard try resumption.allows(request.head, name, revision, path, in: found, tag: file.tag) else {

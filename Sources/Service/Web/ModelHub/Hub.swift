@@ -52,6 +52,8 @@ package final class Hub: Sendable {
   /// Publishes what was fetched from the upstream. Call it while the node still answers.
   package func finish(within milliseconds: UInt64) { mirrors.finish(within: milliseconds) }
 
+  package var mirrorFigures: MirrorFigures? { mirrors.figures }
+
   /// The routes that a request may mean; nil if the request is not for the hub.
   private func routes(of head: HTTPRequest) -> (RequestTarget, [HubRoute])? {
     guard let target = try? RequestTarget(head.target), case let path = access.ownPath(target.path).utf8,
@@ -149,9 +151,10 @@ package final class Hub: Sendable {
       do { try answer(action, name, request) } catch let error as HubError
         where error == .noModel(name) && !TrashItem.isPlace(name)
       {
-        request.redirect(
-          from: name, to: try readerPool.model(insteadOf: name, for: request), path: access.ownPath(request.target.path)
-        )
+        let found = try readerPool.model(insteadOf: name, for: request)
+        // The model may have been created since the first attempt.
+        guard found != name else { return try answer(action, name, request) }
+        request.redirect(from: name, to: found, path: access.ownPath(request.target.path))
       }
     // Clients cannot send a body twice, so resolve the name here instead of redirecting.
     case .model(let name, let action):
@@ -195,7 +198,7 @@ package final class Hub: Sendable {
     switch action {
     case .information(let revision):
       try RepoListHandler(request, readerPool, summaries).information(
-        name, mirrors.revision(name, revision, for: request))
+        name, mirrors.revision(name, revision, for: request, needing: request.isSet("blobs") ? .list : .paths))
     case .tree(let revision, let folder): try infoHandler.tree(name, revision, folder)
     case .paths(let revision): try infoHandler.paths(name, revision)
     case .refs: try infoHandler.refs(name)
@@ -218,7 +221,7 @@ package final class Hub: Sendable {
       do { try readerPool.read(name) { try $0.require(name) } } catch let error as HubError
         where !writes && error.isAboutAbsentModel
       {
-        _ = try mirrors.revision(name, ModelOperation.main, for: request)
+        _ = try mirrors.revision(name, ModelOperation.main, for: request, needing: .paths)
       }
       request.answer([:])
     case .preupload(let branch): try uploadHandler.preupload(name, branch)

@@ -163,7 +163,8 @@ extension HubError {
     response.fields["X-Error-Message"] = text.headerValue
     response.fields["X-Error-Code"] = code
     response.fields["X-Repo-Commit"] = version?.description
-    if status == 503 { response.fields["Retry-After"] = "1" }
+    response.fields["Retry-After"] = (waitSeconds ?? (status == 503 ? 1 : nil))?.description
+    response.fields["RateLimit"] = waitSeconds.map { "\"upstream\";r=0;t=\($0)" }
     return Router.complete(response)
   }
 }

@@ -5,9 +5,12 @@ import Registry
 extension SignedRegistry {
   /// The model that a client means by a name: the one that has it, has it in another case, or had it before a move.
   ///
-  /// - Parameter owner: the caller's default owner, which is tried for a name without one.
+  /// - Parameters:
+  ///   - owner: the caller's default owner, which is tried for a name without one.
+  ///   - followsMoves: false for requests that take or free the name. For them, an unfinished model counts, too.
   func model(meantBy name: String, owner: String?, followsMoves: Bool) throws -> String? {
-    guard HubName.isValid(name) else { return try has(name) ? name : nil }
+    func exists(_ name: String) throws -> Bool { try followsMoves ? isPublished(name) : has(name) }
+    guard HubName.isValid(name) else { return try exists(name) ? name : nil }
     let isDataSet = HubName.isDataSet(name)
     func owned() throws -> String? {
       guard let owner, HubName.owner(of: name) == nil else { return nil }
@@ -22,10 +25,10 @@ extension SignedRegistry {
       return own
     }
     func same(_ found: String) -> String? { HubName.isDataSet(found) == isDataSet ? found : nil }
-    if try has(name) { return name }
+    if try exists(name) { return name }
     // A match in another letter case wins over a rename, because an upload would go to that model.
-    if let found = try notes.name(like: name).flatMap(same) { return found }
-    if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try has(moved) {
+    if let found = try notes.name(like: name).flatMap(same), try exists(found) { return found }
+    if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try exists(moved) {
       return same(moved)
     }
     return try owned()

@@ -96,31 +96,51 @@ struct RepoInfoHandler {
   private static func title(_ version: ModelVersion) -> String { String(version.message.prefix { !$0.isNewline }) }
 
   func refs(_ name: String) throws {
-    var refs: [(name: String, isTag: Bool, id: VersionID)] = []
     // llama.cpp asks for the refs first, so this request must be able to start a mirror.
-    let main = Result { try mirrors.revision(name, ModelOperation.main, for: request) }
-    if case .mirrored(let commit)? = try? main.get() { refs = [(ModelOperation.main, false, commit.snapshot.commit)] }
-    let own =
-      try refs.isEmpty
-      ? readerPool.read(name) { registry in
-        if try !registry.has(name) { _ = try main.get() }
+    let main = Result { try mirrors.revision(name, ModelOperation.main, for: request, needing: .paths) }
+    let refs: [Upstream.Ref]
+    if case .mirrored(let commit)? = try? main.get() {
+      refs = try refsOfMirror(name, main: commit.snapshot.commit)
+    } else {
+      let own = try readerPool.read(name) { registry in
+        if try !registry.isPublished(name) { _ = try main.get() }
         return try registry.notes.refs(of: name)
-      } : readerPool.now { try $0.notes.refs(of: name).filter { $0.name != ModelOperation.main } }
-    let isMirror = try !refs.isEmpty || readerPool.now { try $0.notes.isMirror(name) }
-    refs += try own.filter { !isMirror || Mirror.commit(ofBranch: $0.name) == nil }.map {
-      (
-        $0.name, $0.isTag,
-        isMirror
-          ? try mirrors.kept.commit(name, of: readerPool.listing(name, $0.name))?.snapshot.commit ?? $0.id : $0.id
+      }
+      refs = try readerPool.now { try $0.notes.isMirror(name) } ? refsOfMirror(name, main: nil) : own.map(Self.ref)
+    }
+    let lists = Upstream.Ref.kinds.map { kind -> (String, JSON) in
+      let some = refs.filter { $0.kind == kind && (kind != "pullRequests" || request.isSet("include_prs")) }
+      return (
+        kind,
+        .array(
+          some.map { ["name": .string($0.name), "ref": .string($0.path), "targetCommit": .string("\($0.commit)")] })
       )
     }
-    func list(_ kind: String) -> JSON {
-      .array(
-        refs.filter { $0.isTag == (kind == "tags") }.map {
-          ["name": .string($0.name), "ref": .string("refs/\(kind)/\($0.name)"), "targetCommit": .string("\($0.id)")]
-        })
+    request.answer(.object(JSONObject(lists)))
+  }
+
+  private static func ref(_ own: VersionTable.Ref) -> Upstream.Ref {
+    Upstream.Ref(kind: own.isTag ? "tags" : "branches", name: own.name, commit: own.id)
+  }
+
+  /// The upstream's refs and the registry's. A name that does not follow the upstream has the commit that it has here.
+  private func refsOfMirror(_ name: String, main: VersionID?) throws -> [Upstream.Ref] {
+    var refs = try mirrors.upstreamRefs(of: name, for: request) ?? []
+    func merge(_ ref: Upstream.Ref, follows: Bool) {
+      guard let index = refs.firstIndex(where: { [$0.name, $0.path].contains(ref.name) }) else {
+        return refs.append(ref)
+      }
+      if !follows { refs[index].commit = ref.commit }
     }
-    request.answer(["branches": list("heads"), "tags": list("tags"), "converts": [], "pullRequests": []])
+    if let main { merge(Upstream.Ref(kind: "branches", name: ModelOperation.main, commit: main), follows: false) }
+    let refreshes = readerPool.settings.upstream?.refreshMilliseconds != nil
+    for own in try readerPool.now({ try $0.notes.refs(of: name) })
+    where Mirror.commit(ofBranch: own.name) == nil && (main == nil || own.name != ModelOperation.main) {
+      var (ref, version) = (Self.ref(own), try readerPool.listing(name, own.name).version)
+      ref.commit = Mirror.commit(of: version) ?? own.id
+      merge(ref, follows: refreshes && !own.isTag && version.author == Mirror.author)
+    }
+    return refs
   }
 
   func commits(_ name: String, _ revision: String) throws {

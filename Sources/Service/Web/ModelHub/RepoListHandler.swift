@@ -4,6 +4,7 @@ import JSON
 import Models
 import Registry
 import RegistryNode
+import Upstream
 
 /// Lists and describes models and data sets.
 struct RepoListHandler {
@@ -24,7 +25,15 @@ struct RepoListHandler {
     if !isWhole {
       request.warn("the card of \(HubName.id(of: name)) cannot be read at this node, so its task and tags are missing")
     }
-    request.answer(try completed(members, files: revision.list))
+    var answer = try completed(members, files: revision.list)
+    if case .mirrored(let commit) = revision, let paths = commit.listDownload?.information.paths,
+      var early = answer.object
+    {
+      (early["size"], early["files"]) = (nil, .count(paths.count))
+      early["siblings"] = .array(paths.map { ["rfilename": .string($0)] })
+      answer = .object(early)
+    }
+    request.answer(answer)
   }
 
   private func completed(_ members: JSONObject, files: FileList?) throws -> JSON {

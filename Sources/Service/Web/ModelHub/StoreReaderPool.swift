@@ -88,7 +88,8 @@ final class StoreReaderPool: @unchecked Sendable {
       let result: R? = try borrow { member in
         let registry = try SignedRegistry(member, waitingWith: nil)
         guard registry.isBehind, registry.length != stuckLength.withLock({ $0 }),
-          try name.map({ try registry.awaitsChange(of: $0, revision, at: member) }) ?? true, member.isRunning
+          try registry.length == 0 || name.map({ try registry.awaitsChange(of: $0, revision, at: member) }) ?? true,
+          member.isRunning
         else { return try body(registry) }
         return nil
       }
@@ -140,7 +141,8 @@ final class StoreReaderPool: @unchecked Sendable {
       case .noModel: HubError(404, failure.text(of: hub), code: "RepoNotFound")
       case .noRevision: .noRevision(failure.text(of: hub))
       case .gated: HubError(403, failure.text(of: hub), code: "GatedRepo")
-      case .unavailable, .wrong: HubError(503, failure.text(of: hub))
+      case .limited(let seconds): .limit(failure.text(of: hub), seconds: seconds)
+      case .unavailable, .misconfigured, .wrong: HubError(503, failure.text(of: hub))
       }
     }
     let problem = error as? HubError ?? settings.explain(error)
@@ -170,8 +172,13 @@ extension SignedRegistry {
   /// What git calls the default branch.
   static let head = "HEAD"
 
+  /// Whether a model exists for hub clients. It does not while its first version is unfinished.
+  func isPublished(_ name: String) throws -> Bool {
+    try entries.get(name) != nil || notes.standings(of: name).contains(where: \.standing.isFinished)
+  }
+
   func require(_ name: String) throws {
-    guard try !has(name) else { return }
+    guard try !isPublished(name) else { return }
     guard length > 0 || !isBehind else { throw HubError.stillFetching }
     throw HubError.noModel(name)
   }

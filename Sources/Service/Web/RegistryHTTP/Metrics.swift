@@ -4,11 +4,17 @@ import HypercoreCrypto
 import Registry
 import RegistryNode
 
+/// What a node has counted about its mirrors and their upstream since it started.
+package typealias MirrorFigures = (
+  hits: UInt64, misses: UInt64, requests: UInt64, bytes: UInt64, failures: [String: UInt64]
+)
+
 /// The state of a node for Prometheus.
 enum Metrics {
   /// - Parameter counts: the collections whose number of records is known.
   static func text(
-    _ status: NodeStatus, _ figures: NodeFigures, counts: [(collection: RecordCollection, count: Int)]
+    _ status: NodeStatus, _ figures: NodeFigures, _ mirrors: MirrorFigures?,
+    counts: [(collection: RecordCollection, count: Int)]
   ) -> String {
     var metrics = MetricsText()
     metrics.add("build_info", "The program.", [([("version", figures.software)], 1)])
@@ -34,6 +40,15 @@ enum Metrics {
       "calls_total", "Answered calls.", calls.map { ([("method", $0.key.method), ("code", $0.key.code)], $0.value) })
     metrics.add("store_size_bytes", "Size of the store's database on disk.", figures.storeByteCount)
     if let free = figures.freeByteCount { metrics.add("disk_free_bytes", "Free space on the disk of the store.", free) }
+    if let mirrors {
+      metrics.add("upstream_hits_total", "Downloads of mirrored files that needed no fetch.", mirrors.hits)
+      metrics.add("upstream_misses_total", "Downloads that needed the upstream.", mirrors.misses)
+      metrics.add("upstream_requests_total", "Requests to the upstream.", mirrors.requests)
+      metrics.add("upstream_fetched_bytes_total", "Bytes of files from the upstream.", mirrors.bytes)
+      metrics.add(
+        "upstream_failures_total", "Requests to the upstream that failed.",
+        mirrors.failures.sorted(by: <).map { ([("kind", $0.key)], $0.value) })
+    }
     return metrics.text
   }
 

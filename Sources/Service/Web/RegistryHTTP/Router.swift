@@ -12,6 +12,7 @@ public struct Router: Sendable {
   package typealias IndexSource = @Sendable (UInt64) -> QueryIndex?
 
   package var index: IndexSource?
+  package var mirrorFigures: @Sendable () -> MirrorFigures? = { nil }
   private let access: Access
   private let observer: any NodeObserver
   private let sharesDrives: Bool
@@ -195,8 +196,9 @@ public struct Router: Sendable {
   }
 
   private var metrics: Step {
-    .report("http-metrics") { [observer] service in
-      let text = Metrics.text(try observer.status(), observer.figures, counts: Self.counts(service.node))
+    .report("http-metrics") { [observer, mirrorFigures] service in
+      let text = Metrics.text(
+        try observer.status(), observer.figures, mirrorFigures(), counts: Self.counts(service.node))
       return HTTPResponse(.ok, type: "text/plain; version=0.0.4; charset=utf-8", Array(text.utf8))
     }
   }

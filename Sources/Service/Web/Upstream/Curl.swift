@@ -1,14 +1,9 @@
 import Basics
 import Glibc
-import HTTP
 
-/// Makes requests through the program `curl`, which knows TLS, certificates and proxies (docs/internals/adr/0046).
+/// Makes HTTP requests to a hub, and decides where its redirects may lead and who gets the token.
 package struct Curl: Sendable {
   package typealias Sink = (UnsafeRawBufferPointer) throws -> Void
-  /// Runs ``command`` with an input, and gives its output to a sink.
-  ///
-  /// - Returns: what has gone wrong, in curl's words; nil if nothing has.
-  package typealias Run = @Sendable (_ input: [UInt8], _ output: Sink) throws -> String?
 
   struct Head {
     let address: WebAddress
@@ -18,35 +13,46 @@ package struct Curl: Sendable {
     subscript(name: String) -> String? { fields.last { $0.name == name }?.value }
   }
 
-  /// Reads no file of settings. On the input, other users of the machine cannot see the token.
-  package static let command = "exec curl -q -K -"
+  enum Request {
+    /// For a short answer, which must end within a minute. With a form, the method is `POST`.
+    case api(form: String? = nil)
+    /// - Parameter range: such as `5-` or `0-9`.
+    case file(range: String?)
+  }
+
   private static let (maximumHeadByteCount, maximumRedirectCount) = (256 << 10, 8)
 
   package let hub: WebAddress
   private let token: String?
   private let neighbours: Set<String>
-  private let run: Run
+  private let library: LibCurl
+  private let hosts = HostResolver()
+
+  var hasToken: Bool { token != nil }
 
   /// - Parameter neighbours: the places in private networks to which the hub may redirect.
-  package init(hub: WebAddress, token: String?, neighbours: [WebAddress], run: @escaping Run) {
-    (self.hub, self.token, self.neighbours, self.run) = (hub, token, Set(neighbours.map(\.origin)), run)
+  package init(hub: WebAddress, token: String?, neighbours: [WebAddress], library: LibCurl) {
+    (self.hub, self.token, self.neighbours, self.library) = (hub, token, Set(neighbours.map(\.origin)), library)
   }
 
   /// Follows redirects itself, to judge each one.
   ///
-  /// - Parameters:
-  ///   - start: the first byte to ask for; nil for a short answer, which must end within a minute.
-  ///   - open: gets the last head, and returns the sink for its body.
-  func get(_ first: WebAddress, from start: UInt64? = nil, _ open: (Head) throws -> Sink) throws {
-    struct Redirect: Error { let reference: String }
+  /// - Parameter open: gets the last head, and returns the sink for its body.
+  func send(_ request: Request, to first: WebAddress, _ open: @escaping (Head) throws -> Sink) throws {
     var address = first
     for _ in 0...Self.maximumRedirectCount {
-      do {
-        return try request(address, from: start) { head in
-          if [301, 302, 303, 307, 308].contains(head.status) { throw Redirect(reference: head["location"] ?? "") }
-          return try open(head)
+      var (reference, room) = (String?.none, Self.maximumHeadByteCount)
+      try perform(request, address) { head in
+        guard [301, 302, 303, 307, 308].contains(head.status) else { return try open(head) }
+        reference = head["location"] ?? ""
+        // The body is read so that the connection can be used again.
+        return {
+          room -= $0.count
+          if room < 0 { throw UpstreamFailure.wrong("sends an endless redirect") }
         }
-      } catch let redirect as Redirect { address = try follow(redirect.reference, from: address) }
+      }
+      guard let reference else { return }
+      address = try follow(reference, from: address)
     }
     throw UpstreamFailure.wrong("redirects more than \(Self.maximumRedirectCount) times")
   }
@@ -60,62 +66,62 @@ package struct Curl: Sendable {
     return next
   }
 
-  private func settings(for address: WebAddress, from start: UInt64?) throws -> [UInt8] {
-    func seconds(_ count: Int) -> Int { max(1, TimeScale.scaled(count)) }
-    var lines = [
-      "url \"\(address)\"", "globoff", "include", "suppress-connect-headers", "silent", "show-error", "no-buffer",
-      "proto \"=http,https\"", "user-agent hypertools/\(Version.current)", "connect-timeout \(seconds(20))",
-      "speed-limit 1",
-      "speed-time \(seconds(30))",
+  private func options(for request: Request, _ address: WebAddress) throws -> [LibCurl.Option: LibCurl.Value] {
+    func seconds(_ count: Int) -> LibCurl.Value { .number(max(1, TimeScale.scaled(count))) }
+    var options: [LibCurl.Option: LibCurl.Value] = [
+      .url: .text("\(address)"), .userAgent: .text("hypertools/\(Version.current)"), .noSignal: .number(1),
+      .suppressConnectHeaders: .number(1), .bufferSize: .number(256 << 10), .connectionCount: .number(2),
+      .connectionAge: .number(20), .connectTimeout: seconds(20), .lowSpeedLimit: .number(1), .lowSpeedTime: seconds(30),
     ]
-    if start == nil { lines.append("max-time \(seconds(60))") }
-    if let start, start > 0 { lines.append("range \(start)-") }
+    // The program curl reads these variables, but its library does not.
+    options[.caFile] = environment("CURL_CA_BUNDLE", "SSL_CERT_FILE").map { .text($0) }
+    options[.caFolder] = environment("SSL_CERT_DIR").map { .text($0) }
+    switch request {
+    case .api(let form): (options[.timeout], options[.form]) = (seconds(60), form.map { .text($0) })
+    case .file(let range): options[.range] = range.map { .text($0) }
+    }
     if address.origin == hub.origin {
-      if let token { lines.append("header \"Authorization: Bearer \(token)\"") }
+      options[.header] = token.map { .list("Authorization: Bearer \($0)") }
     } else if !neighbours.contains(address.origin) {
-      guard let found = Networks.outerAddresses(of: address.host) else {
-        throw UpstreamFailure.wrong(
-          "leads to \(address.origin), which is in a private network; --upstream-redirect \(address.origin) allows that"
-        )
-      }
-      // Curl must not ask for the name again, and get another answer. Behind a proxy, only that may know it.
-      let hasProxy = (address.isSecure ? ["https_proxy", "HTTPS_PROXY"] : ["http_proxy"]) + ["all_proxy", "ALL_PROXY"]
-      guard !found.isEmpty || hasProxy.contains(where: { getenv($0)?.pointee ?? 0 != 0 }) else {
-        throw UpstreamFailure.unavailable("leads to \(address.host), which has no address")
-      }
-      if !found.isEmpty, !address.host.hasPrefix("[") {
-        lines.append("resolve \"\(address.host):\(address.port):\(found.prefix(32).joined(separator: ","))\"")
+      // Curl must not ask for the name again, and get another answer.
+      switch try hosts.route(to: address) {
+      case .proxy: options[.noProxy] = .text("")
+      case .addresses(let found) where !address.host.hasPrefix("["):
+        options[.resolve] = .list("\(address.host):\(address.port):\(found.prefix(32).joined(separator: ","))")
+      case .addresses: break
       }
     }
-    return Array(lines.map { $0 + "\n" }.joined().utf8)
+    return options
   }
 
-  private func request(_ address: WebAddress, from start: UInt64?, _ open: (Head) throws -> Sink) throws {
-    var (text, sink) = ([UInt8](), Sink?.none)
-    let trouble = try run(settings(for: address, from: start)) { bytes in
-      var rest = bytes[...]
-      while sink == nil, let byte = rest.popFirst() {
-        if byte != 13 { text.append(byte) }
-        guard text.count < Self.maximumHeadByteCount else { throw UpstreamFailure.wrong("sends an endless header") }
-        guard text.suffix(2) == [10, 10] else { continue }
-        let head = Self.head(exchange(&text, with: []), of: address)
+  private func perform(_ request: Request, _ address: WebAddress, _ open: @escaping (Head) throws -> Sink) throws {
+    var (lines, room, sink) = ([String](), Self.maximumHeadByteCount, Sink?.none)
+    do {
+      try library.perform(options(for: request, address)) { bytes in
+        room -= bytes.count
+        guard room > 0 else { throw UpstreamFailure.wrong("sends an endless header") }
+        guard sink == nil, case let line = bytes.prefix(while: { $0 != 10 && $0 != 13 }) else { return }
+        guard line.isEmpty else { return lines.append(String(decoding: line, as: UTF8.self)) }
+        let head = Self.head(exchange(&lines, with: []), of: address)
         if !(100..<200).contains(head.status) { sink = try open(head) }
+      } body: {
+        try sink?($0)
       }
-      if !rest.isEmpty { try sink?(UnsafeRawBufferPointer(rebasing: rest)) }
-    }
-    guard trouble == nil, sink != nil else {
-      throw UpstreamFailure.unavailable(
-        "\(sink == nil ? "does not answer" : "breaks off"): \(trouble ?? "there is no header")")
-    }
+      if sink == nil { throw LibCurl.Failure(code: 52, text: "there is no header", proxyStatus: 0) }
+    } catch let error as LibCurl.Failure { throw failure(error, at: address, hasAnswered: sink != nil) }
   }
 
-  private static func head(_ text: [UInt8], of address: WebAddress) -> Head {
-    let lines = text.split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
-    return Head(
+  private static func head(_ lines: [String], of address: WebAddress) -> Head {
+    Head(
       address: address, status: lines.first?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0,
       fields: lines.dropFirst().map { line in
         let name = line.prefix { $0 != ":" }
         return (name.lowercased(), String(line.dropFirst(name.count + 1).trimmingPrefix(while: \.isWhitespace)))
       })
   }
+}
+
+/// The value of the first of these environment variables that is set and not empty.
+func environment(_ names: String...) -> String? {
+  names.lazy.compactMap { getenv($0).map { String(cString: $0) } }.first { !$0.isEmpty }
 }

@@ -19,10 +19,16 @@ package struct HubSnapshot: Sendable {
   package let list: FileList
   /// The tags of contents of which a client may have got wrong bytes.
   package var doubted: Set<String> = []
+  /// The files with an ``obstacle(toStoring:)``.
+  package let unstorableFiles: [FileList.File]
   private let positions: [ExactText: Int]
 
   package var commit: VersionID { list.id }
   package var isRestricted: Bool { Self.isRestricted(information) }
+
+  package var storableFiles: [FileList.File] {
+    unstorableFiles.isEmpty ? list.files : list.files.filter { [others = Set(unstorableFiles)] in !others.contains($0) }
+  }
 
   package subscript(path: String) -> FileList.File? { positions[path].map { list.files[$0] } }
 
@@ -39,12 +45,11 @@ package struct HubSnapshot: Sendable {
     self.information = JSONObject(
       information.filter { $0.key != "siblings" && !$0.key.lowercased().hasPrefix("xet") }.map { ($0.key, $0.value) })
     list = FileList(id: commit, files: files.sorted { ExactText($0.path) < ExactText($1.path) })
+    unstorableFiles = list.files.filter { Self.obstacle(toStoring: $0.path) != nil }
     positions = try Dictionary(list.files.enumerated().map { (ExactText($1.path), $0) }) { [list] first, _ in
       throw UpstreamFailure.wrong("lists \(list.files[first].path) twice")
     }
-    if let both = Commit.folders(of: positions.keys).first(where: { [positions] in
-      positions[$0] != nil || $0.text == Mirror.listPath
-    }) {
+    if let both = Commit.folders(of: positions.keys).first(where: { [positions] in positions[$0] != nil }) {
       throw UpstreamFailure.wrong("lists \(both.text) as a file and as a folder")
     }
     var sizes: [String: UInt64] = [:]
@@ -55,17 +60,39 @@ package struct HubSnapshot: Sendable {
     guard encoded().count <= Self.maximumByteCount / 2 else { throw Self.tooLong }
   }
 
+  /// Why no version can have a file at a path. Such a file is listed and served, but fetched each time.
+  package static func obstacle(toStoring path: String) -> UpstreamFailure? {
+    do throws(HubError) { try Commit.check(path: path) } catch { return .wrong("lists a bad path: \(error.text)") }
+    return path.prefix { $0 != "/" } == Mirror.listPath
+      ? .wrong("lists \(Mirror.listPath), which is the name of a mirror's own list") : nil
+  }
+
+  /// Whether git could have a path, and it stays in the folder of a client on any system.
+  static func isRelative(_ path: String) -> Bool {
+    let (slash, backslash, dot) = (UInt8(ascii: "/"), UInt8(ascii: "\\"), UInt8(ascii: "."))
+    var (part, isFirst) = ([UInt8](), true)
+    for byte in Array(path.utf8) + [slash] {
+      guard byte == slash || byte == backslash else {
+        if byte == 0 { return false }
+        part.append(byte)
+        continue
+      }
+      let isDrive = isFirst && byte == backslash && part.last == UInt8(ascii: ":")
+      let isSpecial =
+        part.first == dot && [".", "..", ".git"].contains(String(decoding: part, as: UTF8.self).lowercased())
+      if part.isEmpty && (isFirst || !path.utf8.contains(backslash)) || isDrive || isSpecial { return false }
+      part.removeAll(keepingCapacity: true)
+      isFirst = false
+    }
+    return true
+  }
+
   /// Reads a page of a tree.
   static func files(in tree: JSON?) throws -> [FileList.File] {
     guard let items = tree?.array else { throw UpstreamFailure.wrong("sends something else than a list of files") }
     return try items.filter { $0["type"] != "directory" }.map { item in
       let path = item["path"]?.string ?? ""
-      do throws(HubError) { try Commit.check(path: path) } catch {
-        throw UpstreamFailure.wrong("lists a bad path: \(error.text)")
-      }
-      guard path != Mirror.listPath else {
-        throw UpstreamFailure.wrong("lists \(path), which is the name of a mirror's own list")
-      }
+      if !isRelative(path), let obstacle = obstacle(toStoring: path) { throw obstacle }
       let large = item["lfs"].flatMap { $0.isNull ? nil : $0 }
       guard item["type"] == "file", let id = item["oid"]?.string.flatMap({ VersionID(text: $0) }),
         let size = (large?["size"] ?? item["size"])?.unsigned, size < 1 << 50
@@ -92,14 +119,15 @@ package struct HubSnapshot: Sendable {
     else { return nil }
     try? self.init(
       name: name, source: source, commit: commit, time: time, information: information,
-      files: Self.files(in: json["files"]))
+      files: Self.files(in: json["files"]) + Self.files(in: json["unstorable"] ?? []))
     doubted = Set(json["doubted"]?.array?.compactMap(\.string) ?? [])
   }
 
   package func encoded() -> [UInt8] {
     let json: JSON = [
       "name": .string(name), "source": .string(source), "commit": .string("\(commit)"), "time": .count(time),
-      "information": .object(information), "files": .array(list.files.map { .object($0.item) }),
+      "information": .object(information), "files": .array(storableFiles.map { .object($0.item) }),
+      "unstorable": .array(unstorableFiles.map { .object($0.item) }),
       "doubted": .array(doubted.sorted().map { .string($0) }),
     ]
     return json.utf8() + [10]

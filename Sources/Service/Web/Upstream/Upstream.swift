@@ -5,31 +5,24 @@ import HTTP
 package import HubProtocol
 import JSON
 import Registry
-
-/// Why the upstream does not give something. Each text goes on after its address.
-package enum UpstreamFailure: Error, Equatable {
-  case noModel(String), noRevision(String), gated(String)
-  /// It may pass.
-  case unavailable(String)
-  /// It has answered, but nothing of that can be used.
-  case wrong(String)
-
-  package func text(of hub: WebAddress) -> String {
-    switch self {
-    case .noModel(let text), .noRevision(let text), .gated(let text), .unavailable(let text), .wrong(let text):
-      "the upstream \(hub) \(text)"
-    }
-  }
-}
+import Synchronization
 
 /// # Upstream
 ///
 /// Reads from another hub, which is a stranger: all that it sends has a limit, and is checked. The methods block.
-package struct Upstream: Sendable {
+package final class Upstream: Sendable {
   /// What the upstream says of a revision.
   package struct Information: Sendable {
     package let commit: VersionID
     let members: JSONObject
+    /// The paths of all files; nil if it names none, or one that git cannot have.
+    package let paths: [String]?
+
+    init(commit: VersionID, members: JSONObject) {
+      let named = members["siblings"]?.array?.compactMap { $0["rfilename"]?.string }
+      (self.commit, self.members) = (commit, members)
+      paths = named?.allSatisfy(HubSnapshot.isRelative) == true ? named : nil
+    }
 
     package var isRestricted: Bool { HubSnapshot.isRestricted(members) }
 
@@ -40,19 +33,44 @@ package struct Upstream: Sendable {
     }
   }
 
+  /// A branch or a tag.
+  package struct Ref: Sendable {
+    /// The lists in the answer to `refs`.
+    package static let kinds = ["branches", "tags", "converts", "pullRequests"]
+
+    package let kind, name, path: String
+    package var commit: VersionID
+
+    package init(kind: String, name: String, path: String? = nil, commit: VersionID) {
+      (self.kind, self.name, self.commit) = (kind, name, commit)
+      self.path = path ?? "refs/\(kind == "tags" ? kind : "heads")/\(name)"
+    }
+  }
+
+  package struct Counts: Sendable {
+    package var (requests, bytes) = (UInt64(0), UInt64(0))
+    package var failures: [String: UInt64] = ["unavailable": 0, "limited": 0, "refused": 0, "wrong": 0]
+  }
+
   private static let (maximumAnswerByteCount, maximumPageCount) = (64 << 20, 1_000)
 
   private let curl: Curl
+  private let counted = Mutex(Counts())
+  /// When the rate limits end. The public hub has one for files, and one for the rest.
+  private let limitEnds = Mutex((file: UInt64(0), api: UInt64(0)))
 
   package init(_ curl: Curl) { self.curl = curl }
 
   package var address: WebAddress { curl.hub }
+  package var counts: Counts { counted.withLock { $0 } }
 
-  package func information(_ name: String, _ revision: String) throws -> Information {
+  // MARK: Commits
+
+  package func information(_ name: String, _ revision: String, _ retry: Retry) throws -> Information {
     var room = Self.maximumAnswerByteCount
     let path = "\(HubName.apiPath(of: name))/revision/\(RequestTarget.encode(revision))"
     guard !["", ".", ".."].contains(revision) else { throw UpstreamFailure.noRevision("has no such revision") }
-    guard let members = try json(at: address(of: path), name, revision, &room).json.object,
+    guard let members = try json(at: address(of: path), name, revision, retry, &room).json.object,
       let commit = members["sha"]?.string.flatMap({ VersionID(text: $0) })
     else { throw UpstreamFailure.wrong("names no commit of \(HubName.id(of: name))") }
     guard commit == VersionID(text: revision) ?? commit else {
@@ -62,7 +80,7 @@ package struct Upstream: Sendable {
   }
 
   /// Fetches the list of all files.
-  package func snapshot(_ name: String, _ information: Information) throws -> HubSnapshot {
+  package func snapshot(_ name: String, _ information: Information, _ retry: Retry) throws -> HubSnapshot {
     let path = "\(HubName.apiPath(of: name))/tree/\(information.commit)?recursive=true"
     var (next, room, files, pages) = (
       try Optional(address(of: path)), Self.maximumAnswerByteCount, [FileList.File](), Set<WebAddress>()
@@ -73,14 +91,15 @@ package struct Upstream: Sendable {
       else {
         throw HubSnapshot.tooLong
       }
-      let (json, head) = try json(at: page, name, "\(information.commit)", &room)
+      let (json, head) = try json(at: page, name, "\(information.commit)", retry, &room)
       files += try HubSnapshot.files(in: json)
       next = try Self.nextPage(head).map { try curl.follow($0, from: head.address) }
     }
-    let snapshot = try HubSnapshot(
-      name: name, source: "\(address)/\(HubName.path(of: name))", commit: information.commit,
-      time: SystemClock.milliseconds(),
-      information: information.members, files: files)
+    let snapshot = try snapshot(name, information, files)
+    if snapshot.storableFiles.isEmpty, let obstacle = files.first.flatMap({ HubSnapshot.obstacle(toStoring: $0.path) })
+    {
+      throw obstacle
+    }
     // Clients would keep a short list for ever.
     guard !information.contradicts(snapshot) else {
       throw UpstreamFailure.wrong("lists only some of the files of \(HubName.id(of: name))")
@@ -88,34 +107,141 @@ package struct Upstream: Sendable {
     return snapshot
   }
 
-  /// Gives `write` exactly the bytes of a file from `start` on, and goes on after a break as long as something arrives. The
-  /// caller compares the hash.
+  /// A commit with only the file at `path` in its list, if there is one. It must not be stored.
+  package func excerpt(_ name: String, _ information: Information, path: String?) throws -> HubSnapshot {
+    guard let path else { return try snapshot(name, information, []) }
+    var room = 1 << 20
+    let answer = try json(
+      at: address(of: "\(HubName.apiPath(of: name))/paths-info/\(information.commit)"),
+      form: "paths=" + RequestTarget.encode(path), name, "\(information.commit)", .brief, &room)
+    let files = try HubSnapshot.files(in: answer.json).filter { $0.path.isExactly(path) }
+    // Clients remember forever that a file is missing.
+    guard !files.isEmpty || information.paths?.contains(path) == false else {
+      throw UpstreamFailure.wrong("does not describe \(path)")
+    }
+    return try snapshot(name, information, files)
+  }
+
+  private func snapshot(_ name: String, _ information: Information, _ files: [FileList.File]) throws -> HubSnapshot {
+    try HubSnapshot(
+      name: name, source: "\(address)/\(HubName.path(of: name))", commit: information.commit,
+      time: SystemClock.milliseconds(), information: information.members, files: files)
+  }
+
+  package func refs(_ name: String, _ retry: Retry) throws -> [Ref] {
+    var room = 4 << 20
+    let lists = try json(at: address(of: HubName.apiPath(of: name) + "/refs?include_prs=1"), name, "", retry, &room)
+      .json
+    let flaw = UpstreamFailure.wrong("sends something else than a list of branches")
+    guard lists["branches"]?.array != nil else { throw flaw }
+    return try Ref.kinds.flatMap { kind in
+      try (lists[kind]?.array ?? []).map { item in
+        guard let name = item["name"]?.string,
+          let commit = item["targetCommit"]?.string.flatMap({ VersionID(text: $0) })
+        else { throw flaw }
+        return Ref(kind: kind, name: name, path: item["ref"]?.string, commit: commit)
+      }
+    }
+  }
+
+  // MARK: Files
+
+  /// Gives `write` exactly the bytes of a range, and resumes after a break. The caller compares the hash.
   package func download(
-    _ file: FileList.File, of snapshot: HubSnapshot, from start: UInt64 = 0, _ write: Curl.Sink
+    _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, _ retry: Retry, _ write: Curl.Sink
+  ) throws {
+    var (rest, span) = (range, Int.max)
+    try withoutActuallyEscaping(write) { write in
+      try retry.run(progress: { rest.lowerBound - range.lowerBound }) {
+        while case let part = rest.prefix(span), !part.isEmpty {
+          do {
+            try request(part, of: file, in: snapshot, isBounded: span < .max) { [self] bytes in
+              try write(bytes)
+              rest = rest.dropFirst(bytes.count)
+              counted.withLock { $0.bytes += UInt64(bytes.count) }
+            }
+          } catch Interruption.tooLong {
+            span = min(part.count / 4, 1 << 30)
+          } catch Interruption.complete {} catch Interruption.otherSize { throw ContentCheck.mismatch(file) }
+        }
+      }
+    }
+  }
+
+  private enum Interruption: Error {
+    /// The public hub's host of files refuses to send more than 50 GB at once.
+    case tooLong
+    /// The upstream ignores the end of the range.
+    case complete
+    case otherSize
+  }
+
+  /// Gives `write` a range, or the beginning of it if the upstream shortens it.
+  private func request(
+    _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, isBounded: Bool,
+    _ write: @escaping Curl.Sink
   ) throws {
     let path =
       "\(HubName.path(of: snapshot.name))/resolve/\(snapshot.commit)/\(RequestTarget.encode(file.path, keeping: "/"))"
-    var (position, breakCount) = (start, 0)
-    try withoutActuallyEscaping(write) { write in
-      while position < file.byteCount {
-        let before = position
-        do {
-          try curl.get(address(of: path), from: position) { head in
-            let isPart = head.status == 206 && head["content-range"]?.hasPrefix("bytes \(position)-") == true
-            guard head.status == 200 || isPart else { throw Self.failure(head, about: file.path, of: snapshot.name) }
-            var skipped = isPart ? 0 : position
-            return { bytes in
-              let new = bytes.dropFirst(Int(min(skipped, UInt64(bytes.count))))
-              skipped -= UInt64(bytes.count - new.count)
-              guard new.count <= file.byteCount - position else { throw ContentCheck.mismatch(file) }
-              try write(UnsafeRawBufferPointer(rebasing: new))
-              position += UInt64(new.count)
-            }
-          }
-          guard position == file.byteCount else { throw ContentCheck.mismatch(file) }
-        } catch UpstreamFailure.unavailable where position > before && breakCount < 100 { breakCount += 1 }
+    let text =
+      "\(range.lowerBound)-" + (isBounded || range.upperBound < file.byteCount ? "\(range.upperBound - 1)" : "")
+    var (position, isPart) = (UInt64(0), false)
+    try send(.file(range: text == "0-" ? nil : text), to: address(of: path)) { [curl] head in
+      isPart = head.status == 206 && head["content-range"]?.hasPrefix("bytes \(range.lowerBound)-") == true
+      guard head.status == 200 || isPart else {
+        if [400, 413, 416].contains(head.status), range.count > 256 << 10 { throw Interruption.tooLong }
+        throw curl.failure(head, about: file.path, of: snapshot.name)
+      }
+      let size = head[isPart ? "content-range" : "content-length"]?.split(separator: "/").last.flatMap { UInt64($0) }
+      guard size ?? file.byteCount == file.byteCount else { throw Interruption.otherSize }
+      position = isPart ? range.lowerBound : 0
+      return { bytes in
+        let start = position
+        position += UInt64(bytes.count)
+        guard position <= file.byteCount else { throw Interruption.otherSize }
+        if case let new = (start..<position).clamped(to: range), !new.isEmpty {
+          try write(UnsafeRawBufferPointer(rebasing: bytes.dropFirst(Int(new.lowerBound - start)).prefix(new.count)))
+        }
+        if position > range.upperBound { throw Interruption.complete }
       }
     }
+    // Without a length in the header, a broken connection looks like the end.
+    guard isPart ? position > range.lowerBound : position >= range.upperBound else {
+      throw UpstreamFailure.unavailable("breaks off before the end of \(file.path)")
+    }
+  }
+
+  // MARK: Requests
+
+  /// Sends nothing while a rate limit lasts.
+  private func send(
+    _ request: Curl.Request, to address: WebAddress, _ open: @escaping (Curl.Head) throws -> Curl.Sink
+  ) throws {
+    let (isFile, now) = ({ if case .file = request { true } else { false } }(), Retry.now)
+    if case let end = limitEnds.withLock({ isFile ? $0.file : $0.api }), end > now {
+      throw UpstreamFailure.limited(seconds: (end - now + 999) / 1_000)
+    }
+    counted.withLock { $0.requests += 1 }
+    do { try curl.send(request, to: address, open) } catch let failure as UpstreamFailure {
+      if case .limited(let seconds) = failure, case let end = Retry.now + seconds * 1_000 {
+        limitEnds.withLock { if isFile { $0.file = end } else { $0.api = end } }
+      }
+      count(failure)
+      throw failure
+    }
+  }
+
+  /// Adds a failure to ``counts``. The caller does this for wrong bytes, which only it can tell.
+  package func count(_ failure: UpstreamFailure) {
+    let kind: String
+    switch failure {
+    case .noModel, .noRevision: return
+    case .unavailable: kind = "unavailable"
+    case .limited: kind = "limited"
+    case .gated, .misconfigured: kind = "refused"
+    case .wrong: kind = "wrong"
+    }
+    counted.withLock { $0.failures[kind, default: 0] += 1 }
   }
 
   private func address(of path: String) throws -> WebAddress {
@@ -126,15 +252,17 @@ package struct Upstream: Sendable {
   }
 
   private func json(
-    at address: WebAddress, _ name: String, _ revision: String, _ room: inout Int
+    at address: WebAddress, form: String? = nil, _ name: String, _ revision: String, _ retry: Retry, _ room: inout Int
   ) throws -> (json: JSON, head: Curl.Head) {
     var (body, last) = ([UInt8](), Curl.Head?.none)
-    try curl.get(address) { [room] head in
-      last = head
-      guard head.status == 200 else { throw Self.failure(head, revision: revision, of: name) }
-      return { bytes in
-        guard body.count + bytes.count <= room else { throw HubSnapshot.tooLong }
-        body += bytes
+    try retry.run {
+      try send(.api(form: form), to: address) { [curl, room] head in
+        (body, last) = ([], head)
+        guard head.status == 200 else { throw curl.failure(head, revision: revision, of: name) }
+        return { bytes in
+          guard body.count + bytes.count <= room else { throw HubSnapshot.tooLong }
+          body += bytes
+        }
       }
     }
     room -= body.count
@@ -148,34 +276,5 @@ package struct Upstream: Sendable {
     head.fields.filter { $0.name == "link" }.flatMap { $0.value.split(separator: "<") }.first { link in
       link.drop { $0 != ">" }.lowercased().split { !$0.isLetter }.contains("next")
     }.map { String($0.prefix { $0 != ">" }) }
-  }
-
-  private static func failure(_ head: Curl.Head, revision: String, of name: String) -> UpstreamFailure {
-    let id = HubName.id(of: name)
-    return switch (head.status, head["x-error-code"]) {
-    case (404, "RevisionNotFound"): .noRevision("has no revision \(revision) of \(id)")
-    // Without a token, the public hub does not tell a missing model from a private one.
-    case (401, nil) where !isAboutToken(head), (401, "RepoNotFound") where !isAboutToken(head), (404, _):
-      .noModel("has no \(HubName.noun(for: name)) \(id), or does not show it")
-    default: failure(head, about: "the list of files", of: name)
-    }
-  }
-
-  private static func isAboutToken(_ head: Curl.Head) -> Bool {
-    head["x-error-message"]?.hasPrefix("Invalid credentials") == true
-  }
-
-  private static func failure(_ head: Curl.Head, about subject: String, of name: String) -> UpstreamFailure {
-    let (id, wait) = (
-      HubName.id(of: name), head["retry-after"].flatMap { UInt32($0) }.map { ", and asks to wait \($0) s" } ?? ""
-    )
-    return switch head.status {
-    case _ where head["x-error-code"] == "GatedRepo":
-      .gated("gives \(id) only with a token in --upstream-token whose owner has accepted its licence")
-    case 401 where isAboutToken(head): .wrong("does not accept the token in --upstream-token, or needs one")
-    case 429: .unavailable("has had too many requests (429)\(wait)")
-    case 408, 500...: .unavailable("fails with the status \(head.status)\(wait)")
-    default: .wrong("answers with the status \(head.status) for \(subject) of \(id)")
-    }
   }
 }

@@ -1,5 +1,4 @@
 package import ArgumentParser
-import Glibc
 package import ToolKit
 package import Upstream
 
@@ -35,15 +34,13 @@ package struct UpstreamOptions: ParsableArguments {
   /// Nil without `--upstream`.
   package func open() throws -> Upstream? {
     guard let hub = address.flatMap(WebAddress.init(ofHub:)) else { return nil }
-    var probe = try ChildProcess("command -v curl", environment: [:], capturesErrors: true)
-    guard probe.waitForEnd(until: .now + .seconds(60)) == 0 else {
-      throw ToolError(
-        .usage, "--upstream needs the program curl, which is not on the PATH", hint: "install the package curl")
+    guard let library = LibCurl() else {
+      throw ToolError(.usage, "--upstream needs the library libcurl.so.4", hint: "install the package curl")
     }
     return Upstream(
       Curl(
         hub: hub, token: try tokenFile.map(Self.token), neighbours: neighbours.compactMap(WebAddress.init(ofHub:)),
-        run: Self.run))
+        library: library))
   }
 
   private static func token(in path: String) throws -> String {
@@ -56,35 +53,14 @@ package struct UpstreamOptions: ParsableArguments {
     }
     return String(decoding: words[0], as: UTF8.self)
   }
-
-  @Sendable private static func run(_ input: [UInt8], _ output: Curl.Sink) throws -> String? {
-    var curl = try ChildProcess(Curl.command, environment: [:], capturesErrors: true)
-    for end in [curl.input, curl.output, curl.errors] { _ = fcntl(end, F_SETFL, 0) }
-    // F_SETPIPE_SZ, so that curl goes on while blocks are hashed.
-    _ = fcntl(curl.output, 1031, 1 << 20)
-    _ = write(curl.input, input, input.count)
-    curl.closeInput()
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 16)
-    defer { buffer.deallocate() }
-    func drain(_ end: Int32, _ sink: Curl.Sink) throws {
-      while case let count = read(end, buffer.baseAddress, buffer.count), count > 0 || count < 0 && errno == EINTR {
-        try sink(UnsafeRawBufferPointer(rebasing: buffer[..<max(count, 0)]))
-      }
-    }
-    var errors: [UInt8] = []
-    try drain(curl.output, output)
-    try drain(curl.errors) { errors += $0 }
-    guard curl.waitForEnd(until: .now + .seconds(60)) != 0 else { return nil }
-    return String(decoding: errors.prefix(300).prefix { $0 != 10 }, as: UTF8.self)
-  }
 }
 
 extension UpstreamFailure {
   package func toolError(of hub: WebAddress) -> ToolError {
     switch self {
     case .noModel, .noRevision: ToolError(.negative, text(of: hub))
-    case .gated: ToolError(.refused, text(of: hub))
-    case .unavailable: ToolError(.temporary, text(of: hub), hint: "the same command goes on with what has arrived")
+    case .gated, .misconfigured: ToolError(.refused, text(of: hub))
+    case .unavailable, .limited: ToolError(.temporary, text(of: hub), hint: "the same command goes on with what has arrived")
     case .wrong: ToolError(.integrity, text(of: hub))
     }
   }

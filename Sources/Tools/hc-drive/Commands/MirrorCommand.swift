@@ -8,6 +8,7 @@ import ModelToolKit
 import Models
 import Registry
 import RegistryNode
+import Synchronization
 import ToolKit
 import Upstream
 
@@ -59,7 +60,6 @@ struct MirrorCommand: ParsableCommand {
   }
 
   func run() throws {
-    ProcessGroups.endWithThisProcess()
     guard let hub = try upstream.open() else { return }
     do { try mirror(from: hub) } catch let failure as UpstreamFailure {
       throw failure.toolError(of: hub.address)
@@ -71,7 +71,8 @@ struct MirrorCommand: ParsableCommand {
     let first = try access.readToChange()
     let name = try first.has(typedName) ? typedName : first.notes.name(like: typedName) ?? typedName
     guard try first.mayMirror(name) else { throw Publication.Failure.noMirror(name) }
-    let information = try hub.information(name, revision)
+    let retry = Self.retry(hub.address)
+    let information = try hub.information(name, revision, retry)
     var room: MirrorFolder?
     struct Overtaken: Error {}
     for _ in 0..<10 {
@@ -80,7 +81,7 @@ struct MirrorCommand: ParsableCommand {
         ($0.id, try notes.requireVersion(name, $0.id))
       }
       let kept = try KeptFiles(of: name, head: head, notes, registry)
-      let snapshot = try kept.snapshot() ?? hub.snapshot(name, information)
+      let snapshot = try kept.snapshot() ?? hub.snapshot(name, information, retry)
       if information.contradicts(snapshot) {
         Messages.warning("the upstream now names other files for this commit; the first list stays")
       }
@@ -92,7 +93,13 @@ struct MirrorCommand: ParsableCommand {
       func checkHead(_ registry: SignedRegistry) throws {
         guard try registry.notes.ref(name, publishing.branch)?.id == head?.0 else { throw Overtaken() }
       }
-      let wanted = try choose(from: snapshot.list.files).filter { !kept.has($0.path) }
+      let (chosen, odd) = (try choose(from: snapshot.list.files), Set(snapshot.unstorableFiles))
+      if case let skipped = chosen.filter(odd.contains), let first = skipped.first,
+        let obstacle = HubSnapshot.obstacle(toStoring: first.path)
+      {
+        Messages.warning("leaving out \(counted(skipped.count, "file")): \(obstacle.text(of: hub.address))")
+      }
+      let wanted = chosen.filter { !kept.has($0.path) && !odd.contains($0) }
       do {
         if var version = head?.1, wanted.isEmpty {
           version.author = Publisher.user
@@ -102,11 +109,11 @@ struct MirrorCommand: ParsableCommand {
           }
           return try report(name, outcome, snapshot, fetched: 0)
         }
-        let files = wanted + snapshot.list.files.filter { kept.has($0.path) }
+        let files = wanted + snapshot.storableFiles.filter { kept.has($0.path) }
         try Publication.checkSize(ofPaths: files.map(\.path.utf8.count))
         let folder = try room ?? MirrorFolder(for: name, registry.location)
         room = folder
-        let fetched = try folder.fill(with: files, of: snapshot, from: hub, or: kept)
+        let fetched = try folder.fill(with: files, of: snapshot, from: hub, retry, or: kept)
         var all = try FileChoice.parse([])
         all.included = ["*"]
         let draft = try FolderDraft(
@@ -126,6 +133,19 @@ struct MirrorCommand: ParsableCommand {
       }
     }
     throw ModelFailure.alwaysOvertaken
+  }
+
+  /// Says once for all downloads how long a rate limit lasts.
+  private static func retry(_ hub: WebAddress) -> Retry {
+    var retry = Retry.patient
+    let quietTime = Mutex(UInt64(0))
+    retry.onPause = { failure, pause in
+      guard case .limited = failure, case let now = Retry.now,
+        quietTime.withLock({ exchange(&$0, with: now + pause) }) <= now
+      else { return }
+      Messages.note(failure.text(of: hub))
+    }
+    return retry
   }
 
   private func choose(from files: [FileList.File]) throws -> [FileList.File] {

@@ -5,6 +5,7 @@ import Glibc
 import HubProtocol
 import HypercoreCrypto
 import Models
+import Pipelines
 import Registry
 import StoreToolKit
 import SystemPackage
@@ -13,7 +14,9 @@ import Upstream
 
 /// Where a store gathers the files of a mirror. Contents are named by their hashes, so a run goes on with what an earlier one has
 /// left, also for another commit.
-final class MirrorFolder {
+final class MirrorFolder: Sendable {
+  private static let parallelCount = 16
+
   private let root: String
   private let lock: FileDescriptor
 
@@ -52,7 +55,7 @@ final class MirrorFolder {
 
   /// - Returns: how many bytes came from the upstream.
   func fill(
-    with files: [FileList.File], of snapshot: HubSnapshot, from hub: Upstream, or kept: KeptFiles
+    with files: [FileList.File], of snapshot: HubSnapshot, from hub: Upstream, _ retry: Retry, or kept: KeptFiles
   ) throws -> UInt64 {
     let contents = Dictionary(files.map { ($0.tag, $0) }) { first, second in kept.has(second.path) ? second : first }
     for name in Folder.names(in: root) ?? [] where contents[name] == nil { Self.remove("\(root)/\(name)") }
@@ -67,21 +70,21 @@ final class MirrorFolder {
     }
     var progress = Progress(
       "fetched", total: contents.values.reduce(0) { min($0 + $1.byteCount, 1 << 62) }, unit: .bytes)
-    var fetched: UInt64 = 0
+    var missing: [FileList.File] = []
     for file in contents.values.sorted(by: { $0.path < $1.path }) {
+      guard let (id, path) = kept.place(of: file) else {
+        missing.append(file)
+        continue
+      }
       try fetch(file, advance: { progress.advance(by: $0) }) { start, write in
-        guard let (id, path) = kept.place(of: file) else {
-          return try hub.download(file, of: snapshot, from: start) { bytes in
-            try write(bytes)
-            fetched += UInt64(bytes.count)
-          }
-        }
         var skipped = Int(start)
         try kept.read(path, of: id) { block in
           try block.dropFirst(exchange(&skipped, with: max(0, skipped - block.count))).withUnsafeBytes(write)
         }
       }
     }
+    let before = hub.counts.bytes
+    try download(missing, of: snapshot, from: hub, retry) { progress.advance(by: $0) }
     for folder in [""] + Commit.folders(of: files.map { ExactText($0.path) }).sorted().map(\.text) {
       mkdir("\(path)/\(folder)", 0o700)
     }
@@ -93,7 +96,32 @@ final class MirrorFolder {
         "\(path)/\(Mirror.listPath)", .writeOnly, options: [.create, .exclusiveCreate], permissions: .ownerReadWrite)
       _ = try list.closeAfter { try list.writeAll(snapshot.encoded()) }
     }
-    return fetched
+    return hub.counts.bytes - before
+  }
+
+  /// Throws the first failure without waiting for the other downloads, since the command then ends.
+  private func download(
+    _ files: [FileList.File], of snapshot: HubSnapshot, from hub: Upstream, _ retry: Retry, advance: (UInt64) -> Void
+  ) throws {
+    let queue = WorkQueue(width: Self.parallelCount)
+    let state = Monitor((openCount: files.count, byteCount: UInt64(0), error: (any Error)?.none))
+    for file in files {
+      try queue.add { [self] in
+        guard state.wait().error == nil else { return }
+        do {
+          try fetch(file, advance: { count in state.change { $0.byteCount += count } }) { start, write in
+            try hub.download(start..<file.byteCount, of: file, in: snapshot, retry, write)
+          }
+          state.change { $0.openCount -= 1 }
+        } catch { state.change { $0.error = $0.error ?? error } }
+      }
+    }
+    while case let now = state.wait(milliseconds: 100, until: { $0.openCount == 0 || $0.error != nil }),
+      now.openCount > 0
+    {
+      if let error = now.error { throw error }
+      advance(state.change { exchange(&$0.byteCount, with: 0) })
+    }
   }
 
   private func fetch(

@@ -24,6 +24,9 @@ struct FetchingOptions: ParsableArguments {
     help: ArgumentHelp("The space for files from the upstream hub (default: 500G).", valueName: "size"))
   var size: SizeArgument?
 
+  /// Each of up to 240 requests to an upstream has a file, and sockets in libcurl.
+  var descriptorCount: Int { upstream.address == nil ? 0 : 1_500 }
+
   func validate() throws {
     for (name, isGiven) in [
       ("--upstream-allow", !patterns.isEmpty), ("--upstream-refresh", refresh != nil), ("--upstream-keep", size != nil),

@@ -1,13 +1,10 @@
-import Basics
 import ByteCoding
-import Corestore
+import HTTP
 import HubProtocol
 import Models
-import Pipelines
 import Registry
 import RegistryHTTP
 import Synchronization
-import SystemPackage
 import Upstream
 
 /// Serves the contents of mirrored files, and fetches each from the upstream only once.
@@ -15,179 +12,182 @@ final class Fetches: Sendable {
   private struct Key: Hashable {
     let name, tag: String
     let byteCount: UInt64
+
+    init(_ file: FileList.File, in name: String) { (self.name, tag, byteCount) = (name, file.tag, file.byteCount) }
   }
 
-  private static let runningCount = 64
+  private static let (queuedCount, rememberedCount) = (10_000, 20_000)
 
+  /// The downloads that needed no fetch, and the others.
+  let hitCount = Atomic(UInt64(0))
+  let missCount = Atomic(UInt64(0))
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
   private let kept: KeptCommits
   private let writer: MirrorWriter
   private let access: Access
+  /// Separate, so that a configuration or a footer does not wait for shards.
+  private let queues = (large: WorkQueue(width: 64), small: WorkQueue(width: 32), ranges: WorkQueue(width: 64))
   private let running = Mutex([Key: Fetch]())
+  /// How many bytes clients have asked for in ranges of each content that is not fetched.
+  private let demand = Mutex([Key: UInt64]())
 
   init(_ readerPool: StoreReaderPool, _ uploads: Uploads, _ kept: KeptCommits, _ writer: MirrorWriter, _ access: Access)
   {
     (self.readerPool, self.uploads, self.kept, self.writer, self.access) = (readerPool, uploads, kept, writer, access)
   }
 
-  func reader(of file: FileList.File, in commit: Mirrored) throws -> DownloadHandler.Read {
-    if let kept = commit.kept, let own = try? kept.file(file.path) { return reader(.version(own, kept.version)) }
-    let key = Key(name: commit.name, tag: file.tag, byteCount: file.byteCount)
+  func reader(
+    of range: Range<UInt64>, _ file: FileList.File, in commit: Mirrored, for request: HubRequest
+  ) throws -> DownloadHandler.Read {
+    if HubSnapshot.obstacle(toStoring: file.path) == nil, let kept = commit.kept, let own = try? kept.file(file.path) {
+      return reader(.version(own, kept.version))
+    }
     // A content moves from a fetch to the writer, and then to a version. Looking in the same order cannot miss it.
-    if let fetch = running.withLock({ $0[key] }), fetch.add(file, of: commit.snapshot) { return fetch.read }
-    guard
+    let key = Key(file, in: commit.name)
+    var whole = running.withLock { $0[key] }.flatMap { $0.add(file, of: commit) ? $0 : nil }
+    if whole == nil,
       let found = try writer.content(of: file, in: commit.name) ?? kept.duplicates(of: [file], in: commit.name)[file]
-    else {
-      return try start(file, commit, key)
+    {
+      if readerPool.settings.upstream != nil, commit.snapshot.name == commit.name {
+        writer.add(file, found, to: commit)
+      }
+      return reader(found.source)
     }
-    if readerPool.settings.upstream != nil, commit.snapshot.name == commit.name {
-      writer.add(commit.name, commit.snapshot, file, found)
+    missCount.add(1, ordering: .relaxed)
+    let upstream = try upstream(for: file, in: commit)
+    let isPart = range.count < file.byteCount && !commit.snapshot.doubted.contains(file.tag)
+    let isResumed = request.head.fields["Range"]?.hasSuffix("-") == true && range.count >= FileSize.ownFile
+    if whole == nil, !isPart || isResumed || isWorthFetching(key, after: range, upstream) {
+      do { whole = try start(file, commit, upstream) } catch is HubError where isPart {}
     }
-    return reader(found.source)
+    let (transfer, snapshot) = (request.transfer, commit.snapshot)
+    return FetchReader(whole, mayPassThrough: isPart, checkClient: { try transfer.checkWaiting() }) { [self] in
+      try passThrough($0, of: file, in: snapshot, upstream.hub)
+    }.read
+  }
+
+  /// Fetches a file that no client has asked for yet.
+  func prefetch(_ file: FileList.File, in commit: Mirrored) throws -> Fetch {
+    try start(file, commit, upstream(for: file, in: commit))
   }
 
   private func reader(_ source: DriveUpdate.Source) -> DownloadHandler.Read {
+    hitCount.add(1, ordering: .relaxed)
     switch source {
-    case .upload(let item): return Fetch(whole: item).read
+    case .upload(let item):
+      let fetch = Fetch(whole: item)
+      return { try fetch.read($0, $1) }
     case .version(let file, let version):
       let files = VersionFiles(version, readerPool)
       return { try files.read($0, of: file, $1) }
     }
   }
 
-  private func start(_ file: FileList.File, _ commit: Mirrored, _ key: Key) throws -> DownloadHandler.Read {
-    let (name, snapshot) = (commit.name, commit.snapshot)
+  private func upstream(for file: FileList.File, in commit: Mirrored) throws -> UpstreamSettings {
     guard let upstream = readerPool.settings.upstream,
-      try readerPool.now({ try upstream.allows(name, $0, access.permits()) })
+      try readerPool.now({ try upstream.allows(commit.name, $0, access.permits()) })
     else {
       throw HubError(
         503,
-        "\(file.path) was not fetched from the upstream \(snapshot.source), and this node may not fetch it; `hc-drive mirror` does"
-      )
+        "\(file.path) was not fetched from the upstream \(commit.snapshot.source), and this node may not fetch it; "
+          + "`hc-drive mirror` does")
     }
-    try upstream.check(name, isRestricted: snapshot.isRestricted)
+    try upstream.check(commit.name, isRestricted: commit.snapshot.isRestricted)
+    return upstream
+  }
+
+  // MARK: Ranges
+
+  /// Whether a file is too small to matter, or its ranges add up to half of it. Some programs load only in ranges.
+  private func isWorthFetching(_ key: Key, after range: Range<UInt64>, _ upstream: UpstreamSettings) -> Bool {
+    key.byteCount <= min(8 << 20, upstream.byteCount / 1_000)
+      || demand.withLock { demand in
+        if demand.count >= Self.rememberedCount { demand = [:] }
+        let total = demand[key, default: 0] + UInt64(range.count)
+        demand[key] = total < key.byteCount / 2 ? total : nil
+        return demand[key] == nil
+      }
+  }
+
+  /// The range goes through a file, so that a slow client holds neither memory nor a connection to the upstream.
+  private func passThrough(
+    _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, _ hub: Upstream
+  ) throws -> Fetch {
+    guard queues.ranges.waitingCount < Self.queuedCount else { throw HubError.busy(seconds: 60) }
+    let fetch = Fetch(unverified: range)
+    try queues.ranges.add { [self] in
+      let result = logging(snapshot.name, hub) {
+        _ = try uploads.write(UInt64(range.count), onOpen: fetch.opened) {
+          try fetch.download(file, of: snapshot, from: hub, $0)
+        }
+      }
+      fetch.end(result)
+    }
+    return fetch
+  }
+
+  // MARK: Whole files
+
+  private func start(_ file: FileList.File, _ commit: Mirrored, _ upstream: UpstreamSettings) throws -> Fetch {
+    let key = Key(file, in: commit.name)
     return try running.withLock { running in
-      if let fetch = running[key], fetch.add(file, of: snapshot) { return fetch.read }
-      if let found = writer.content(of: file, in: name) { return reader(found.source) }
-      guard running.count < Self.runningCount else {
-        throw HubError(503, "too many files are on their way from the upstream")
+      if let fetch = running[key], fetch.add(file, of: commit) { return fetch }
+      if case .upload(let item)? = writer.content(of: file, in: key.name)?.source { return Fetch(whole: item) }
+      guard running.count < Self.queuedCount else { throw HubError.busy(seconds: 60) }
+      let others = running.keys.reduce(commit.kept?.version.byteCount ?? 0) {
+        $0 + ($1.name == key.name && $1 != key ? $1.byteCount : 0)
       }
-      let others = running.filter { $0.key.name == name }.reduce(commit.kept?.version.byteCount ?? 0) {
-        $0 + $1.value.byteCount
+      try writer.requireRoom(for: file, beside: others, in: key.name, upstream)
+      let fetch = Fetch(file, of: commit)
+      try (file.byteCount < FileSize.ownFile ? queues.small : queues.large).add { [self] in
+        run(fetch, file, commit.snapshot, key, upstream.hub)
       }
-      try writer.requireRoom(for: file, beside: others, in: name, upstream)
-      let fetch = Fetch(file, of: snapshot)
-      try WorkerThread.detach { [self] in run(fetch, file, snapshot, key, upstream.hub) }
       running[key] = fetch
-      return fetch.read
+      return fetch
     }
   }
 
   private func run(_ fetch: Fetch, _ file: FileList.File, _ snapshot: HubSnapshot, _ key: Key, _ hub: Upstream) {
-    let result = Result {
+    let mismatch = ContentCheck.mismatch(file)
+    let result = logging(key.name, hub) {
       var check = ContentCheck(file)
-      let hash = try uploads.receive(
-        file.byteCount, expected: file.hash, onOpen: fetch.opened, mismatch: ContentCheck.mismatch(file)
-      ) { write in
-        try hub.download(file, of: snapshot) { bytes in
+      let hash = try uploads.receive(file.byteCount, expected: file.hash, onOpen: fetch.opened, mismatch: mismatch) {
+        write in
+        try fetch.download(file, of: snapshot, from: hub) { bytes in
           try write(bytes)
           check.update(bytes)
-          fetch.arrived(bytes.count)
         }
         try check.finish()
       }
       guard let item = uploads[.content(hash)] else { throw HubError(507, "the node has no room for \(file.path)") }
       return MirrorWriter.Content(hash: hash, source: .upload(item))
     }
-    if case .failure(let error as UpstreamFailure) = result {
-      readerPool.settings.warn("\(key.name): \(error.text(of: hub.address))")
-    }
-    fetch.end(result.map { _ in }.mapError(readerPool.problem)) { destinations, wasRead in
-      for (file, snapshot) in destinations {
+    if case .failure(let error) = result, error as? UpstreamFailure == mismatch { hub.count(mismatch) }
+    fetch.end(result.map { _ in }) { destinations, wasRead in
+      for (file, commit) in destinations {
         switch result {
-        case .success(let content): writer.add(key.name, snapshot, file, content)
-        case .failure(let error):
-          if wasRead, error as? UpstreamFailure == ContentCheck.mismatch(destinations[0].file) {
-            writer.doubt(key.name, snapshot, file)
-          }
+        case .success(let content): writer.add(file, content, to: commit)
+        case .failure(let error): if wasRead, error as? UpstreamFailure == mismatch { writer.doubt(file, in: commit) }
         }
       }
     }
     running.withLock { if $0[key] === fetch { $0[key] = nil } }
   }
+
+  private func logging<R>(_ name: String, _ hub: Upstream, _ body: () throws -> R) -> Result<R, any Error> {
+    Result(catching: body).mapError { error in
+      guard let failure = error as? UpstreamFailure else {
+        return error is CancellationError ? error : readerPool.problem(error)
+      }
+      readerPool.settings.warn("\(name): \(failure.text(of: hub.address))")
+      return failure
+    }
+  }
 }
 
-/// A download from the upstream into ``Uploads``. Clients read the file as it grows.
-private final class Fetch: Sendable {
-  typealias Destination = (file: FileList.File, snapshot: HubSnapshot)
-
-  private struct State {
-    var file: Uploads.File?
-    var count: UInt64 = 0
-    var destinations: [Destination] = []
-    var wasRead = false
-    var result: Result<Void, HubError>?
-  }
-
-  /// How many final bytes are withheld until the hash is verified, so that no client completes a corrupt file.
-  private static let heldByteCount: UInt64 = 64 << 10
-
-  let byteCount: UInt64
-  private let state: Monitor<State>
-
-  init(_ file: FileList.File, of snapshot: HubSnapshot) {
-    (byteCount, state) = (file.byteCount, Monitor(State(destinations: [(file, snapshot)])))
-  }
-
-  init(whole item: Uploads.Item) {
-    (byteCount, state) = (item.byteCount, Monitor(State(file: item.file, result: .success(()))))
-  }
-
-  /// Registers another path or commit that has the same content.
-  ///
-  /// - Returns: false if the fetch has already ended.
-  func add(_ file: FileList.File, of snapshot: HubSnapshot) -> Bool {
-    state.change { state in
-      if !state.destinations.contains(where: { $0.file == file && $0.snapshot.commit == snapshot.commit }) {
-        state.destinations.append((file, snapshot))
-      }
-      return state.result == nil
-    }
-  }
-
-  func opened(_ file: Uploads.File) { state.change { $0.file = file } }
-  func arrived(_ count: Int) { state.change { $0.count += UInt64(count) } }
-
-  /// - Parameter handOver: runs before any reader hears of the end.
-  func end(_ result: Result<Void, HubError>, handOver: ([Destination], _ wasRead: Bool) -> Void) {
-    state.change { state in
-      handOver(state.destinations, state.wasRead)
-      state.result = result
-    }
-  }
-
-  func read(_ range: Range<UInt64>, _ send: (ArraySlice<UInt8>) throws -> Void) throws {
-    var (rest, input) = (range, FileDescriptor?.none)
-    defer { try? input?.close() }
-    while !rest.isEmpty {
-      func end(_ state: State) -> UInt64 {
-        state.result == nil ? min(state.count, byteCount - min(byteCount, Self.heldByteCount)) : byteCount
-      }
-      let now = state.wait(milliseconds: 60_000) { end($0) > rest.lowerBound }
-      try now.result?.get()
-      guard end(now) > rest.lowerBound, let file = now.file else { continue }
-      if !now.wasRead {
-        try state.change {
-          $0.wasRead = true; try $0.result?.get()
-        }
-      }
-      input = try input ?? file.open()
-      let count = Int(min(min(end(now), rest.upperBound) - rest.lowerBound, 256 << 10))
-      let bytes = try StoreError.telling("read", file.path) { try input?.bytes(count, from: rest.lowerBound) ?? [] }
-      guard bytes.count == count else { throw HubError(500, "\(file.path) has lost its end") }
-      try send(bytes[...])
-      rest = rest.dropFirst(count)
-    }
+extension HubError {
+  static func busy(seconds: UInt64) -> Self {
+    .limit("too many requests wait for the upstream at this node", seconds: seconds)
   }
 }

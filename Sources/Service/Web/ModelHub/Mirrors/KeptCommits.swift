@@ -12,6 +12,11 @@ struct Mirrored {
   var snapshot: HubSnapshot
   /// The signed version that has the files mirrored so far; nil until there is one.
   let kept: Listing?
+  /// Set while `snapshot` is only an excerpt of the list.
+  var listDownload: ListDownload?
+
+  /// Calls `body` with the whole list, now or later; with nil if that cannot be had.
+  func withWholeList(_ body: @escaping ListDownload.Listener) { listDownload?.notify(body) ?? body(snapshot) }
 
   func file(_ path: String) throws(HubError) -> FileList.File {
     guard let file = snapshot[path] else { throw .noFile(path, in: snapshot.commit) }
@@ -68,7 +73,7 @@ final class KeptCommits: Sendable {
     let sizes = Set(files.map(\.byteCount))
     for (_, id) in try readerPool.now({ try $0.notes.commits(of: name) }) where !open.isEmpty {
       guard let version = try readerPool.now({ try $0.notes.version(name, id) }),
-        case let others = version.files.filter({ sizes.contains($0.byteCount) }),
+        case let others = version.files.filter({ sizes.contains($0.byteCount) && $0.path != Mirror.listPath }),
         !others.isEmpty, let snapshot = try snapshot(in: version)
       else { continue }
       for other in others {

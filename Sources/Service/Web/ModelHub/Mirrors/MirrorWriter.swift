@@ -20,20 +20,6 @@ final class MirrorWriter: Sendable {
     let commit: VersionID
   }
 
-  /// The changes to a mirrored commit that are not signed yet.
-  private struct PendingCommit {
-    var snapshot: HubSnapshot
-    var revisions: Set<String> = []
-    var files: [FileList.File: Content] = [:]
-    var changeCount = 0
-    /// When to publish: at `quiet` if nothing more arrives, and no later than `latest`.
-    var time: (quiet: UInt64, latest: UInt64)
-    var failure: String?
-    var failureCount = 0
-
-    var due: UInt64 { min(time.quiet, time.latest) }
-  }
-
   private struct State {
     var pending: [Key: PendingCommit] = [:]
     var (isRunning, isEnding) = (false, false)
@@ -42,12 +28,9 @@ final class MirrorWriter: Sendable {
     /// Cached results for commits that the upstream has lost or not answered for, each with its expiry time.
     var probes: [Key: (isLost: Bool?, end: UInt64)] = [:]
     var shortage: String?
+    /// ``PendingCommit/additionCount`` of the commits that were published lately.
+    var additions: [Key: (count: Int, time: UInt64)] = [:]
   }
-
-  /// Publishing delays in milliseconds. Each version repeats the whole file list, so a burst of files should share one.
-  private static let delay = (
-    quiet: UInt64(500), latest: UInt64(15_000), afterFailure: UInt64(2_000)
-  )
 
   private let readerPool: StoreReaderPool
   private let uploads: Uploads
@@ -67,6 +50,19 @@ final class MirrorWriter: Sendable {
     state.wait().pending.first {
       $0.key.name == name && ($0.value.revisions.contains(revision) || $0.value.snapshot.isNamed(by: revision))
     }?.value.snapshot
+  }
+
+  /// A commit that is pending or signed.
+  func commit(_ name: String, _ id: VersionID) throws -> Mirrored? {
+    try snapshot(name, "\(id)").map { try kept.commit(name, $0) } ?? kept.commit(name, id)
+  }
+
+  /// The unsigned files of each commit.
+  func files(of name: String) -> [VersionID: [FileList.File]] {
+    Dictionary(
+      uniqueKeysWithValues: state.wait().pending.filter { $0.key.name == name }.map {
+        ($0.commit, Array($1.files.keys))
+      })
   }
 
   func content(of file: FileList.File, in name: String) -> Content? {
@@ -96,25 +92,40 @@ final class MirrorWriter: Sendable {
     change(name, snapshot) { $0.revisions.insert(revision) }
   }
 
-  func add(_ name: String, _ snapshot: HubSnapshot, _ file: FileList.File, _ content: Content) {
-    guard state.wait().pending[Key(name: name, commit: snapshot.commit)]?.files[file] == nil else { return }
-    change(name, snapshot) { $0.files[file] = content }
+  func add(_ file: FileList.File, _ content: Content, to commit: Mirrored) {
+    let (name, keptCount, settings) = (commit.name, commit.kept?.files.count ?? 0, readerPool.settings)
+    commit.withWholeList { [self] snapshot in
+      guard let snapshot, HubSnapshot.obstacle(toStoring: file.path) == nil else {
+        return uploads.release([content.hash])
+      }
+      guard state.wait().pending[Key(name: name, commit: snapshot.commit)]?.files[file] == nil else { return }
+      change(name, snapshot) { pending in
+        (pending.files[file], pending.keptCount) = (content, max(keptCount, pending.keptCount))
+        guard pending.isSmallAddition else { return }
+        let room = min(settings.uploadByteCount, settings.upstream?.byteCount ?? 0) / 16
+        pending.isBulky = pending.files.keys.reduce(0) { $0 + $1.byteCount } > room
+      }
+    }
   }
 
-  func doubt(_ name: String, _ snapshot: HubSnapshot, _ file: FileList.File) {
-    change(name, snapshot) { pending in
-      pending.snapshot.doubted.insert(file.tag)
-      pending.time.latest = 0
+  func doubt(_ file: FileList.File, in commit: Mirrored) {
+    commit.withWholeList { [self, name = commit.name] snapshot in
+      guard let snapshot else { return }
+      change(name, snapshot) { pending in
+        pending.snapshot.doubted.insert(file.tag)
+        pending.hasNewDoubts = true
+      }
     }
   }
 
   private func change(_ name: String, _ snapshot: HubSnapshot, _ body: (inout PendingCommit) -> Void) {
     state.change { state in
       let (key, now) = (Key(name: name, commit: snapshot.commit), TransportLoop.now)
+      state.additions = state.additions.filter { now < $0.value.time + PendingCommit.longestDelay }
       var pending =
-        state.pending.removeValue(forKey: key) ?? PendingCommit(snapshot: snapshot, time: (0, now + Self.delay.latest))
-      pending.time.quiet = now + Self.delay.quiet
-      pending.changeCount += 1
+        state.pending.removeValue(forKey: key)
+        ?? PendingCommit(snapshot, additionCount: state.additions[key]?.count ?? 0, at: now)
+      pending.noteChange(at: now)
       body(&pending)
       state.pending[key] = pending
       if !state.isRunning { state.isRunning = (try? WorkerThread.detach { [self] in run() }) != nil }
@@ -138,8 +149,15 @@ final class MirrorWriter: Sendable {
     while let (key, pending) = next() {
       do {
         var fitting = pending
-        if !pending.files.isEmpty, !hasRoom(for: key, pending) { fitting.files = [:] }
-        try publish(key.name, fitting)
+        if !pending.files.isEmpty, !hasRoom(for: key, pending) {
+          // Without these files, a branch must stay at the commit that has its own.
+          fitting.files = [:]
+          fitting.revisions = try pending.revisions.filter { try !hasRef(key.name, $0) }
+        }
+        // Files that have waited must not bring back a mirror that was deleted meanwhile.
+        if try !pending.isSmallAddition || hasRef(key.name, Mirror.branch(of: key.commit)) {
+          try publish(key.name, fitting)
+        }
         uploads.release(Set(pending.files.values.map(\.hash)))
         settle(key, pending)
         makeRoom(for: key)
@@ -150,18 +168,17 @@ final class MirrorWriter: Sendable {
             "what was fetched of \(key.name) is not kept\(problem.status == 400 ? "" : " yet"): \(problem.text)")
         }
         if problem.status == 400 { uploads.release(Set(pending.files.values.map(\.hash))) }
-        // Back off exponentially, since each attempt leaves an unfinished version in the logs.
-        let time = TransportLoop.now + Self.delay.afterFailure << min(pending.failureCount, 7)
         state.change { state in
           guard var rest = state.pending.removeValue(forKey: key), problem.status != 400 else { return }
-          // Keep only uploads: a version that was to supply a content may be gone. The next reader finds another
-          // source.
-          rest.files = rest.files.filter { if case .upload = $0.value.source { true } else { false } }
-          (rest.failure, rest.failureCount, rest.time) = (problem.text, rest.failureCount + 1, (time, time))
+          rest.fail(problem.text, at: TransportLoop.now)
           state.pending[key] = rest
         }
       }
     }
+  }
+
+  private func hasRef(_ name: String, _ ref: String) throws -> Bool {
+    try readerPool.now { try $0.notes.ref(name, ref) != nil }
   }
 
   private func next() -> (Key, PendingCommit)? {
@@ -182,9 +199,11 @@ final class MirrorWriter: Sendable {
 
   private func settle(_ key: Key, _ done: PendingCommit) {
     state.change { state in
+      let (count, now) = (done.additionCount + (done.isSmallAddition ? 1 : 0), TransportLoop.now)
+      if count > 0 { state.additions[key] = (count, now) }
       guard var rest = state.pending.removeValue(forKey: key), rest.changeCount != done.changeCount else { return }
-      rest.files = rest.files.filter { done.files[$0.key] == nil }
-      (rest.failure, rest.failureCount, rest.time.latest) = (nil, 0, TransportLoop.now + Self.delay.latest)
+      rest.subtract(done, at: now)
+      rest.additionCount = count
       state.pending[key] = rest
     }
   }
@@ -218,7 +237,7 @@ final class MirrorWriter: Sendable {
       for (file, content) in pending.files where snapshot[file.path] == file { put(file.path, content) }
       // Add the files whose contents are stored already: a client requests only what its cache lacks, and this commit
       // must outlast earlier ones. Their contents may be unreachable, so every second attempt does without them.
-      let missing = snapshot.list.files.filter { files[$0.path] == nil }
+      let missing = snapshot.storableFiles.filter { files[$0.path] == nil }
       let arrived = Dictionary(pending.files.map { ($0.key.tag, $0.value) }) { first, _ in first }
       let duplicates = try pending.failureCount.isMultiple(of: 2) ? kept.duplicates(of: missing, in: name) : [:]
       var room = ModelVersion.maximumSize - 4_096 - files.keys.reduce(0) { $0 + $1.text.utf8.count + 44 }

@@ -27,20 +27,16 @@ enum Revision {
 
 /// Finds the commit for a name and a revision: in the registry, or at the upstream (docs/internals/adr/0046).
 final class Mirrors: Sendable {
-  private struct Key: Hashable { let name, revision: String }
+  /// What a request must know of a commit's files.
+  enum Need { case list, paths, file(String) }
 
-  /// One request to the upstream, shared by all waiting clients. It continues after they have given up.
-  private final class Lookup: Sendable {
-    let start = SystemClock.milliseconds()
-    let answer = Monitor((time: UInt64, result: Result<VersionID, HubError>)?.none)
-  }
-
-  /// How long a client waits for the upstream with a stale answer at hand (`old`), and without one (`new`). Clients
-  /// time out after ten seconds.
-  private static let timeout = (old: TimeScale.scaled(UInt64(3_000)), new: TimeScale.scaled(UInt64(8_000)))
+  /// How long a client waits for the upstream with a stale answer at hand, and for a list of which it needs only a part.
+  /// Clients time out after ten seconds.
+  private static let timeout = TimeScale.scaled(UInt64(3_000))
+  /// How long an answer holds while ``BranchUpdates`` is fetching its files, since an outage must be noticed at once.
+  private static let aheadMilliseconds: UInt64 = 1_000
   /// How long "not found" is cached. Other failures are cached as long, but only if a stale answer can be served.
   private static let failureCacheMilliseconds = TimeScale.scaled(UInt64(60_000))
-  private static let (runningCount, rememberedCount) = (64, 20_000)
 
   let kept: KeptCommits
   let fetches: Fetches
@@ -48,21 +44,33 @@ final class Mirrors: Sendable {
   private let access: Access
   private let writer: MirrorWriter
   private let uses: UseReporter
-  private let lookups = Mutex([Key: Lookup]())
-  private let running = Atomic(0)
+  private let lookups: Lookups
+  private let refCache: RefCache
 
   init(_ readerPool: StoreReaderPool, _ uploads: Uploads, _ access: Access) {
     (self.readerPool, self.access, kept) = (readerPool, access, KeptCommits(readerPool))
     uses = UseReporter(readerPool)
     writer = MirrorWriter(readerPool, uploads, kept, uses)
     fetches = Fetches(readerPool, uploads, kept, writer, access)
+    lookups = Lookups(readerPool, writer, BranchUpdates(readerPool, kept, writer, fetches))
+    refCache = RefCache(readerPool)
     for note in [UpstreamNote.stale, .full] { note.leave(nil, in: readerPool.settings.directory) }
+  }
+
+  /// Nil without an upstream.
+  var figures: MirrorFigures? {
+    guard let counts = readerPool.settings.upstream?.hub.counts else { return nil }
+    return (
+      fetches.hitCount.load(ordering: .relaxed), fetches.missCount.load(ordering: .relaxed), counts.requests,
+      counts.bytes, counts.failures
+    )
   }
 
   func finish(within milliseconds: UInt64) { writer.finish(within: milliseconds) }
 
-  func revision(_ name: String, _ typed: String, for request: HubRequest) throws -> Revision {
-    let found = try lookUp(name, typed, for: request)
+  func revision(_ name: String, _ typed: String, for request: HubRequest, needing need: Need = .list) throws -> Revision
+  {
+    let found = try lookUp(name, typed, need, for: request)
     // For a name without an owner, the caller's own model takes precedence over a mirror.
     if case .mirrored = found, HubName.owner(of: name) == nil,
       try readerPool.now({ try $0.model(meantBy: name, owner: request.ownerOfToken, followsMoves: true) ?? name })
@@ -74,7 +82,7 @@ final class Mirrors: Sendable {
     return found
   }
 
-  private func lookUp(_ name: String, _ typed: String, for request: HubRequest) throws -> Revision {
+  private func lookUp(_ name: String, _ typed: String, _ need: Need, for request: HubRequest) throws -> Revision {
     let revision = typed == SignedRegistry.head ? ModelOperation.main : typed
     var current = try writer.snapshot(name, revision).map { try kept.commit(name, $0) }
     do {
@@ -93,7 +101,7 @@ final class Mirrors: Sendable {
       guard readerPool.settings.upstream != nil, try isAllowed(name, for: request) else { throw error }
     }
     if let current, !current.snapshot.isBranch(revision) { return .mirrored(doubting(current)) }
-    return .mirrored(doubting(try refresh(current, Key(name: name, revision: revision), request)))
+    return .mirrored(doubting(try refresh(current, NamedRevision(name: name, revision: revision), need, request)))
   }
 
   /// Whether an error may mean that the registry lacks the model or revision. A node without a majority fails instead
@@ -117,37 +125,51 @@ final class Mirrors: Sendable {
     return commit
   }
 
-  private func find(_ name: String, _ commit: VersionID) throws -> Mirrored? {
-    try writer.snapshot(name, "\(commit)").map { try kept.commit(name, $0) } ?? kept.commit(name, commit)
+  /// The upstream's branches and tags of a mirror; nil if they are not known. Warns if they may be out of date.
+  func upstreamRefs(of name: String, for request: HubRequest) throws -> [Upstream.Ref]? {
+    let subject = "branches and tags of \(HubName.id(of: name)) may be missing"
+    guard let upstream = readerPool.settings.upstream, try isAllowed(name, for: request) else {
+      request.warn("\(subject): this node does not ask the upstream")
+      return nil
+    }
+    let (refs, failure) = try refCache.refs(of: name, upstream, waits: request.transfer.fields["X-Upstream-Age"] == nil)
+    if let failure { request.warn("\(subject): \(failure.text)") }
+    return refs
   }
 
-  private func refresh(_ current: Mirrored?, _ key: Key, _ request: HubRequest) throws -> Mirrored {
-    let (now, last) = (SystemClock.milliseconds(), lookups.withLock { $0[key] })
+  private func refresh(
+    _ current: Mirrored?, _ key: NamedRevision, _ need: Need, _ request: HubRequest
+  ) throws -> Mirrored {
+    let (now, last) = (SystemClock.milliseconds(), lookups[key])
     let refresh = readerPool.settings.upstream?.refreshMilliseconds
     func isRecent(_ time: UInt64, _ span: UInt64?) -> Bool { now - min(now, time) < span ?? .max }
     var (current, lookup) = (current, last)
-    switch last?.answer.wait() {
-    case let (time, .success(commit))?:
+    switch last?.stage.wait() {
+    case .done(let time, .success(let answer))? where answer.isAhead && answer.commit != current?.snapshot.commit:
+      if !isRecent(time, min(Self.aheadMilliseconds, refresh ?? .max)) { lookup = nil }
+    case .done(let time, .success(let answer))?:
       // Not every upstream revision can be stored as a branch here, so look it up by its commit.
-      current = try current ?? find(key.name, commit)
+      current = try current ?? writer.commit(key.name, answer.commit)
       if let current, isRecent(time, refresh) { return current }
       lookup = nil
-    case let (time, .failure(error))?:
+    case .done(let time, .failure(let error))?:
       if !isRecent(time, error.isAboutAbsentModel || current != nil ? Self.failureCacheMilliseconds : 0) {
         lookup = nil
       }
-    case nil: break
+    default: break
     }
     if let current, try isRecent(current.snapshot.time, refresh) || lookup == nil && !isAllowed(key.name, for: request)
     {
       return current
     }
     guard let upstream = readerPool.settings.upstream else { throw HubError.noModel(key.name) }
-    var failure = HubError(503, UpstreamFailure.unavailable("has not answered yet").text(of: upstream.hub.address))
-    if let asked = try lookup ?? ask(upstream, key, replacing: last) {
-      let end = current == nil ? now + Self.timeout.new : asked.start + Self.timeout.old
-      switch asked.answer.wait(milliseconds: end - min(end, now), until: { $0 != nil })?.result {
-      case .success(let commit)?: if let found = try find(key.name, commit) { return found }
+    var failure = HubError.busy(seconds: 60)
+    if let asked = try lookup ?? lookups.start(key, upstream, replacing: last) {
+      if current == nil, let early = try wait(for: asked, key.name, need, upstream.hub, request) { return early }
+      let end = asked.start + Self.timeout
+      failure = readerPool.problem(UpstreamFailure.silence)
+      switch asked.stage.wait(milliseconds: end - min(end, now), until: { $0.result != nil }).result {
+      case .success(let answer)?: if let found = try writer.commit(key.name, answer.commit) { return found }
       case .failure(let error)?: failure = error
       case nil: break
       }
@@ -164,38 +186,29 @@ final class Mirrors: Sendable {
     return current
   }
 
-  /// Starts a lookup, or joins one that another request has just started; nil if too many are running.
-  private func ask(_ upstream: UpstreamSettings, _ key: Key, replacing last: Lookup?) throws -> Lookup? {
-    try lookups.withLock { lookups in
-      if let other = lookups[key], other !== last { return other }
-      guard running.load(ordering: .relaxed) < Self.runningCount else { return nil }
-      if lookups.count >= Self.rememberedCount { lookups = [:] }
-      let lookup = Lookup()
-      try WorkerThread.detach { [self] in
-        let result = Result { try fetch(key, upstream) }.mapError(readerPool.problem)
-        lookup.answer.change { $0 = (SystemClock.milliseconds(), result) }
-        running.subtract(1, ordering: .relaxed)
+  /// Waits until a lookup has ended, or its client has gone.
+  ///
+  /// - Returns: an excerpt that meets the need, if the list takes long.
+  private func wait(
+    for lookup: Lookups.Lookup, _ name: String, _ need: Need, _ hub: Upstream, _ request: HubRequest
+  ) throws -> Mirrored? {
+    var need = need
+    while case let stage = lookup.stage.wait(milliseconds: 250, until: { $0.result != nil }), stage.result == nil {
+      try request.transfer.checkWaiting()
+      guard case .listing(let download) = stage, SystemClock.milliseconds() > download.startTime + Self.timeout else {
+        continue
       }
-      running.add(1, ordering: .relaxed)
-      lookups[key] = lookup
-      return lookup
+      let path: String?
+      switch exchange(&need, with: .list) {
+      case .paths where download.information.paths != nil: path = nil
+      case .file(let wanted): path = wanted
+      default: continue
+      }
+      do {
+        let excerpt = try hub.excerpt(name, download.information, path: path)
+        return Mirrored(name: name, snapshot: excerpt, kept: nil, listDownload: download)
+      } catch let failure as UpstreamFailure { if case .limited = failure { throw failure } }
     }
-  }
-
-  private func fetch(_ key: Key, _ upstream: UpstreamSettings) throws -> VersionID {
-    let information = try upstream.hub.information(key.name, key.revision)
-    UpstreamNote.stale.leave(nil, in: readerPool.settings.directory)
-    try upstream.check(key.name, isRestricted: information.isRestricted)
-    let snapshot = try find(key.name, information.commit)?.snapshot ?? upstream.hub.snapshot(key.name, information)
-    if information.contradicts(snapshot) {
-      readerPool.settings.warn(
-        "the upstream now names other files for \(key.name)@\(snapshot.commit); the first list stays")
-    }
-    let isKept = try readerPool.now { registry in
-      let id = try registry.notes.ref(key.name, Mirror.branch(of: snapshot.commit))?.id
-      return try id != nil && (!snapshot.isBranch(key.revision) || registry.notes.ref(key.name, key.revision)?.id == id)
-    }
-    if !isKept { writer.add(key.name, snapshot, as: key.revision) }
-    return snapshot.commit
+    return nil
   }
 }

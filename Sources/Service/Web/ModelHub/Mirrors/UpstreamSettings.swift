@@ -44,14 +44,14 @@ package struct UpstreamSettings: Sendable {
   func stillGives(_ name: String, _ mirrored: Mirrored?, _ commit: VersionID) throws -> Bool {
     struct Enough: Error {}
     do {
-      let information = try hub.information(name, "\(commit)")
+      let information = try hub.information(name, "\(commit)", .never)
       guard (try? check(name, isRestricted: information.isRestricted)) != nil else { return false }
       guard let mirrored, case let files = mirrored.kept?.version.files.compactMap({ mirrored.snapshot[$0.path] }),
         let largest = files?.max(by: { $0.byteCount < $1.byteCount })
       else { return true }
-      try hub.download(largest, of: mirrored.snapshot) { _ in throw Enough() }
+      try hub.download(0..<largest.byteCount, of: largest, in: mirrored.snapshot, .never) { _ in throw Enough() }
     } catch let failure as UpstreamFailure {
-      if case .unavailable = failure { throw failure }
+      if failure.isOutage { throw failure }
       return false
     } catch is Enough {}
     return true

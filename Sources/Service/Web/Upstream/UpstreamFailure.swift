@@ -1,0 +1,110 @@
+import HubProtocol
+
+/// Why the upstream does not give something. Each text goes on after its address.
+package enum UpstreamFailure: Error, Equatable {
+  case noModel(String), noRevision(String), gated(String)
+  /// It may pass.
+  case unavailable(String)
+  /// A rate limit, which ends after this time.
+  case limited(seconds: UInt64)
+  /// The operator must change the token, the proxy or the trusted certificates.
+  case misconfigured(String)
+  /// It has answered, but nothing of that can be used.
+  case wrong(String)
+
+  package var isTemporary: Bool {
+    switch self {
+    case .unavailable, .limited: true
+    default: false
+    }
+  }
+
+  /// Whether it says nothing about the model or file that was asked for.
+  package var isOutage: Bool { if case .misconfigured = self { true } else { isTemporary } }
+
+  package func text(of hub: WebAddress) -> String {
+    switch self {
+    case .limited(let seconds): "the upstream \(hub) has had too many requests (429), and asks to wait \(seconds) s"
+    case .noModel(let text), .noRevision(let text), .gated(let text), .unavailable(let text), .misconfigured(let text),
+      .wrong(let text):
+      "the upstream \(hub) \(text)"
+    }
+  }
+}
+
+extension Curl {
+  /// Puts the blame on the host to which the hub has redirected.
+  private func subject(_ address: WebAddress) -> String {
+    address.origin == hub.origin ? "" : "leads to \(address.origin), which "
+  }
+
+  private func refusal(byProxy status: Int, at address: WebAddress) -> UpstreamFailure {
+    let remedy = status == 407 ? "put its user and password in that variable" : "allow \(address.host) there"
+    return .misconfigured(
+      subject(address) + "is blocked by the proxy in \(address.proxyVariable ?? "use") (\(status)); \(remedy)")
+  }
+
+  func failure(_ error: LibCurl.Failure, at address: WebAddress, hasAnswered: Bool) -> UpstreamFailure {
+    let (subject, cause) = (subject(address), "curl: (\(error.code)) \(error.text)")
+    let way = address.proxyVariable.map { " through the proxy in \($0)" } ?? ""
+    return switch error.code {
+    case _ where (300..<500).contains(error.proxyStatus) && ![408, 429].contains(error.proxyStatus):
+      refusal(byProxy: error.proxyStatus, at: address)
+    case 60, 77:
+      .misconfigured(
+        subject + "has a certificate that is not trusted here; CURL_CA_BUNDLE names the file of authorities: \(cause)")
+    default: .unavailable(subject + (hasAnswered ? "breaks off" : "does not answer") + "\(way): \(cause)")
+    }
+  }
+
+  /// For a request about a model as a whole.
+  func failure(_ head: Head, revision: String, of name: String) -> UpstreamFailure {
+    let id = HubName.id(of: name)
+    let hint = head.status == 401 && hasToken ? "; the token in --upstream-token may have expired" : ""
+    return switch (head.status, head["x-error-code"]) {
+    case (404, "RevisionNotFound"): .noRevision("has no revision \(revision) of \(id)")
+    // Without a valid token, the public hub does not tell a missing model from a private one.
+    case (401, nil) where !head.isAboutToken, (401, "RepoNotFound") where !head.isAboutToken, (404, _):
+      .noModel("has no \(HubName.noun(for: name)) \(id), or does not show it" + hint)
+    default: failure(head, about: "the list of files", of: name)
+    }
+  }
+
+  func failure(_ head: Head, about thing: String, of name: String) -> UpstreamFailure {
+    let (id, subject) = (HubName.id(of: name), subject(head.address))
+    let words = head["x-error-message"].map { ": " + $0.prefix(200).filter { (" "..."~").contains($0) } } ?? ""
+    let way = head.address.proxyVariable.map { "; the proxy in \($0) may block it" } ?? ""
+    return switch head.status {
+    case _ where head["x-error-code"] == "GatedRepo":
+      .gated("gives \(id) only with a token in --upstream-token whose owner has accepted its licence")
+    case 401 where subject.isEmpty, 403 where subject.isEmpty && head.isAboutToken:
+      .misconfigured((hasToken ? "does not accept the" : "needs a") + " token in --upstream-token" + words)
+    case 407: refusal(byProxy: head.status, at: head.address)
+    case 429:
+      head.waitSeconds.map { .limited(seconds: $0) } ?? .unavailable(subject + "has had too many requests (429)")
+    case 408, 500...:
+      .unavailable(
+        subject + "fails with the status \(head.status)" + (head.waitSeconds.map { ", and asks to wait \($0) s" } ?? "")
+      )
+    default:
+      .wrong(
+        subject + "answers with the status \(head.status) for \(thing) of \(id)"
+          + (head.status == 403 && words.isEmpty ? way : words))
+    }
+  }
+}
+
+extension Curl.Head {
+  fileprivate var isAboutToken: Bool {
+    let words = self["x-error-message"]?.lowercased().split { !$0.isLetter } ?? []
+    return words.contains { ["credentials", "token", "expired"].contains($0) }
+  }
+
+  /// The time that `RateLimit: "api";r=0;t=55` or `Retry-After` names. After an hour, it is worth asking again.
+  fileprivate var waitSeconds: UInt64? {
+    let quotas = fields.filter { $0.name == "ratelimit" }.flatMap { $0.value.split(separator: ",") }
+    let spent = quotas.map { $0.filter { $0 != " " }.split(separator: ";") }.filter { $0.contains("r=0") }
+    let times = spent.joined().compactMap { $0.hasPrefix("t=") ? UInt64($0.dropFirst(2)) : nil }
+    return (times.max() ?? self["retry-after"].flatMap { UInt64($0) }).map { min(max($0, 1), 3_600) }
+  }
+}
