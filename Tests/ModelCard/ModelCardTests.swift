@@ -96,6 +96,26 @@ import Testing
     #expect(html(String(repeating: piece, count: 100_000 / piece.utf8.count)).hasPrefix("<pre><code>"))
   }
 
+  @Test(arguments: ["1 ", "-0.5 ", "0. ", "- ", ">", "[[1]: ", "<?", "-|-\n"])
+  func codeMayHoldAnything(piece: String) {
+    let code = String(repeating: piece, count: 15_000)
+    let page = html("# [A]\n```\n\(code)\n```\n[A]: #a")
+    #expect(page.hasPrefix("<h1><a href=\"#a\">A</a></h1><pre><code>") && page.utf8.count > code.utf8.count)
+  }
+
+  @Test func onlyTheCostlyBlockIsShownAsSource() {
+    let costly = String(repeating: "- ", count: 500) + "a"
+    #expect(
+      html("# A\n\n\(costly)\n\n*b*&#26;0&#26;") == "<h1>A</h1><pre><code>\(costly)\n</code></pre><p><em>b</em></p>")
+  }
+
+  @Test(arguments: [("[a](b)<br>", 8, 1_000), ("-", 8, 1_000), ("1", 300, 20)])
+  func largeTablesStayTables(cell: String, columns: Int, rows: Int) {
+    func row(_ cell: String) -> String { String(repeating: "|" + cell, count: columns) + "|\n" }
+    let page = html(row("a") + row("-") + String(repeating: row(cell), count: rows))
+    #expect(page.hasPrefix("<table>") && page.hasSuffix("</table>") && !page.utf8.contains(0x5c))
+  }
+
   @Test func longWordsAndLargeTablesAreParsed() {
     #expect(html("# A\n" + String(repeating: "_www.", count: 20_000)).hasPrefix("<h1>A</h1>"))
     let rows = String(repeating: "| [model](https://a.example/b) | 1.0 | 2.0 | 3.0 |\n", count: 1_000)

@@ -10,6 +10,9 @@ struct CardWriter {
 
   private(set) var html = BalancedHTML()
   private var column = 0
+  private var input: ParserInput
+
+  init(_ input: ParserInput) { self.input = input }
 
   /// Does not recurse, since a text can nest as deeply as it is long.
   mutating func write(document: Node) {
@@ -32,7 +35,7 @@ struct CardWriter {
 
   /// Writes a node without children, or the beginning of another one.
   private mutating func write(_ node: Node) {
-    let literal = Self.text(cmark_node_get_literal(node))
+    let literal = input.restore(Self.text(cmark_node_get_literal(node)))
     switch Self.kind(node) {
     case "text": html.write(literal)
     case "code": html.write(literal, in: ["code"])

@@ -12,7 +12,7 @@ import Synchronization
 ///   others, the text remains. What `id` or `name` has marked as a target has `data-anchor`.
 /// * A picture has its address in `data-src`, never in `src`: whoever shows the card decides what to load.
 /// * What follows the first ``maximumByteCount`` bytes is left out, and a last paragraph says so.
-/// * A text that would keep the parser busy is shown as it is, in one `pre`: see ``ParsingCost``.
+/// * A block that would keep the parser busy is shown as it is, in a `pre`: see ``ParserInput``.
 package enum ModelCard {
   /// Without the YAML, which can be much longer than the text.
   package static let maximumByteCount = 128 << 10
@@ -21,10 +21,10 @@ package enum ModelCard {
     let whole = CardParts(markdown).text
     var text = whole.prefix(maximumByteCount)
     if text.count < whole.count, let end = text.lastIndex(of: 0x0a) { text = text[...end] }
-    var writer = CardWriter()
-    let cost = ParsingCost(text)
-    if cost.isBearable {
-      parse(text, findsLinks: cost.allowsBareLinks) { writer.write(document: $0) }
+    let input = ParserInput(text)
+    var writer = CardWriter(input)
+    if input.cost.isBearable {
+      parse(input.text, findsLinks: input.cost.allowsBareLinks) { writer.write(document: $0) }
     } else {
       writer.write(code: text)
     }

@@ -66,7 +66,7 @@ import Upstream
     ]
     let head = CardHead(Array(lines.joined(separator: end).utf8))
     #expect(head.tags(isOfDataSet: false) == ["no", "true", "dataset:me/rows", "license:mit"])
-    #expect(["again", "size", "v"].map { head.data?[$0] } == [.null, 1500.0, "010"])
+    #expect(["again", "size", "v"].map { head.data?[$0] } == [["me/rows"], "1.5e3", 8])
   }
 
   @Test func clientsGetOnlyFormsThatTheyTake() {
