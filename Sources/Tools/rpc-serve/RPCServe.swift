@@ -164,10 +164,14 @@ struct RPCServe: ToolCommand {
     if web != nil, node.sharesDrives { Heap.sharesBetweenThreads() }
     // A transfer has a second descriptor of its socket.
     let (others, wanted) = (configuration.maximumConnectionCount, web == nil ? 0 : http.connectionCount ?? 4_096)
-    let spare = web == nil ? 0 : HTTPServerSettings.surplusCount
-    let room = try Descriptors.prepare(connections: others + 2 * wanted + spare, withStore: keyFile == nil)
-    // Under a low limit, peers and the store keep half.
+    var limits = HTTPServerSettings()
+    let spare = web == nil ? 0 : limits.surplusCount
+    let room = try Descriptors.prepare(
+      connections: others + 2 * wanted + spare + fetching.descriptorCount, withStore: keyFile == nil)
+    // Under a low limit, peers and the store keep three eighths.
     let connectionCount = min(wanted, max(1, (room - others - spare) / 2, room / 4))
+    limits.connectionCount = connectionCount
+    limits.surplusCount = min(spare, max(8, room - others - 2 * connectionCount, room / 8))
     if let asked = http.connectionCount, connectionCount < asked {
       Messages.warning("the limit of open files allows only \(connectionCount) HTTP connections; `ulimit -n` raises it")
     }
@@ -193,7 +197,7 @@ struct RPCServe: ToolCommand {
       daemon.sideServer = { loop in
         try HTTPListener(host, extra: service) { book.counts ?? [:] }
           .listen(
-            at: web.address, access: web.access, hub: hub, connectionCount: connectionCount, reporter, on: loop,
+            at: web.address, access: web.access, hub: hub, settings: limits, reporter, on: loop,
             widen: web.permissions.apply)
       }
     }

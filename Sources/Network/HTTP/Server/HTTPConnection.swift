@@ -14,7 +14,7 @@ final class HTTPConnection: ChannelInboundHandler {
     /// Owes an answer.
     case answering(HTTPRequestHead)
     case streaming(HTTPStream)
-    /// Another thread reads the body and answers.
+    /// Another thread reads the body and answers, once ``ConnectionSlots`` has started it.
     case transferring(HTTPRequestHead, HTTPTransfer)
     /// Ignores further input until the connection ends.
     case ending
@@ -31,7 +31,7 @@ final class HTTPConnection: ChannelInboundHandler {
   /// The parts of the budget for bodies that the request, and answers that are not sent yet, use.
   private var requestByteCount = 0
   private var answerByteCount = 0
-  private var closesAfterAnswer: Bool
+  private var closesAfterAnswer = false
   /// Parts of answers that the system has not taken yet, and when it last took one.
   private var unsentCount = 0
   private var sentTime = NIODeadline.now()
@@ -40,17 +40,22 @@ final class HTTPConnection: ChannelInboundHandler {
   let probe = ClientProbe()
   let gate = ReadGate()
 
-  /// Whether it came past the limit. It gets one answer, which is 503 unless the service gives it at once.
-  let isSurplus: Bool
+  /// How long a used connection stays open without a slot. The Python client reuses one for five seconds.
+  private static let surplusIdleMilliseconds: Int64 = 6_000
 
-  init(_ server: HTTPServer.State, isSurplus: Bool) {
-    (self.server, self.isSurplus, closesAfterAnswer) = (server, isSurplus, isSurplus)
+  init(_ server: HTTPServer.State) { self.server = server }
+
+  /// Since when its client has been owed nothing. A new connection has a moment for its first request.
+  private var idleTime: NIODeadline? {
+    switch phase {
+    case .idle where head != nil || phaseTime + .seconds(1) < .now(), .ending:
+      unsentCount == 0 && isOpen ? phaseTime : nil
+    default: nil
+    }
   }
 
-  /// Since when its client has asked for nothing. A new connection has a moment for its first request.
-  var idleTime: NIODeadline? {
-    guard case .idle = phase, unsentCount == 0, head != nil || phaseTime + .seconds(1) < .now() else { return nil }
-    return phaseTime
+  static func longestIdle(of connections: some Sequence<HTTPConnection>) -> HTTPConnection? {
+    connections.compactMap { one in one.idleTime.map { ($0, one) } }.min { $0.0 < $1.0 }?.1
   }
 
   var isOpen: Bool { context?.channel.isActive ?? false }
@@ -94,12 +99,11 @@ final class HTTPConnection: ChannelInboundHandler {
     if checked.isLast { closesAfterAnswer = true }
     if let work = (server.service as? any HTTPTransferService)?.work(for: checked.request) {
       let transfer = HTTPTransfer(checked, self, server)
-      guard !isSurplus, server.start(transfer, work, reads: Self.safeMethods.contains(head.method.rawValue)) else {
-        return refuse(.busy)
-      }
       phase = .transferring(head, transfer)
-      return
+      let reads = Self.safeMethods.contains(head.method.rawValue)
+      return server.slots.submit(.init(connection: self, transfer: transfer, work: work, reads: reads))
     }
+    if !server.slots.take(for: self) { closesAfterAnswer = true }
     var body = RequestBody(checked.request, limit: settings.bodyByteCount)
     if checked.bodyByteCount != 0 { body.narrow(to: server.service.bodyByteCount(for: checked.request)) }
     if let size = checked.bodyByteCount, size > body.limit { return refuse(.bodyTooLarge(body.limit)) }
@@ -157,12 +161,14 @@ final class HTTPConnection: ChannelInboundHandler {
   }
 
   /// Answers a request that has not arrived whole, and ends the connection.
-  private func refuse(_ fault: RequestFault) {
+  func refuse(_ fault: RequestFault) {
     var head = HTTPRequestHead(version: .http1_1, method: .GET, uri: "")
     if case .receiving(let begun) = phase { head = begun }
     if case .transferring(let begun, let transfer) = phase {
       head = begun
       transfer.ended()
+      server.slots.stopWaiting(self)
+      gate.open()
     }
     phase = .answering(head)
     body = nil
@@ -241,6 +247,7 @@ final class HTTPConnection: ChannelInboundHandler {
       server.release(reserved)
       answerByteCount -= reserved
       if case .ending = phase { linger() }
+      server.slots.advance()
     }
   }
 
@@ -385,6 +392,8 @@ final class HTTPConnection: ChannelInboundHandler {
   private var deadline: NIODeadline? {
     if unsentCount > 0 { return sentTime + .milliseconds(settings.stallMilliseconds) }
     return switch phase {
+    case .idle where head != nil && !server.slots.isHeld(by: self):
+      phaseTime + .milliseconds(min(settings.idleMilliseconds, Self.surplusIdleMilliseconds))
     case .idle: phaseTime + .milliseconds(settings.idleMilliseconds)
     case .receiving: phaseTime + .milliseconds(settings.requestMilliseconds)
     case .ending: phaseTime + .milliseconds(settings.lingerMilliseconds)
@@ -394,7 +403,7 @@ final class HTTPConnection: ChannelInboundHandler {
     }
   }
 
-  private func setAlarm() {
+  func setAlarm() {
     guard let deadline, let context, alarm.map({ $0.time > deadline }) ?? true else { return }
     alarm?.task.cancel()
     let loop = context.eventLoop.assumeIsolated()

@@ -58,7 +58,8 @@ extension HTTPServer {
     private var socket: ListeningSocket?
     private(set) var connections: [ObjectIdentifier: HTTPConnection] = [:]
     let threads: TransferThreads
-    private var (bodiesByteCount, surplusCount, writerCount) = (0, 0, 0)
+    let slots: ConnectionSlots
+    private var bodiesByteCount = 0
     private(set) var isDraining = false
     private var drained: EventLoopPromise<Void>?
 
@@ -68,11 +69,10 @@ extension HTTPServer {
       self.settings = settings
       self.logger = logger
       threads = TransferThreads(on: eventLoop)
+      slots = ConnectionSlots(settings, on: eventLoop, logger)
     }
 
     private static let backlog: Int32 = 4_096
-    /// Each has a thread, and some megabytes.
-    private static let maximumWriterCount = 256
 
     /// Listens on the address and returns it with the port in use.
     func bind(_ address: TransportAddress) async throws -> TransportAddress {
@@ -84,12 +84,13 @@ extension HTTPServer {
     }
 
     private func accept(_ channel: any Channel, at address: TransportAddress) throws {
-      var isSurplus = connections.count - surplusCount >= settings.connectionCount
-      if isSurplus, closeIdle(isSurplus: false) { isSurplus = false }
-      if isSurplus { logger.notice("HTTP connection refused: too many", metadata: ["address": "\(address)"]) }
-      guard !isDraining, !isSurplus || surplusCount < HTTPServerSettings.surplusCount || closeIdle(isSurplus: true)
-      else {
-        return channel.close(promise: nil)
+      guard !isDraining else { return channel.close(promise: nil) }
+      if connections.count - settings.surplusCount >= settings.connectionCount {
+        guard let idle = HTTPConnection.longestIdle(of: connections.values) else {
+          logger.notice("HTTP connection refused: too many", metadata: ["address": "\(address)"])
+          return channel.close(promise: nil)
+        }
+        idle.close()
       }
       var limits = NIOHTTPDecoderLimitConfiguration()
       // The decoder does not tell a long target from long fields, so `RequestHead` checks the exact limit.
@@ -102,35 +103,17 @@ extension HTTPServer {
       let pipeline = channel.pipeline.syncOperations
       try pipeline.configureHTTPServerPipeline(
         withErrorHandling: false, withEncoderConfiguration: encoding, withDecoderLimitConfiguration: limits)
-      let connection = HTTPConnection(self, isSurplus: isSurplus)
+      let connection = HTTPConnection(self)
       try pipeline.addHandler(connection.probe, position: .first)
       try pipeline.addHandler(connection.gate, position: .first)
       connections[ObjectIdentifier(connection)] = connection
-      if isSurplus { surplusCount += 1 }
+      _ = slots.take(for: connection)
       try pipeline.addHandler(connection)
     }
 
-    /// Closes the connection of a kind that has been idle longest.
-    private func closeIdle(isSurplus: Bool) -> Bool {
-      let idle = connections.values.lazy.filter { $0.isSurplus == isSurplus && $0.isOpen }
-      guard let oldest = idle.compactMap({ one in one.idleTime.map { ($0, one) } }).min(by: { $0.0 < $1.0 })?.1 else {
-        return false
-      }
-      oldest.close()
-      return true
-    }
-
-    /// - Returns: false when there is no thread for it.
-    func start(_ transfer: HTTPTransfer, _ work: @escaping @Sendable (HTTPTransfer) -> Void, reads: Bool) -> Bool {
-      guard !reads else { return (try? transfer.start(work, onEnd: nil)) != nil }
-      guard writerCount < Self.maximumWriterCount, (try? transfer.start(work) { [self] in writerCount -= 1 }) != nil
-      else { return false }
-      writerCount += 1
-      return true
-    }
-
     func ended(_ connection: HTTPConnection) {
-      if connections.removeValue(forKey: ObjectIdentifier(connection))?.isSurplus == true { surplusCount -= 1 }
+      connections[ObjectIdentifier(connection)] = nil
+      slots.ended(connection)
       if connections.isEmpty { finishDrain() }
     }
 
@@ -154,6 +137,7 @@ extension HTTPServer {
       socket = nil
       guard !connections.isEmpty else { return done.succeed() }
       drained = done
+      slots.refuseWaiting()
       for connection in connections.values { connection.drain() }
       eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(min(timeoutMilliseconds, 1 << 40))) { [self] in
         for connection in connections.values { connection.close() }

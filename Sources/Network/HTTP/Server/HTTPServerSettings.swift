@@ -1,7 +1,7 @@
 /// Limits and timeouts of an HTTP server.
 public struct HTTPServerSettings: Sendable {
-  /// How many connections past ``connectionCount`` get an answer; more are closed at once.
-  package static let surplusCount = 1_024
+  /// How many connections past ``connectionCount`` may be open, as to wait for a slot; more are closed at once.
+  package var surplusCount = 1_024
 
   /// The number of connections at a time. A further one takes the place of an idle one, or else ends after its first answer.
   public var connectionCount = 256

@@ -43,12 +43,13 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
   ///
   /// - Parameter widen: sets the permissions of the Unix socket at a path, and returns the reason if that fails.
   package func listen(
-    at address: TransportAddress, access: Access, hub: Hub, connectionCount: Int, _ reporter: Reporter,
+    at address: TransportAddress, access: Access, hub: Hub, settings: HTTPServerSettings, _ reporter: Reporter,
     on loop: TransportLoop,
     widen: (String) -> String? = { _ in nil }
   ) throws(TransportError) -> NodeServer.AuxiliaryServer {
     var router = Router(
       access: access, observer: self, sharesDrives: host.sharesDrives, commands: extra?.methods ?? [])
+    router.mirrorFigures = { hub.mirrorFigures }
     router.index = { [index = host.index] in index.index(at: $0) }
     let handler = HTTPHandler(host, router: router, access: access, hub: hub, extra: extra, on: loop)
     loop.execute { [host] in
@@ -56,8 +57,6 @@ package final class HTTPListener: NodeObserver, @unchecked Sendable {
       host.index.start()
     }
     let server = try waiting { () -> Result<HTTPServer, TransportError> in
-      var settings = HTTPServerSettings()
-      settings.connectionCount = connectionCount
       do throws(TransportError) {
         return .success(
           try await HTTPServer.start(
