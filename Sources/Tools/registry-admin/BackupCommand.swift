@@ -28,13 +28,13 @@ struct BackupCommand: ParsableCommand {
   @Option(
     name: .customLong("repository"),
     help: ArgumentHelp("Add a snapshot to this folder, which stores each large file once.", valueName: "dir"),
-    completion: .directory)
+    completion: .directory, transform: BackupFolder.parse)
   var repository: String?
 
   @Option(
     name: .customLong("keep-within"),
     help: ArgumentHelp("After a complete snapshot, delete those older than this, such as 30d.", valueName: "age"),
-    transform: DurationArgument.keptAge)
+    transform: DurationArgument.age)
   var keptAge: DurationArgument?
 
   @Argument(help: ArgumentHelp("The backup file; - is standard output.", valueName: "file"))

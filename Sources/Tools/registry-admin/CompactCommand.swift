@@ -67,6 +67,13 @@ struct CompactCommand: AuditedCommand {
     let node =
       try isDryRun
       ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
+    if let firstState, case let length = try look(node, { try node.base.view(RegistryView.name).length }),
+      firstState > length
+    {
+      throw ToolError(
+        .refused, "--before \(firstState) is beyond the view, whose length is \(length)",
+        hint: "it takes a length, not a date; --keep-history of a node deletes by age")
+    }
     if erases, let trash = try? look(node, { try VersionTable(node.records.bee).trash() }), let newest = trash.first {
       Messages.warning(
         "the trash still holds the records and files of \(counted(trash.count, "deletion")), such as \(newest.name)")

@@ -37,13 +37,23 @@ struct FetchProgramsCommand: AuditedCommand {
     let (directory, store) = (try location.resolve().path, try location.openNode())
     let programs = StorePrograms(ofStore: directory)
     var (tried, failures) = (Set<String>(), [ToolError]())
+    var (found, isStopped) = ([String](), false)
     func isOpen(_ wanted: Wanted) -> Bool {
       !tried.contains(wanted.name) && !programs.has(wanted.name, pin: wanted.pin)
     }
     // With each program, the node may get further in the logs, and find that it needs another.
-    while let (name, pin) = try (named.isEmpty ? needed(in: store) : named).first(where: isOpen) {
+    while let (name, pin) = try (named.isEmpty ? needed(in: store, &isStopped) : named).first(where: isOpen) {
       tried.insert(name)
-      do { try fetch(name, pin, store, directory) } catch let error as ToolError { failures.append(error) }
+      do {
+        try fetch(name, pin, store, directory)
+        if let pin { found.append(SafeText.word("\(name)=\(Hex.encode(pin.bytes))")) }
+      } catch let error as ToolError { failures.append(error) }
+    }
+    if isDryRun, isStopped, !found.isEmpty {
+      Messages.warning("more programs may follow: the node cannot read later schemas until it has these")
+      Messages.hint(
+        "to install only these: `registry-admin fetch-programs --store \(SafeText.word(directory)) "
+          + "\(found.joined(separator: " "))`")
     }
     failures.dropLast().forEach(Messages.report)
     if let last = failures.last { throw last }
@@ -52,9 +62,10 @@ struct FetchProgramsCommand: AuditedCommand {
 
   /// The programs of the newest schema, and the one at which applying the logs stops. A new node may need that one for
   /// an earlier schema, or before it has stored any.
-  private func needed(in store: Corestore) throws -> [Wanted] {
+  private func needed(in store: Corestore, _ isStopped: inout Bool) throws -> [Wanted] {
     let node = try RegistryNode.existing(in: store)
     let awaited = (node.application.programs as? StorePrograms)?.lastMissing.map { [$0] } ?? []
+    isStopped = !awaited.isEmpty
     let reader = try location.openNode(isReadOnly: true)
     var current: [Definition.Program] = []
     do { current = try reader.read { try RegistryNode(reader).newestDefinition().programs } } catch
@@ -72,6 +83,10 @@ struct FetchProgramsCommand: AuditedCommand {
         hint: "copy the executable to \(path); hdb-program(5) says how to pin it")
     }
     guard access(path, F_OK) != 0 else {
+      guard access(path, X_OK) == 0 else {
+        throw ToolError(
+          .refused, "\(path) is not executable", hint: "use chmod +x on it, or remove it, and run this command again")
+      }
       throw ToolError(.refused, "\(path) is not the pinned executable", hint: "remove it, and run this command again")
     }
     let download = try ProgramDownload(request, store, directory: directory)

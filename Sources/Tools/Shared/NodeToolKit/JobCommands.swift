@@ -5,7 +5,7 @@ import ToolKit
 
 /// Runs a node's scheduled jobs as `registry-admin` processes, so that their crashes and their memory are not the node's.
 struct JobCommands: ScheduledJobs {
-  let backupTarget: String?
+  let backupTarget: (folder: String, hasSecrets: Bool)?
   let historyMilliseconds: UInt64?
   private let folder: String
   private let backupOptions: [String]
@@ -17,12 +17,24 @@ struct JobCommands: ScheduledJobs {
     guard !options.given.isEmpty else { return nil }
     let secrets = options.includesSecrets ? ["--with-secrets"] : []
     folder = options.folder ?? ""
-    backupTarget = options.folder.map { ([$0] + secrets).joined(separator: " ") }
-    backupOptions = secrets + (options.backupAge.map { ["--keep-within=\($0.duration)"] } ?? [])
-    historyMilliseconds = options.historyAge.map { UInt64($0.duration.milliseconds) }
+    backupTarget = options.folder.map { (Self.absolute($0), options.includesSecrets) }
+    backupOptions = secrets + (options.backupAge.map { ["--keep-within=\($0)"] } ?? [])
+    historyMilliseconds = options.historyAge.map { UInt64($0.milliseconds) }
   }
 
-  func checkBackupFolder(wasUsed: Bool) -> String? {
+  /// One spelling for each path. Links are not resolved, since they may lead to a disk that is missing or hangs.
+  private static func absolute(_ path: String) -> String {
+    let current = path.hasPrefix("/") ? nil : getcwd(nil, 0)
+    defer { free(current) }
+    let whole = (current.map { String(cString: $0) } ?? "") + "/" + path
+    return "/" + whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+  }
+
+  func checkBackupFolder(store: String, wasUsed: Bool) -> JobResult? {
+    folderFlaw(store: store, wasUsed: wasUsed).map { JobResult(failure: $0, isFolderUnusable: true) }
+  }
+
+  private func folderFlaw(store: String, wasUsed: Bool) -> String? {
     func error(_ path: String) -> Int32 { access(path + "/.", R_OK | W_OK | X_OK) == 0 ? 0 : errno }
     var code = error(folder)
     if code == ENOENT {
@@ -35,25 +47,27 @@ struct JobCommands: ScheduledJobs {
       return ToolError.system("cannot write to \(folder)", code).message + (code == EROFS ? remedy : "")
     }
     // Otherwise the backups would go to the disk beneath a missing mount.
-    guard wasUsed, System.names(in: folder).count <= 2 else { return nil }
+    guard wasUsed, !System.names(in: folder + "/snapshots").contains(where: { $0.hasSuffix(".tar.zst") }) else {
+      return nil
+    }
     return "the earlier snapshots are not in \(folder): mount its disk, or start again with "
-      + "`registry-admin backup --repository \(SafeText.word(folder))`"
+      + "`registry-admin backup --store \(SafeText.word(Self.absolute(store))) --repository \(SafeText.word(Self.absolute(folder)))`"
   }
 
-  func backUp(store: String) -> String? {
+  func backUp(store: String) -> JobResult {
     run(["backup", "--store=\(store)", "--repository=\(folder)"] + backupOptions)
   }
 
-  func compact(store: String, before length: UInt64) -> String? {
+  func compact(store: String, before length: UInt64) -> JobResult {
     run(["compact", "--store=\(store)", "--before=\(length)", "--yes"])
   }
 
-  private func run(_ arguments: [String]) -> String? {
-    let words = ([program] + arguments + ["--quiet", "--errors=json"]).map { word in
+  private func run(_ arguments: [String]) -> JobResult {
+    let words = ([program] + arguments + ["--json", "--errors=json"]).map { word in
       "'" + word.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
     }
     // When memory runs out, the system should end the job and not the node.
-    let command = "echo 1000 2>/dev/null >/proc/self/oom_score_adj; exec \(words.joined(separator: " ")) >/dev/null"
+    let command = "echo 1000 2>/dev/null >/proc/self/oom_score_adj; exec \(words.joined(separator: " ")) >&2"
     ProcessGroups.endWithThisProcess()
     do {
       var child = try ChildProcess(command, environment: [:], capturesErrors: true)
@@ -61,11 +75,31 @@ struct JobCommands: ScheduledJobs {
       var (tail, item) = (ErrorTail(), pollfd(fd: child.errors, events: Int16(POLLIN), revents: 0))
       repeat { poll(&item, 1, -1) } while tail.read(child.errors)
       let status = child.waitForEnd(until: .now + .seconds(3_600)) ?? -1
-      guard status != 0 else { return nil }
-      guard status <= 128 else { return "its process was ended by signal \(status - 128)" }
-      let lines = tail.lines(10, limit: 4_096)
-      let error = lines.compactMap { try? JSON(parsing: Array($0.utf8)) }.last { $0["level"]?.string == "error" }
-      return SafeText.line(error?["message"]?.string ?? lines.last ?? "its process exited with status \(status)")
-    } catch { return "\(error)" }
+      return Self.result(tail.lines(50, limit: 4_096), status: Int(status))
+    } catch { return JobResult(failure: "\(error)") }
+  }
+
+  /// - Parameter lines: the output and the messages of a command.
+  private static func result(_ lines: [String], status: Int) -> JobResult {
+    let objects = lines.compactMap { try? JSON(parsing: Array($0.utf8)) }
+    func messages(_ level: String) -> [String] {
+      objects.filter { $0["level"]?.string == level }.compactMap { $0["message"]?.string }.map { SafeText.line($0) }
+    }
+    var result = JobResult()
+    result.warnings = messages("warning")
+    result.hints = messages("hint") + objects.flatMap { $0["hints"]?.array ?? [] }.compactMap(\.string)
+    if status > 128 {
+      result.failure = "its process was ended by signal \(status - 128)"
+    } else if status != 0 {
+      result.failure = messages("error").last ?? SafeText.line(lines.last ?? "its process exited with status \(status)")
+    }
+    guard let snapshot = objects.last(where: { $0["complete"]?.bool == true }) else { return result }
+    // The snapshot is good, and another one would not help the thinning.
+    if let cause = result.failure.take() { result.warnings.append("thinning failed: \(cause)") }
+    result.summary = "snapshot \(snapshot["snapshot"]?.unsigned ?? 0)"
+    if let numbers = snapshot["thinned"]?["snapshots"]?.array, let files = snapshot["thinned"]?["files"]?.unsigned {
+      result.summary? += "; deleted \(counted(numbers.count, "snapshot")) and \(counted(Int(clamping: files), "file"))"
+    }
+    return result
   }
 }

@@ -71,7 +71,9 @@ struct UndeleteCommand: ParsableCommand {
     let list = TrashList(zip(items, held).filter(\.1).map(\.0), signed)
     if options.json { try list.write(options) }
     if !list.items.isEmpty { Messages.note("\(target) has \(counted(try list.versionCount(), "version")) back") }
-    if (try SettingTable(signed.notes.bee).retention().items() as [RetentionRule]).rule(for: target) != nil {
+    if try signed.hasRule(for: target),
+      try access.read().notes.refs(of: target).contains(where: { $0.name.hasPrefix(RetentionRule.tagPrefix) })
+    {
       Messages.note("versions that the retention rule would take again now have a tag \(RetentionRule.tagPrefix)ID")
     }
     guard list.items.count == items.count else {
@@ -95,11 +97,17 @@ struct UndeleteCommand: ParsableCommand {
         .refused, "these are single versions, and there is no model \(target)",
         hint: "undelete the model first; if it was renamed, " + again + " takes its present name")
     }
+    // What a rule has taken was not deleted by mistake, and would come back with tags that keep it for good.
+    if try [target, all[first].name].contains(where: signed.hasRule) { return [all[first]] }
     return [all[first]] + all[(first + 1)...].prefix { !$0.isWholeModel }
   }
 }
 
 extension SignedRegistry {
+  fileprivate func hasRule(for name: String) throws -> Bool {
+    (try SettingTable(notes.bee).retention().items() as [RetentionRule]).rule(for: name) != nil
+  }
+
   /// - Throws: when there is none.
   fileprivate func requireTrash(_ text: String) throws -> [TrashItem] {
     let items = try trash(naming: text)

@@ -1,3 +1,4 @@
+import Autobase
 import ByteCoding
 import Models
 import Registry
@@ -16,7 +17,7 @@ struct FoundModel {
     let version: ModelVersion
     /// `NAME@ID`.
     let text: String
-    /// Whether members have said that they have all its files.
+    /// Whether other members have said that they have all its files.
     let hasCopies: Bool
   }
 
@@ -100,7 +101,8 @@ struct ModelLookup {
       return try ask(asked, over: nodes)
     }
     if isOld { Messages.warning("the node of this store is not running, so a branch may have moved since") }
-    return try require(in: registry)
+    let removed = (try? member.current { try $0.members().filter(\.member.isRemoved).map(\.key) }) ?? []
+    return try require(in: registry, ignoring: removed + [member.node.localKey].compactMap(\.self))
   }
 
   private func prove(to path: String) throws -> FoundModel {
@@ -121,13 +123,14 @@ struct ModelLookup {
     return model
   }
 
-  private func require(in registry: SignedRegistry) throws -> FoundModel {
-    if let found = try find(in: registry) { return found }
+  /// - Parameter holders: nodes from which no files can be fetched, although the view may list them.
+  private func require(in registry: SignedRegistry, ignoring holders: [Fixed32] = []) throws -> FoundModel {
+    if let found = try find(in: registry, ignoring: holders) { return found }
     let name = try registry.split(text).name
     throw ToolError(.negative, "the registry has no entry \(name)", hint: "`hdb-view scan` lists the entries")
   }
 
-  private func find(in registry: SignedRegistry) throws -> FoundModel? {
+  private func find(in registry: SignedRegistry, ignoring holders: [Fixed32] = []) throws -> FoundModel? {
     let (name, revision) = try registry.split(text)
     if try registry.notes.has(name) {
       registry.warnIfBehind()
@@ -138,7 +141,7 @@ struct ModelLookup {
         if revision ?? ModelOperation.main == ModelOperation.main { try registry.warnIfApart(name) }
         let pinned = FoundModel.Pinned(
           id: id, version: version, text: "\(name)@\(id.short)",
-          hasCopies: try registry.notes.standing(name, id)?.holders.isEmpty == false)
+          hasCopies: try registry.notes.standing(name, id)?.holders.allSatisfy(holders.contains) == false)
         return FoundModel(name: name, drive: version.drive, pinned: pinned)
       }
     }

@@ -38,13 +38,14 @@ struct ProgramDownload {
   /// - Returns: the name of the node that has sent the program.
   func perform(installs: Bool) throws -> String {
     defer { client.connections.close() }
-    let answers = try peers.map { (peer: $0, answer: try ask($0, offset: 0).answer) }
+    let answers = try peers.map { (peer: $0, answer: try ask($0, offset: ProgramRequest.probe.offset).answer) }
     if let (peer, _) = answers.first(where: { $0.answer == .mended }) {
       throw ToolError(
         .refused, "\(peer.name) runs \(request.name).mended in place of the pinned program",
         hint: "no schema pins that file, so copy it from there into \(StorePrograms.folder(ofStore: directory))")
     }
-    for (peer, answer) in answers where answer == .found {
+    // A peer that has not answered may only be slow.
+    for (peer, _) in answers.filter({ $0.answer == .found }) + answers.filter({ $0.answer == nil }) {
       let file = try installs ? NewProgramFile(store: directory) : nil
       guard try download(from: peer, to: file) else { continue }
       try file?.install(as: request.name)
@@ -80,12 +81,17 @@ struct ProgramDownload {
     // The node makes one call at a time to a peer, and may be asking it for its status.
     for pause: UInt32 in [0, 100_000, 900_000] {
       usleep(pause)
+      let start = TransportLoop.now
       guard let reply = try? client.call(NodeMethod.relayProgram.rawValue, peer.server.bytes + request.encoded()) else {
         throw ToolError(
           .temporary, "cannot fetch \(request.name): the node of this store does not pass on the request",
           hint: "restart it if it runs an earlier release")
       }
       if let first = reply.first { return (ProgramRequest.Answer(rawValue: first), reply.dropFirst()) }
+      if TransportLoop.now > start + ProgramRequest.probe.milliseconds / 2 {
+        Messages.note("\(peer.name) has not answered in time")
+        break
+      }
     }
     return (nil, [])
   }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteCoding
 import Corestore
+import HypercoreCrypto
 import JSON
 import Registry
 import RegistryNode
@@ -16,13 +17,16 @@ struct GrantCommand: AuditedCommand {
 
   @Option(
     name: .customLong("right"),
-    help: ArgumentHelp("read, write, write:PREFIX or admin; repeatable.", valueName: "right"))
-  var rights = ["write"]
+    help: ArgumentHelp(
+      "read, write, write:PREFIX or admin; repeatable (default: what the name has, else write).", valueName: "right"))
+  var rights: [String] = []
 
   @Option(help: ArgumentHelp("Grant it to this caller key, instead of printing a token.", valueName: "key"))
   var key: KeyArgument?
 
-  @Option(name: .customLong("expires"), help: ArgumentHelp("End it after this time, such as 90d.", valueName: "time"))
+  @Option(
+    name: .customLong("expires"), help: ArgumentHelp("End it after this time, such as 90d.", valueName: "time"),
+    transform: DurationArgument.age)
   var lifetime: DurationArgument?
 
   @OptionGroup var change: SettingChange
@@ -32,7 +36,11 @@ struct GrantCommand: AuditedCommand {
 
   func validate() throws {
     try MakeTokenCommand.check(rights, name)
-    try Self.refuseToken(as: name)
+    try Self.refuseCredential(as: name)
+    if rights.joined().contains(where: "*,".contains) {
+      throw ValidationError(
+        "a prefix is the beginning of the names, such as team/, without * or commas; repeat --right for several")
+    }
     if name.first?.isWhitespace == true || name.last?.isWhitespace == true {
       throw ValidationError("the name begins or ends with a space")
     }
@@ -40,7 +48,11 @@ struct GrantCommand: AuditedCommand {
   }
 
   /// Names go into the logs, which every reader sees.
-  static func refuseToken(as name: String) throws {
+  static func refuseCredential(as name: String) throws {
+    if (try? KeyIdentifier.decode(name)) != nil {
+      throw ValidationError(
+        "give the holder's name, not a key; grant takes the key after --key")
+    }
     guard name.hasPrefix(RightsLine.tokenPrefix), name.utf8.count > 32 else { return }
     throw ValidationError("give the holder's name, not a token; `registry-admin grants` lists the names")
   }
@@ -48,13 +60,17 @@ struct GrantCommand: AuditedCommand {
   func perform() throws {
     try change.catchUp(isRequired: true)
     let (token, now) = (RightsLine.newToken(), SystemClock.milliseconds())
-    let grant = ClusterGrant(
-      key.map { .key($0.key) } ?? .init(token: token), rights: rights,
-      expiry: lifetime.map { now + UInt64($0.milliseconds) })
-    var (others, isFirst) = ([ClusterGrant](), false)
+    func make(_ rights: [String]) -> ClusterGrant {
+      ClusterGrant(
+        key.map { .key($0.key) } ?? .init(token: token), rights: rights,
+        expiry: lifetime.map { now + UInt64($0.milliseconds) })
+    }
+    var (grant, replaced, others, isFirst) = (make(rights), [ClusterGrant](), [ClusterGrant](), false)
     let tickets = try change.append { node in
       let (holder, restricting) = try (node.settings().holder(name), node.settings().restricting())
       (others, isFirst) = (holder.grants.filter { $0.credential != grant.credential }, !restricting.isEmpty)
+      replaced = holder.grants.filter { $0.credential == grant.credential }
+      if rights.isEmpty { grant = make(try defaultRights(after: replaced.isEmpty ? others : replaced)) }
       return restricting + [holder.setting(others + [grant])]
     }
     if isFirst {
@@ -66,6 +82,33 @@ struct GrantCommand: AuditedCommand {
         ? "nobody has its token; run this again when a majority is up"
         : "it holds once it is signed, unless you revoke it")
     let unheard = try change.awaitNodes(\.signed, warning: "these nodes have not confirmed the grant")
+    do { try write(grant, token, unheard.json) } catch let error as ToolError where key == nil {
+      throw ToolError(
+        error.status, "the grant holds, but its token is lost: \(error.message)",
+        hint: "run this again; `registry-admin revoke \(SafeText.word(name))` ends all grants of the name")
+    }
+    Messages.note(
+      "granted \(grant.rights.joined(separator: ", ")) to \(name)"
+        + (grant.expiry == nil ? "" : " until \(grant.expiryText)")
+        + (key == nil ? "; the token is not shown again" : ""))
+    for old in replaced {
+      Messages.note(
+        "this replaces the key's grant of \(old.rights.joined(separator: ", ")) "
+          + (old.expiry == nil ? "without expiry" : "until \(old.expiryText)")
+          + (old.expiry != nil && grant.expiry == nil ? "; the new one never expires" : ""))
+    }
+    if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
+      Messages.note("\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first")
+    }
+  }
+
+  /// A renewal must not widen a permission by oversight.
+  private func defaultRights(after earlier: [ClusterGrant]) throws -> [String] {
+    guard Set(earlier.map { Set($0.rights) }).count > 1 else { return earlier.first?.rights ?? ["write"] }
+    throw ToolError(.usage, "the grants of \(name) have different permissions", hint: "give --right")
+  }
+
+  private func write(_ grant: ClusterGrant, _ token: String, _ unheard: JSON) throws {
     let output = Output.standard()
     if change.options.json {
       var object = grant.object(of: name, change.options)
@@ -75,11 +118,5 @@ struct GrantCommand: AuditedCommand {
       try output.line(token)
     }
     try output.flush()
-    Messages.note(
-      "granted \(rights.joined(separator: ", ")) to \(name)" + (grant.expiry == nil ? "" : " until \(grant.expiryText)")
-        + (key == nil ? "; the token is not shown again" : ""))
-    if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
-      Messages.note("\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first")
-    }
   }
 }

@@ -21,7 +21,8 @@ struct RetentionCommand: AuditedCommand {
 
   @Option(
     name: .customLong("trash"),
-    help: ArgumentHelp("How long the others can be undeleted (default: 7d).", valueName: "time"))
+    help: ArgumentHelp("How long the others can be undeleted (default: 7d).", valueName: "time"),
+    transform: DurationArgument.age)
   var trashTime: DurationArgument?
 
   @Flag(name: .customLong("remove"), help: "Remove the rule for this prefix.")
@@ -67,7 +68,10 @@ struct RetentionCommand: AuditedCommand {
     }
     let surplusCount = plan.values.joined().joined().count
     if !isDryRun, rules != setting.items() {
-      if surplusCount > 0 { try confirmation.ask("move \(counted(surplusCount, "version")) to the trash") }
+      if let time = plan.filter({ !$0.value.joined().isEmpty }).keys.map(\.trashMilliseconds).min() {
+        try confirmation.ask(
+          "move \(counted(surplusCount, "version")) to the trash, to be deleted for good after \(Self.text(time))")
+      }
       try change.awaitSignatures(
         change.append { _ in [setting.setting(rules)] }, otherwise: "it holds once it is signed")
     }
@@ -106,6 +110,10 @@ struct RetentionCommand: AuditedCommand {
     return plan
   }
 
+  private static func text(_ time: UInt64) -> String {
+    time % 86_400_000 == 0 ? "\(time / 86_400_000)d" : "\(DurationArgument(milliseconds: Int64(clamping: time)))"
+  }
+
   private func report(_ rules: [RetentionRule], _ plan: [RetentionRule: [[String]]]) throws {
     let output = Output.standard()
     var table = Table(("PREFIX", .left), ("KEEP", .right), ("TRASH", .right), ("MODELS", .right))
@@ -123,7 +131,7 @@ struct RetentionCommand: AuditedCommand {
       for version in models.joined() where previews { try output.line(SafeText.line("would delete \(version)")) }
       table.add(
         SafeText.line(rule.prefix.text), "\(rule.keptCount)",
-        time % 86_400_000 == 0 ? "\(time / 86_400_000)d" : "\(DurationArgument(milliseconds: time))",
+        Self.text(rule.trashMilliseconds),
         rule.isSuspended ? "suspended" : "\(models.count)")
     }
     if !change.options.json, !rules.isEmpty { try table.write(to: output) }

@@ -20,7 +20,7 @@ struct RevokeCommand: AuditedCommand {
 
   func validate() throws {
     try MakeTokenCommand.check([], name)
-    try GrantCommand.refuseToken(as: name)
+    try GrantCommand.refuseCredential(as: name)
   }
 
   func perform() throws {
@@ -40,11 +40,12 @@ struct RevokeCommand: AuditedCommand {
       \.newest, warning: "these nodes have not confirmed the revocation, and may admit \(name) until they get it")
     let output = Output.standard()
     if change.options.json {
-      try output.line(["name": .string(name), "revoked": .integer(Int64(grants.count)), "unconfirmed": unheard])
+      try output.line(["name": .string(name), "revoked": .integer(Int64(grants.count)), "unconfirmed": unheard.json])
     } else if wasGranted {
       try output.line(
         SafeText.line(
-          grants.isEmpty ? "\(name) is already revoked" : "revoked \(counted(grants.count, "grant")) of \(name)"))
+          (grants.isEmpty ? "\(name) is already revoked" : "revoked \(counted(grants.count, "grant")) of \(name)")
+            + (unheard.names.isEmpty ? "" : "; not confirmed by \(unheard.names)")))
     }
     try output.flush()
     guard wasGranted else {
@@ -55,5 +56,9 @@ struct RevokeCommand: AuditedCommand {
     if !otherNames.isEmpty {
       Messages.warning("the same key still has the grants of \(otherNames.joined(separator: ", "))")
     }
+    guard unheard.isEveryNode else { return }
+    throw ToolError(
+      .temporary, "the revocation is stored, but no running node is known to have it",
+      hint: "run this at a member that is up, or start this node")
   }
 }

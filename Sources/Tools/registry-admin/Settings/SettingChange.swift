@@ -98,12 +98,19 @@ struct SettingChange: ParsableArguments {
     }
   }
 
+  /// The nodes that have not confirmed a change.
+  struct Unconfirmed {
+    let names: String
+    let json: JSON
+    let isEveryNode: Bool
+  }
+
   /// Waits until the nodes that are up enforce the settings of this store, and warns about all others.
   ///
   /// - Parameter state: the state of the view in which the change counts.
-  /// - Returns: the nodes that have not confirmed it, for the JSON output.
-  func awaitNodes(_ state: (SettingStamps) -> Fixed32, warning: String) throws -> JSON {
-    var patience = try deadline()
+  func awaitNodes(_ state: (SettingStamps) -> Fixed32, warning: String) throws -> Unconfirmed {
+    var (patience, isConfirmed) = (try deadline(), false)
+    let start = ContinuousClock.now
     while true {
       let answer = LiveStatus.ask(directory: try directory)
       let behind = try read { node in
@@ -116,19 +123,39 @@ struct SettingChange: ParsableArguments {
             LiveStatus.Node(key: $0, card: try node.card(of: $0))
           }
         }
+        isConfirmed = isConfirmed || nodes.contains { $0.settings.map(state) == own }
         // A node that is no member and has no settings was not let in.
         return nodes.filter { ($0.settings != nil || members.contains($0.key)) && $0.settings.map(state) != own }
       }
-      if behind.contains(where: \.mayConfirm) || answer.silence(processID: nil) != nil, patience.wait() { continue }
-      if !behind.isEmpty {
-        let names = behind.map {
-          ($0.name ?? options.text($0.key)) + ($0.supportsSettings ? "" : " (not known to enforce grants)")
-        }
-        Messages.warning("\(warning): \(names.sorted().joined(separator: ", "))")
+      // A node's own permissions may still admit an outsider, which then confirms at once.
+      let outsiders = try read { try Self.outsiders(among: behind, $0) }
+      let others = behind.filter { node in !outsiders.contains { $0.key == node.key } }
+      let awaited = ContinuousClock.now < start + .seconds(2) ? behind : others
+      if awaited.contains(where: \.mayConfirm) || answer.silence(processID: nil) != nil, patience.wait() { continue }
+      if !others.isEmpty { Messages.warning("\(warning): \(names(others))") }
+      if !outsiders.isEmpty {
+        Messages.warning(
+          "stop these nodes, which are shut out of the private cluster and keep its old grants: \(names(outsiders))")
       }
-      return .array(
-        behind.map { ["key": .string(options.text($0.key)), "name": $0.name.map { .string($0) } ?? .null] })
+      return Unconfirmed(
+        names: names(behind),
+        json: .array(
+          behind.map { ["key": .string(options.text($0.key)), "name": $0.name.map { .string($0) } ?? .null] }),
+        isEveryNode: !behind.isEmpty && !isConfirmed)
     }
+  }
+
+  /// The nodes that a private cluster admits neither as members nor by a grant.
+  private static func outsiders(among nodes: [LiveStatus.Node], _ node: RegistryNode) throws -> [LiveStatus.Node] {
+    guard !nodes.isEmpty, try node.privacy().isPrivate else { return [] }
+    let (members, now) = (try node.members().filter { !$0.member.isRemoved }.map(\.key), SystemClock.milliseconds())
+    let grants = try node.settings().holders().flatMap(\.grants).filter { !$0.isSuspended && !$0.hasExpired(at: now) }
+    return nodes.filter { other in !members.contains(other.key) && !grants.contains { $0.credential == other.server } }
+  }
+
+  private func names(_ nodes: [LiveStatus.Node]) -> String {
+    nodes.map { ($0.name ?? options.text($0.key)) + ($0.supportsSettings ? "" : " (not known to enforce grants)") }
+      .sorted().joined(separator: ", ")
   }
 }
 

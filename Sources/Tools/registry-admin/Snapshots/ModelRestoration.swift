@@ -1,6 +1,8 @@
 import ByteCoding
 import Corestore
+import Glibc
 import HypercoreArchive
+import HypercoreCrypto
 import JSON
 import ModelToolKit
 import Models
@@ -14,8 +16,12 @@ import Transport
 /// `restore --model`: publishes the versions of a ``SavedModel`` again, with their ids. It only adds, so a run that was
 /// interrupted can be repeated.
 struct ModelRestoration {
+  /// Temporary tags: one marks an entry that still lacks its saved fields, and the other finishes a version.
+  private static let (entryTag, versionTag) = ("restoring-entry", "restoring-version")
+
   private let model: SavedModel
   private let access: RegistryAccess
+  private let member: StoreMember
   private let store: Corestore
   private var name: String { model.name }
 
@@ -27,14 +33,32 @@ struct ModelRestoration {
     }
     let timeout = UInt64(clamping: try Settings.timeoutMilliseconds(nil))
     let access = RegistryAccess(.store(member, client: StoreClients(timeoutMilliseconds: timeout).way(to: member)))
-    var snapshot = snapshot
-    snapshot.verify()
-    guard let manifest = snapshot.manifest else { throw ToolError(.integrity, snapshot.condition) }
-    guard manifest.base != nil else { throw ToolError(.negative, "snapshot \(snapshot.number) holds no registry") }
-    let (name, ids, refs) = try snapshot.withStore(in: directory) { saved in
-      try ModelRestoration(model: SavedModel(text, in: saved, of: snapshot), access: access, store: store)
-        .restore(isDryRun: command.isDryRun)
+    let searches = command.number == nil && Glibc.access(command.file + "/", F_OK) == 0
+    let earlier = try searches ? snapshot.repository.snapshots().filter { $0.number < snapshot.number } : []
+    for var candidate in [snapshot] + earlier.reversed() {
+      candidate.verify()
+      let isFirst = candidate.path == snapshot.path
+      if isFirst, candidate.manifest == nil { throw ToolError(.integrity, candidate.condition) }
+      guard candidate.manifest?.base != nil, isFirst || candidate.flaw == nil else { continue }
+      let result = try candidate.withStore(in: directory) { saved in
+        try SavedModel(text, in: saved, of: candidate).map {
+          try ModelRestoration(model: $0, access: access, member: member, store: store).restore(
+            isDryRun: command.isDryRun)
+        }
+      }
+      guard let (name, ids, refs) = result else { continue }
+      if !isFirst { candidate.warnOfFlaws() }
+      return try report(name, ids, refs, from: candidate, command)
     }
+    throw ToolError(
+      .negative,
+      (searches ? "no complete snapshot has a" : "snapshot \(snapshot.number) has no") + " version of \(text)",
+      hint: "--snapshot NUMBER names any snapshot; an id needs at least 7 digits")
+  }
+
+  private static func report(
+    _ name: String, _ ids: [VersionID], _ refs: [String], from snapshot: StoredSnapshot, _ command: RestoreCommand
+  ) throws {
     let output = Output.standard()
     if command.options.json {
       try output.line([
@@ -47,6 +71,10 @@ struct ModelRestoration {
           + "from snapshot \(snapshot.number)" + (refs.isEmpty ? "" : ", with " + refs.joined(separator: ", ")))
     }
     try output.flush()
+    guard ids.isEmpty, refs.isEmpty else { return }
+    Messages.note("the cluster already has what was asked for from snapshot \(snapshot.number)")
+    Messages.hint(
+      "for a version that was deleted before it, give --model \(SafeText.word(name))@ID or --snapshot NUMBER")
   }
 
   private func restore(isDryRun: Bool) throws -> (name: String, ids: [VersionID], refs: [String]) {
@@ -59,18 +87,78 @@ struct ModelRestoration {
     try Publication.check(name, isMirror: model.isMirror, in: table)
     // Refuses a node that keeps no files.
     _ = try hold([0])
-    let missing = try model.versions.filter {
-      try table.standing(name, $0.id).map { !$0.isFinished || $0.holders.isEmpty } ?? true
+    let known = try model.versions.filter { try table.standing(name, $0.id)?.isFinished == true }
+    let new = model.versions.filter { saved in !known.contains { $0.id == saved.id } }
+    try new.forEach(model.requireFiles)
+    let (lost, moves) = try (repair(known, in: table, isDryRun: isDryRun), moves(for: new.map(\.id), in: table))
+    let result = (name, (lost + new).map(\.id), moves.map(\.ref))
+    if isDryRun { return result }
+    for saved in lost { try awaitReply(for: saved.id, that: \.isEnough) }
+    try finishStep()
+    for saved in model.versions {
+      var own = moves.filter { $0.target == saved.id }
+      if isNewEntry, saved.id == model.versions[0].id { own.append(Self.tag(Self.entryTag, saved.id)) }
+      let isNew = new.contains { $0.id == saved.id }
+      if isNew { try publish(saved, own) } else { try move(own) }
+      if isNew || !own.isEmpty { try finishStep() }
     }
-    try missing.forEach(model.requireFiles)
-    let moves = try moves(for: missing.map(\.id), in: table)
-    for saved in model.versions where !isDryRun {
-      let own = moves.filter { $0.target == saved.id }
-      if missing.contains(where: { $0.id == saved.id }) { try publish(saved, own) } else { try move(own) }
-      if isNewEntry, saved.id == model.versions[0].id { try restoreEntry() }
-    }
-    return (name, missing.map(\.id), moves.map(\.ref))
+    return result
   }
+
+  /// Copies the files of published versions that the cluster or this node has lost, and returns those versions.
+  private func repair(
+    _ known: [SavedModel.Version], in table: VersionTable, isDryRun: Bool
+  ) throws -> [SavedModel.Version] {
+    // The locks come first, since the node takes them to ask its peers as soon as it hears of damage.
+    let locks = try Set(isDryRun ? [] : known.map(\.version.contents.key)).sorted().map(lock)
+    defer { withExtendedLifetime(locks) {} }
+    var check = ReplicaCheck(store)
+    let lost = try lostVersions(among: known, in: table, &check)
+    try lost.forEach(model.requireFiles)
+    if isDryRun { return lost }
+    try check.clearDamage()
+    for saved in lost { try model.copyFiles(of: saved.version, to: store) }
+    return lost
+  }
+
+  private func lock(_ log: Fixed32) throws -> LogLock? {
+    try LogLock(waitingFor: log, in: store.fileFolder().store) {
+      Messages.note("waiting for a download of \(name) to end; the node gives up after a minute without data")
+    }
+  }
+
+  private func lostVersions(
+    among known: [SavedModel.Version], in table: VersionTable, _ check: inout ReplicaCheck
+  ) throws -> [SavedModel.Version] {
+    let (holders, own, nodes) = (try access.holders(), member.node.localKey, member.live()?.nodes ?? [])
+    var trusted = Set<Fixed32>()
+    let lost = try known.filter { saved in
+      let present = try table.standing(name, saved.id).map(holders.present) ?? []
+      if present.contains(where: { $0 == own }) { return try !check.isSound(saved.version) }
+      trusted.formUnion(present)
+      return present.isEmpty
+    }
+    if case let others = nodes.filter({ trusted.contains($0.key) }), !others.isEmpty {
+      let names = others.map { $0.name ?? KeyIdentifier.encode($0.key) }.sorted().joined(separator: ", ")
+      guard others.allSatisfy({ $0.presence == .up }) else {
+        throw ToolError(
+          .temporary, "only other nodes have some versions of \(name), and not all of them answer: \(names)",
+          hint: "run this again when `registry-admin status` shows them as up or silent")
+      }
+      Messages.note("the files of versions that only other nodes have were not checked: \(names)")
+    }
+    return lost
+  }
+
+  /// Completes a new entry and removes the temporary tags, also those of a run that was interrupted.
+  private func finishStep() throws {
+    for ref in try access.read().notes.refs(of: name) where Self.isTemporary(ref) {
+      if ref.name == Self.entryTag { try restoreEntry() }
+      try move([.init(ref.name, isTag: true, from: ref.id, to: nil)])
+    }
+  }
+
+  static func isTemporary(_ ref: VersionTable.Ref) -> Bool { ref.isTag && [entryTag, versionTag].contains(ref.name) }
 
   /// The branches and tags to make: the saved ones whose names are free, and tags against a retention rule.
   private func moves(for ids: [VersionID], in table: VersionTable) throws -> [ModelOperation.Move] {
@@ -90,17 +178,17 @@ struct ModelRestoration {
       return moves
     }
     let named = Set(try moves.compactMap(\.target) + table.refs(of: name).map(\.id))
-    return moves + ids.filter { !named.contains($0) }.map(Self.tag)
+    return moves + ids.filter { !named.contains($0) }.map { Self.tag("restored-" + $0.short, $0) }
   }
 
-  private static func tag(_ id: VersionID) -> ModelOperation.Move {
-    .init("restored-" + id.short, isTag: true, from: nil, to: id)
+  private static func tag(_ name: String, _ id: VersionID) -> ModelOperation.Move {
+    .init(name, isTag: true, from: nil, to: id)
   }
 
   private func publish(_ saved: SavedModel.Version, _ moves: [ModelOperation.Move]) throws {
     do {
       // Until the version is signed, only this lock keeps the node from deleting its files.
-      let lock = try LogLock(waitingFor: saved.version.contents.key, in: store.fileFolder().store) {}
+      let lock = try lock(saved.version.contents.key)
       defer { withExtendedLifetime(lock) {} }
       try model.copyFiles(of: saved.version, to: store)
       _ = try access.carryOut(.putVersion(name: name, version: saved.bytes), "\(name)@\(saved.id.short)")
@@ -111,9 +199,7 @@ struct ModelRestoration {
       return try move(moves)
     }
     // A version counts as published once a branch or tag has named it.
-    let tag = Self.tag(saved.id)
-    try move([tag])
-    try move([.init(tag.ref, isTag: true, from: saved.id, to: nil)])
+    try move([Self.tag(Self.versionTag, saved.id)])
   }
 
   /// Has the node hold a version until its reply is good enough. The timeout restarts whenever there is progress.

@@ -22,8 +22,10 @@ struct SavedModel {
   private let snapshot: StoredSnapshot
   private let store: Corestore
 
+  /// Nil if the snapshot has no such version.
+  ///
   /// - Parameter text: `NAME` or `NAME@REVISION`.
-  init(_ text: String, in store: Corestore, of snapshot: StoredSnapshot) throws {
+  init?(_ text: String, in store: Corestore, of snapshot: StoredSnapshot) throws {
     let node = try RegistryNode(store)
     let table = VersionTable(node.records.bee)
     let end = try table.has(text) ? nil : text.lastIndex(of: "@")
@@ -34,16 +36,12 @@ struct SavedModel {
         try table.ref(name, revision).map { [$0.id] }
         ?? ids.filter { revision.count >= 7 && "\($0)".hasPrefix(revision) }
     }
-    guard !ids.isEmpty else {
-      throw ToolError(
-        .negative, "snapshot \(snapshot.number) has no version of \(text)",
-        hint: "--snapshot NUMBER names an earlier snapshot")
-    }
+    guard !ids.isEmpty else { return nil }
     let main = try table.ref(name, ModelOperation.main)?.id
     versions = try (ids.filter { $0 == main } + ids.filter { $0 != main }).map {
       ($0, try table.bytes(ofVersion: $0, name) ?? [], try table.requireVersion(name, $0))
     }
-    refs = try table.refs(of: name).filter { ids.contains($0.id) }
+    refs = try table.refs(of: name).filter { ids.contains($0.id) && !ModelRestoration.isTemporary($0) }
     (self.name, self.snapshot, self.store) = (name, snapshot, store)
     (entry, isMirror) = (try node.view.get(name), try table.isMirror(name))
   }

@@ -1,6 +1,7 @@
 import Autobase
 import ByteCoding
 import Corestore
+import Glibc
 import Hypercore
 import HypercoreArchive
 import HypercoreCrypto
@@ -14,6 +15,11 @@ import ToolKit
 /// `backup --repository`.
 extension BackupCommand {
   func addSnapshot(to path: String, of store: Corestore, in directory: String, _ inspector: Inspector) throws {
+    let parent = (path.hasPrefix("/") ? "/" : "./") + path.split(separator: "/").dropLast().joined(separator: "/")
+    if (Setup.absolute(access(path, F_OK) == 0 ? path : parent) + "/").hasPrefix(Setup.absolute(directory) + "/") {
+      throw ToolError(
+        .usage, "\(path) is inside the store, and would be lost with it", hint: "choose a folder on another disk")
+    }
     let repository = try Repository(path, .create)
     let live = LiveStatus.ask(directory: directory).status
     // This fails for a store without a database, which has no peers to be behind.

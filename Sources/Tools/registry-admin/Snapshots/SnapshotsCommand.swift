@@ -80,7 +80,7 @@ struct SnapshotsCommand: ParsableCommand {
     @Option(
       name: .customLong("keep-within"),
       help: ArgumentHelp("Keep the snapshots up to this age, and the last complete one.", valueName: "age"),
-      transform: DurationArgument.keptAge)
+      transform: DurationArgument.age)
     var age: DurationArgument
 
     @Flag(name: .customLong("dry-run"), help: "Only say what would be deleted.")
@@ -94,15 +94,5 @@ struct SnapshotsCommand: ParsableCommand {
       try output.flush()
       try thinning.requireSuccess()
     }
-  }
-}
-
-extension DurationArgument {
-  /// Parses an age for thinning. A bare 30 would mean seconds, and delete what was meant to stay for 30 days.
-  @Sendable static func keptAge(_ text: String) throws -> DurationArgument {
-    guard text.last?.isLetter == true, let age = DurationArgument(argument: text) else {
-      throw ValidationError("give a number and a unit, such as 30d")
-    }
-    return age
   }
 }

@@ -14,6 +14,8 @@ package struct ProgramRequest: CompactCodable {
   }
 
   package static let partByteCount = 256 << 10
+  /// An offset beyond every program, which only asks whether a peer has it, and how long that answer may take.
+  package static let probe = (offset: 1 << 40, milliseconds: UInt64(5_000))
   package static let command = "`registry-admin fetch-programs`"
 
   package let name: String

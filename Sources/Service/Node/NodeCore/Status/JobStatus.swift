@@ -11,6 +11,8 @@ package struct JobStatus: Sendable {
   package var isRunning = false
   /// Why the last run failed; nil if it succeeded.
   package var failure: String?
+  /// The warnings of the last run.
+  package var warnings: [String] = []
   /// What the node waits for before it starts a run that is due.
   package var delay: String?
   package var needsOperator = false
@@ -23,7 +25,7 @@ package struct JobStatus: Sendable {
     return [
       last, isRunning ? "one is running" : delay.map { "the next waits for \($0)" }, failure.map { "failed: \($0)" },
     ]
-    .compactMap(\.self).joined(separator: "; ")
+    .compactMap(\.self).joined(separator: "; ") + warnings.map { "; warning: \($0)" }.joined()
   }
 
   func wait(_ reason: NodeStatus.Reason) -> NodeWait? {
@@ -35,12 +37,13 @@ package struct JobStatus: Sendable {
     return [
       "time": number(time), "age": number(age), "due": .bool(isDue), "running": .bool(isRunning),
       "failure": failure.map { .string($0) } ?? .null, "waits": delay.map { .string($0) } ?? .null,
-      "healthy": .bool(!needsOperator),
+      "healthy": .bool(!needsOperator), "warnings": .array(warnings.map { .string($0) }),
     ]
   }
 
   init(_ json: JSON) {
     (time, age) = (json["time"]?.unsigned, json["age"]?.unsigned)
+    warnings = json["warnings"]?.array?.compactMap(\.string) ?? []
     (isDue, isRunning) = (json["due"]?.bool == true, json["running"]?.bool == true)
     (failure, delay, needsOperator) = (json["failure"]?.string, json["waits"]?.string, json["healthy"]?.bool == false)
   }

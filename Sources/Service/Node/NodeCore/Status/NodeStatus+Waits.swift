@@ -13,7 +13,8 @@ extension NodeStatus {
       NodeWait(
         .notAdmitted,
         "to be let in by \(live.closedDoors.map(name).joined(separator: ", ")), since the registry is private: "
-          + "\(command)name this node's server key in their --rights", from: live.closedDoors)
+          + "\(command)name this node's server key in `registry-admin grant replica --right read --key KEY` or their --rights",
+        from: live.closedDoors)
     ]
   }
 

@@ -22,7 +22,9 @@ extension NodeHost {
   func relayProgram(_ call: RPCCall) -> RPCOutcome {
     let request = call.request.value
     guard let peer = Fixed32(Array(request.prefix(32))).flatMap(survey.connection) else { return .value([]) }
-    peer.ask(NodeMethod.readProgram.rawValue, Array(request.dropFirst(32)), timeoutMilliseconds: 20_000) { reply in
+    let (body, probe) = (Array(request.dropFirst(32)), ProgramRequest.probe)
+    let timeout = (try? ProgramRequest(decoding: body))?.offset == UInt64(probe.offset) ? probe.milliseconds : 20_000
+    peer.ask(NodeMethod.readProgram.rawValue, body, timeoutMilliseconds: timeout) { reply in
       call.reply(.success(reply ?? []))
     }
     return .deferred

@@ -3,7 +3,7 @@ import Basics
 import ByteCoding
 package import Corestore
 import Glibc
-package import Hypercore
+import Hypercore
 package import HypercoreCrypto
 package import JSON
 import Registry
@@ -42,6 +42,7 @@ package final class NodeHost: @unchecked Sendable {
   private let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
   private var grants = GrantFollower()
+  private var hasReportedGrants = false
   private var lock: NodeLock?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
@@ -263,11 +264,17 @@ package final class NodeHost: @unchecked Sendable {
 
   /// Updates ``rights`` from the grants in the view.
   ///
-  /// - Returns: the error if the node lacks blocks for that, which it then fetches.
+  /// - Returns: the error if they cannot be read. If blocks are missing, the node then fetches them.
   @discardableResult
-  package func followGrants() -> LogError? {
+  package func followGrants() -> (any Error)? {
     guard stage != .order, case let before = grants.stamps else { return nil }
-    do { try grants.update(rights, from: node) } catch { return error as? LogError }
+    do { try grants.update(rights, from: node) } catch {
+      if !(error is LogError), !exchange(&hasReportedGrants, with: true) {
+        reporter.problem("cannot read the grants, so the last known ones apply: \(error)")
+      }
+      return error
+    }
+    hasReportedGrants = false
     if grants.stamps != before {
       driver.cards.settingStamps = grants.stamps
       alarm?.set(driver.nextDeadline)

@@ -13,6 +13,8 @@ struct JobFile: Equatable {
   var marks = HistoryMarks()
   /// How long the node has run with scheduled jobs, in milliseconds.
   var uptime: UInt64 = 0
+  /// The folder of the last good backup, with or without secrets.
+  var usedFolder = ""
 
   static func read(in directory: String) -> Self {
     guard let file = try? FileDescriptor.open(directory + "/jobs", .readOnly, options: [.closeOnExec, .nonBlocking]),
@@ -33,9 +35,11 @@ extension JobFile: CompactCodable {
     for record in [backup, compaction] { writer.value(record) }
     writer.value(marks)
     writer.uint(uptime)
+    writer.string(usedFolder)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     (backup, compaction, marks, uptime) = try (reader.value(), reader.value(), reader.value(), reader.uint())
+    usedFolder = try reader.string()
   }
 }

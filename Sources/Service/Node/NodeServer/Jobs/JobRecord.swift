@@ -17,18 +17,20 @@ struct JobRecord: Equatable {
   private(set) var successTime: UInt64?
   /// The failures since then, and the cause of the last.
   private(set) var failureCount: UInt64 = 0
-  private var failure = ""
+  private(set) var failure = ""
+  private var warnings: [String] = []
   /// When not to retry. It is not stored, so an operator can retry at once by a restart.
   private var pause: Range<UInt64> = 0..<0
 
   init(subject: String, since: UInt64) { (self.subject, self.since) = (subject, since) }
 
-  mutating func succeed(begunAt time: UInt64) { (successTime, failureCount, failure, pause) = (time, 0, "", 0..<0) }
-
-  /// The pauses grow quickly, since each failed backup may leave an incomplete snapshot.
-  mutating func fail(_ cause: String, at time: UInt64) {
+  mutating func note(_ result: JobResult, begunAt start: UInt64, at time: UInt64) {
+    (failure, warnings) = (result.failure ?? "", result.warnings)
+    guard result.failure != nil else { return (successTime, failureCount, pause) = (start, 0, 0..<0) }
+    // The pauses grow quickly, since each failed backup may leave an incomplete snapshot. A check of the folder does not.
+    if result.isFolderUnusable { failureCount = 0 }
     pause = time..<time + TimeScale.scaled(UInt64(60_000) << (2 * min(failureCount, 4)))
-    (failureCount, failure) = (failureCount + 1, cause)
+    failureCount += 1
   }
 
   func isPaused(at time: UInt64) -> Bool { pause.contains(time) }
@@ -46,6 +48,7 @@ struct JobRecord: Equatable {
     var status = JobStatus()
     (status.time, status.age) = (successTime, successTime.map { time - min(time, $0) })
     (status.failure, status.needsOperator) = (failureCount > 0 ? failure : nil, failureCount >= 3)
+    status.warnings = warnings
     return status
   }
 }
@@ -53,11 +56,13 @@ struct JobRecord: Equatable {
 extension JobRecord: CompactCodable {
   func encode(into writer: inout Writer) {
     for text in [subject, failure] { writer.string(text) }
-    for number in [since, failureCount, successTime ?? 0] { writer.uint(number) }
+    for number in [since, failureCount, successTime ?? 0, UInt64(warnings.count)] { writer.uint(number) }
+    for text in warnings { writer.string(text) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
     (subject, failure, since, failureCount) = try (reader.string(), reader.string(), reader.uint(), reader.uint())
     if case let time = try reader.uint(), time > 0 { successTime = time }
+    for _ in 0..<(try reader.count()) { warnings.append(try reader.string()) }
   }
 }

@@ -4,26 +4,21 @@ import Synchronization
 
 /// One run of a scheduled job, on a thread of its own. Nothing waits for that thread, since a mount may hang.
 final class JobRun: Sendable {
-  enum Outcome: Equatable {
-    case success
-    case failure(String)
-    /// A failure that only the operator can end.
-    case unusableFolder(String)
-  }
-
   /// When the run began, in milliseconds since 1970.
   let time = SystemClock.milliseconds()
   private let start = ContinuousClock.now
-  private let result = Mutex<Outcome?>(nil)
+  private let result = Mutex<JobResult?>(nil)
 
-  init(_ body: @escaping @Sendable () -> Outcome?) {
-    do { try WorkerThread.detach { [self] in finish(body() ?? .success) } } catch { finish(.failure("\(error)")) }
+  init(_ body: @escaping @Sendable () -> JobResult?) {
+    do { try WorkerThread.detach { [self] in finish(body() ?? JobResult()) } } catch {
+      finish(JobResult(failure: "\(error)"))
+    }
   }
 
-  private func finish(_ outcome: Outcome) { result.withLock { $0 = outcome } }
+  private func finish(_ outcome: JobResult) { result.withLock { $0 = outcome } }
 
   /// Nil while the job runs.
-  var outcome: Outcome? { result.withLock { $0 } }
+  var outcome: JobResult? { result.withLock { $0 } }
 
   func hasTaken(milliseconds: UInt64) -> Bool { .now >= start + .milliseconds(milliseconds) }
 }

@@ -37,14 +37,16 @@ final class JobScheduler {
   init(_ jobs: any ScheduledJobs, of host: NodeHost, _ reporter: Reporter, at now: UInt64) {
     (self.jobs, self.host, self.reporter, startTime, saveTime) = (jobs, host, reporter, now, now)
     state = JobFile.read(in: host.directory)
-    guard let target = jobs.backupTarget.map({ "\(Hex.encode(host.registryKey.bytes)) \($0)" }) else { return }
+    guard let target = jobs.backupTarget.map({ "\(Hex.encode(host.registryKey.bytes)) \($0.hasSecrets) \($0.folder)" })
+    else { return }
     if !state.backup.subject.isExactly(target) {
       state.backup = JobRecord(subject: target, since: SystemClock.milliseconds())
       save(at: now)
     }
-    let wasUsed = state.backup.successTime != nil
-    folderCheck = JobRun { jobs.checkBackupFolder(wasUsed: wasUsed).map { .unusableFolder($0) } }
+    folderCheck = JobRun { [wasUsed, store = host.directory] in jobs.checkBackupFolder(store: store, wasUsed: wasUsed) }
   }
+
+  private var wasUsed: Bool { jobs.backupTarget?.folder.isExactly(state.usedFolder) == true }
 
   func tick(at now: UInt64) {
     let (before, time) = (state, SystemClock.milliseconds())
@@ -63,27 +65,28 @@ final class JobScheduler {
   private func uptime(at now: UInt64) -> UInt64 { state.uptime + now - min(now, saveTime) }
 
   private func collectResults(at time: UInt64) {
-    if let outcome = folderCheck?.outcome, let check = folderCheck.take(), outcome != .success { backup = check }
+    if let outcome = folderCheck?.outcome, let check = folderCheck.take(), outcome.failure != nil { backup = check }
     if let outcome = backup?.outcome, let run = backup.take() {
-      isFolderUnusable = if case .unusableFolder = outcome { true } else { false }
-      note(run, "backup", in: &state.backup, at: time)
+      if !isFolderUnusable || outcome.failure != state.backup.failure { report(outcome, "backup") }
+      isFolderUnusable = outcome.isFolderUnusable
+      if outcome.failure == nil { state.usedFolder = jobs.backupTarget?.folder ?? "" }
+      state.backup.note(outcome, begunAt: run.time, at: time)
     }
     if let outcome = compaction?.run.outcome, let (run, length) = compaction.take() {
-      if outcome == .success { state.marks.forget(through: length) }
-      note(run, "compaction", in: &state.compaction, at: time)
+      report(outcome, "compaction")
+      if outcome.failure == nil { state.marks.forget(through: length) }
+      state.compaction.note(outcome, begunAt: run.time, at: time)
     }
   }
 
-  private func note(_ run: JobRun, _ name: String, in record: inout JobRecord, at time: UInt64) {
-    switch run.outcome {
-    case nil: break
-    case .success:
-      record.succeed(begunAt: run.time)
-      reporter.notice("The scheduled \(name) is done", event: name)
-    case .failure(let cause), .unusableFolder(let cause):
-      record.fail(cause, at: time)
+  private func report(_ result: JobResult, _ name: String) {
+    if let cause = result.failure {
       reporter.problem("the scheduled \(name) failed: \(cause)")
+    } else {
+      reporter.notice("The scheduled \(name) is done" + (result.summary.map { ": \($0)" } ?? ""), event: name)
     }
+    for text in result.warnings { reporter.notice("warning: \(text)", event: name + "-warning") }
+    for text in result.hints { reporter.notice("hint: \(text)", event: name + "-hint") }
   }
 
   private func mayStart(beside other: JobRun?) -> Bool {
@@ -97,15 +100,13 @@ final class JobScheduler {
     guard backup == nil, folderCheck == nil, state.backup.isDailyRunDue(at: time), !state.backup.isPaused(at: time),
       mayStart(beside: compaction?.run)
     else { return }
-    let wasUsed = state.backup.successTime != nil
     // A node that was down gets a moment to catch up, or its snapshot of the day would be stale.
     backupDelay = delay(mayBeJoining: now < startTime + Self.patienceMilliseconds / (wasUsed ? 60 : 1))
     // A node that has nothing to back up is not overdue.
     if host.node.base.info.members == 0, time > state.backup.since + Self.saveMilliseconds { state.backup.since = time }
     guard backupDelay == nil else { return }
-    backup = JobRun { [jobs, store = host.directory] in
-      jobs.checkBackupFolder(wasUsed: wasUsed).map { .unusableFolder($0) }
-        ?? jobs.backUp(store: store).map { .failure($0) }
+    backup = JobRun { [jobs, wasUsed, store = host.directory] in
+      jobs.checkBackupFolder(store: store, wasUsed: wasUsed) ?? jobs.backUp(store: store)
     }
   }
 
@@ -154,8 +155,7 @@ final class JobScheduler {
     else { return }
     // Later, a store that lacks blocks lets the compaction fail, so that it is reported.
     if now < startTime + Self.patienceMilliseconds, delay(mayBeJoining: false) != nil { return }
-    let run = JobRun { [jobs, store = host.directory] in jobs.compact(store: store, before: length).map { .failure($0) }
-    }
+    let run = JobRun { [jobs, store = host.directory] in jobs.compact(store: store, before: length) }
     compaction = (run, length)
   }
 
