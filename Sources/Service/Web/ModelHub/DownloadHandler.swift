@@ -41,6 +41,9 @@ struct DownloadHandler {
       }
     case .mirrored(let commit):
       let file = try commit.file(path)
+      guard !HubSnapshot.escapesOnWindows(path) else {
+        throw HubError(403, "\(path) is not served, since that path leaves its folder on Windows")
+      }
       var (waiting, read) = (Optional(commit), Read?.none)
       // An empty file is never read, so start its fetch here to have it mirrored like the others.
       if file.byteCount == 0, request.head.method == "GET" {

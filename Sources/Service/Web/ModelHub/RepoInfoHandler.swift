@@ -125,20 +125,20 @@ struct RepoInfoHandler {
 
   /// The upstream's refs and the registry's. A name that does not follow the upstream has the commit that it has here.
   private func refsOfMirror(_ name: String, main: VersionID?) throws -> [Upstream.Ref] {
-    var refs = try mirrors.upstreamRefs(of: name, for: request) ?? []
-    func merge(_ ref: Upstream.Ref, follows: Bool) {
+    var (refs, isFresh) = try mirrors.upstreamRefs(of: name, for: request)
+    func merge(_ ref: Upstream.Ref) {
       guard let index = refs.firstIndex(where: { [$0.name, $0.path].contains(ref.name) }) else {
         return refs.append(ref)
       }
-      if !follows { refs[index].commit = ref.commit }
+      refs[index].commit = ref.commit
     }
-    if let main { merge(Upstream.Ref(kind: "branches", name: ModelOperation.main, commit: main), follows: false) }
-    let refreshes = readerPool.settings.upstream?.refreshMilliseconds != nil
+    if let main { merge(Upstream.Ref(kind: "branches", name: ModelOperation.main, commit: main)) }
+    let refreshes = isFresh && readerPool.settings.upstream?.refreshMilliseconds != nil
     for own in try readerPool.now({ try $0.notes.refs(of: name) })
     where Mirror.commit(ofBranch: own.name) == nil && (main == nil || own.name != ModelOperation.main) {
       var (ref, version) = (Self.ref(own), try readerPool.listing(name, own.name).version)
       ref.commit = Mirror.commit(of: version) ?? own.id
-      merge(ref, follows: refreshes && !own.isTag && version.author == Mirror.author)
+      if !refreshes || own.isTag || version.author != Mirror.author { merge(ref) }
     }
     return refs
   }

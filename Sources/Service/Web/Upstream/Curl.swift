@@ -16,8 +16,8 @@ package struct Curl: Sendable {
   enum Request {
     /// For a short answer, which must end within a minute. With a form, the method is `POST`.
     case api(form: String? = nil)
-    /// - Parameter range: such as `5-` or `0-9`.
-    case file(range: String?)
+    /// The range is such as `5-` or `0-9`. An impatient request gives up on silence as soon as a client would.
+    case file(range: String?, isImpatient: Bool)
   }
 
   private static let (maximumHeadByteCount, maximumRedirectCount) = (256 << 10, 8)
@@ -78,7 +78,9 @@ package struct Curl: Sendable {
     options[.caFolder] = environment("SSL_CERT_DIR").map { .text($0) }
     switch request {
     case .api(let form): (options[.timeout], options[.form]) = (seconds(60), form.map { .text($0) })
-    case .file(let range): options[.range] = range.map { .text($0) }
+    case .file(let range, let isImpatient):
+      options[.range] = range.map { .text($0) }
+      if isImpatient { (options[.connectTimeout], options[.lowSpeedTime]) = (seconds(9), seconds(9)) }
     }
     if address.origin == hub.origin {
       options[.header] = token.map { .list("Authorization: Bearer \($0)") }

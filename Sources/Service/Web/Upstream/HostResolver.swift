@@ -25,14 +25,14 @@ final class HostResolver: Sendable {
       if lookups.count >= Self.rememberedCount { lookups = [:] }
       let lookup: Lookup = (now, Monitor(nil))
       try WorkerThread.detach {
-        let found = Networks.outerAddresses(of: host)
+        let found = Networks.outerAddresses(of: host.hasSuffix(".") ? String(host.dropLast()) : host)
         lookup.answer.change { $0 = .some(found) }
       }
       lookups[host] = lookup
       return lookup
     }
     // A number needs no name server, so a busy machine must not let it pass unchecked.
-    let isName = host.split(separator: ".").dropFirst().last?.first?.isLetter == true
+    let isName = host.split(separator: ".").last.map { $0.first?.isLetter == true && $0 != "localhost" } == true
     let end = lookup.start + (hasProxy && isName ? Self.proxyPatience : Self.lifetime)
     guard let found = lookup.answer.wait(milliseconds: end - min(end, now), until: { $0 != nil }) ?? .some([]) else {
       throw UpstreamFailure.wrong(

@@ -11,12 +11,14 @@ extension HubSnapshot {
     func size(_ files: [FileList.File]) -> UInt64 { FileList(id: commit, files: files).byteCount }
     let (before, files) = (old.storableFiles, storableFiles)
     let had = before.filter { paths.contains($0.path) }
-    guard had.count < before.count, !had.isEmpty else { return had.isEmpty ? [] : files }
+    guard had.count < before.count || had.isEmpty else { return files }
     let (folders, hasMoved) = (Set(had.map(folder)), had.contains { self[$0.path] == nil })
-    let added = files.filter { old[$0.path] == nil && (hasMoved || folders.contains(folder($0))) }
-    let (small, large) = (added.filter { $0.hash == nil }, added.filter { $0.hash != nil })
-    // Far more than the program has loaded are other variants, such as further quantizations.
-    return files.filter { paths.contains($0.path) } + (small.count <= had.count + 100 ? small : [])
-      + (size(large) <= 3 * size(had) ? large : [])
+    let added = files.filter { old[$0.path] == nil && !paths.contains($0.path) }
+    let near = added.filter { folders.contains(folder($0)) }
+    // Far more than the program has loaded are other variants, such as further quantizations. So the choice narrows.
+    let choices = [hasMoved ? added : near, near, near.filter { $0.path.hasSuffix(".safetensors") }]
+    let small = choices.map { $0.filter { $0.hash == nil } }.first { $0.count <= had.count + 100 }
+    let large = choices.map { $0.filter { $0.hash != nil } }.first { size($0) <= 3 * size(had) }
+    return files.filter { paths.contains($0.path) } + (small ?? []) + (large ?? [])
   }
 }

@@ -67,24 +67,21 @@ package struct HubSnapshot: Sendable {
       ? .wrong("lists \(Mirror.listPath), which is the name of a mirror's own list") : nil
   }
 
-  /// Whether git could have a path, and it stays in the folder of a client on any system.
+  /// Whether git could have a path.
   static func isRelative(_ path: String) -> Bool {
-    let (slash, backslash, dot) = (UInt8(ascii: "/"), UInt8(ascii: "\\"), UInt8(ascii: "."))
-    var (part, isFirst) = ([UInt8](), true)
-    for byte in Array(path.utf8) + [slash] {
-      guard byte == slash || byte == backslash else {
-        if byte == 0 { return false }
-        part.append(byte)
-        continue
-      }
-      let isDrive = isFirst && byte == backslash && part.last == UInt8(ascii: ":")
-      let isSpecial =
-        part.first == dot && [".", "..", ".git"].contains(String(decoding: part, as: UTF8.self).lowercased())
-      if part.isEmpty && (isFirst || !path.utf8.contains(backslash)) || isDrive || isSpecial { return false }
-      part.removeAll(keepingCapacity: true)
-      isFirst = false
+    Array(path.utf8).split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).allSatisfy { part in
+      !part.isEmpty && !part.contains(0)
+        && (part.first != UInt8(ascii: ".")
+          || ![".", "..", ".git"].contains(String(decoding: part, as: UTF8.self).lowercased()))
     }
-    return true
+  }
+
+  package static func escapesOnWindows(_ path: String) -> Bool {
+    guard path.utf8.contains(UInt8(ascii: "\\")) else { return false }
+    let parts = path.utf8.split(omittingEmptySubsequences: false) { #"/\"#.utf8.contains($0) }
+      .map { String(decoding: $0, as: UTF8.self).lowercased() }
+    return parts[0].isEmpty || parts[0].utf8.contains(UInt8(ascii: ":"))
+      || parts.contains { ["..", ".git"].contains($0) }
   }
 
   /// Reads a page of a tree.

@@ -150,19 +150,32 @@ package final class Upstream: Sendable {
   package func download(
     _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, _ retry: Retry, _ write: Curl.Sink
   ) throws {
-    var (rest, span) = (range, Int.max)
+    let path = "resolve/\(snapshot.commit)/\(RequestTarget.encode(file.path, keeping: "/"))"
+    let home = try address(of: "\(HubName.path(of: snapshot.name))/\(path)")
+    // Resuming at the host of the file needs neither the hub nor its quota. After a failure, the two take turns.
+    var (rest, span, source, failureCount) = (range, Int.max, home, 0)
     try withoutActuallyEscaping(write) { write in
       try retry.run(progress: { rest.lowerBound - range.lowerBound }) {
+        defer { failureCount += 1 }
         while case let part = rest.prefix(span), !part.isEmpty {
+          let address = failureCount > 0 && failureCount.isMultiple(of: 2) ? home : source
+          let end = span < .max || part.upperBound < file.byteCount ? "\(part.upperBound - 1)" : ""
+          let request = Curl.Request.file(
+            range: part.lowerBound == 0 && end.isEmpty ? nil : "\(part.lowerBound)-\(end)",
+            isImpatient: retry.isForClients && failureCount < 3)
           do {
-            try request(part, of: file, in: snapshot, isBounded: span < .max) { [self] bytes in
+            try receive(part, of: file, in: snapshot, request, to: address) { [self] bytes, origin in
               try write(bytes)
-              rest = rest.dropFirst(bytes.count)
+              (rest, source, failureCount) = (rest.dropFirst(bytes.count), origin, 0)
               counted.withLock { $0.bytes += UInt64(bytes.count) }
             }
-          } catch Interruption.tooLong {
-            span = min(part.count / 4, 1 << 30)
-          } catch Interruption.complete {} catch Interruption.otherSize { throw ContentCheck.mismatch(file) }
+          } catch let interruption as Interruption {
+            if interruption == .otherSize { throw ContentCheck.mismatch(file) }
+            if interruption == .tooLong { (span, source) = (min(part.count / 4, 1 << 30), home) }
+          } catch let failure as UpstreamFailure where !failure.isTemporary && address != home {
+            // The hub's redirects expire.
+            source = home
+          }
         }
       }
     }
@@ -177,16 +190,12 @@ package final class Upstream: Sendable {
   }
 
   /// Gives `write` a range, or the beginning of it if the upstream shortens it.
-  private func request(
-    _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, isBounded: Bool,
-    _ write: @escaping Curl.Sink
+  private func receive(
+    _ range: Range<UInt64>, of file: FileList.File, in snapshot: HubSnapshot, _ request: Curl.Request,
+    to address: WebAddress, _ write: @escaping (UnsafeRawBufferPointer, _ origin: WebAddress) throws -> Void
   ) throws {
-    let path =
-      "\(HubName.path(of: snapshot.name))/resolve/\(snapshot.commit)/\(RequestTarget.encode(file.path, keeping: "/"))"
-    let text =
-      "\(range.lowerBound)-" + (isBounded || range.upperBound < file.byteCount ? "\(range.upperBound - 1)" : "")
     var (position, isPart) = (UInt64(0), false)
-    try send(.file(range: text == "0-" ? nil : text), to: address(of: path)) { [curl] head in
+    try send(request, to: address) { [curl] head in
       isPart = head.status == 206 && head["content-range"]?.hasPrefix("bytes \(range.lowerBound)-") == true
       guard head.status == 200 || isPart else {
         if [400, 413, 416].contains(head.status), range.count > 256 << 10 { throw Interruption.tooLong }
@@ -200,7 +209,9 @@ package final class Upstream: Sendable {
         position += UInt64(bytes.count)
         guard position <= file.byteCount else { throw Interruption.otherSize }
         if case let new = (start..<position).clamped(to: range), !new.isEmpty {
-          try write(UnsafeRawBufferPointer(rebasing: bytes.dropFirst(Int(new.lowerBound - start)).prefix(new.count)))
+          try write(
+            UnsafeRawBufferPointer(rebasing: bytes.dropFirst(Int(new.lowerBound - start)).prefix(new.count)),
+            head.address)
         }
         if position > range.upperBound { throw Interruption.complete }
       }
@@ -218,7 +229,7 @@ package final class Upstream: Sendable {
     _ request: Curl.Request, to address: WebAddress, _ open: @escaping (Curl.Head) throws -> Curl.Sink
   ) throws {
     let (isFile, now) = ({ if case .file = request { true } else { false } }(), Retry.now)
-    if case let end = limitEnds.withLock({ isFile ? $0.file : $0.api }), end > now {
+    if case let end = limitEnds.withLock({ isFile ? $0.file : $0.api }), end > now, address.origin == curl.hub.origin {
       throw UpstreamFailure.limited(seconds: (end - now + 999) / 1_000)
     }
     counted.withLock { $0.requests += 1 }

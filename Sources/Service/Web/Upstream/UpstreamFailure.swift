@@ -5,7 +5,7 @@ package enum UpstreamFailure: Error, Equatable {
   case noModel(String), noRevision(String), gated(String)
   /// It may pass.
   case unavailable(String)
-  /// A rate limit, which ends after this time.
+  /// A rate limit or an overload, which ends after this time.
   case limited(seconds: UInt64)
   /// The operator must change the token, the proxy or the trusted certificates.
   case misconfigured(String)
@@ -24,7 +24,7 @@ package enum UpstreamFailure: Error, Equatable {
 
   package func text(of hub: WebAddress) -> String {
     switch self {
-    case .limited(let seconds): "the upstream \(hub) has had too many requests (429), and asks to wait \(seconds) s"
+    case .limited(let seconds): "the upstream \(hub) has had too many requests, and asks to wait \(seconds) s"
     case .noModel(let text), .noRevision(let text), .gated(let text), .unavailable(let text), .misconfigured(let text),
       .wrong(let text):
       "the upstream \(hub) \(text)"
@@ -50,7 +50,14 @@ extension Curl {
     return switch error.code {
     case _ where (300..<500).contains(error.proxyStatus) && ![408, 429].contains(error.proxyStatus):
       refusal(byProxy: error.proxyStatus, at: address)
-    case 60, 77:
+    // Curl's text would quote the password.
+    case _ where error.text.hasPrefix("Unsupported proxy") || error.text.contains("@") && !way.isEmpty:
+      .misconfigured(
+        subject
+          + "cannot be reached, since \(address.proxyVariable ?? "the proxy") is no valid address; percent-encode its password"
+      )
+    case 77: .misconfigured(subject + "cannot be verified, since the file in CURL_CA_BUNDLE is unusable: \(cause)")
+    case 60:
       .misconfigured(
         subject + "has a certificate that is not trusted here; CURL_CA_BUNDLE names the file of authorities: \(cause)")
     default: .unavailable(subject + (hasAnswered ? "breaks off" : "does not answer") + "\(way): \(cause)")
@@ -82,6 +89,8 @@ extension Curl {
     case 407: refusal(byProxy: head.status, at: head.address)
     case 429:
       head.waitSeconds.map { .limited(seconds: $0) } ?? .unavailable(subject + "has had too many requests (429)")
+    // A node of ours asks for one second with every 503.
+    case 503 where head.waitSeconds ?? 0 > 1: .limited(seconds: head.waitSeconds ?? 0)
     case 408, 500...:
       .unavailable(
         subject + "fails with the status \(head.status)" + (head.waitSeconds.map { ", and asks to wait \($0) s" } ?? "")

@@ -1,5 +1,6 @@
 import Basics
 import ByteCoding
+import Corestore
 import HubProtocol
 import Models
 import Pipelines
@@ -19,28 +20,30 @@ final class BranchUpdates: Sendable {
   private static let pause = (
     afterOutage: TimeScale.scaled(UInt64(60_000)), afterRefusal: TimeScale.scaled(UInt64(3_600_000))
   )
-  private static let (parallelCount, attemptCount) = (8, 10)
+  private static let (parallelCount, attemptCount) = (4, 10)
 
   private let readerPool: StoreReaderPool
   private let kept: KeptCommits
   private let writer: MirrorWriter
   private let fetches: Fetches
-  private let queue = WorkQueue(width: 4)
+  private let queue = WorkQueue(width: 8)
   private let updates = Monitor([NamedRevision: Update]())
 
   init(_ readerPool: StoreReaderPool, _ kept: KeptCommits, _ writer: MirrorWriter, _ fetches: Fetches) {
     (self.readerPool, self.kept, self.writer, self.fetches) = (readerPool, kept, writer, fetches)
+    writer.observe { [self] name, id in try? catchUp(name, with: id) }
   }
 
-  /// Whether a branch can move now. If not, this starts an update that will move it.
+  /// Starts an update that will move a branch, unless it can move now.
   ///
+  /// - Returns: nil if it can; otherwise, how long clients may get the new commit before the upstream is checked again.
   /// - Throws: if the missing files cannot be reached, so that clients are better off with the present commit.
-  func isReady(_ branch: NamedRevision, toMoveTo new: HubSnapshot) throws -> Bool {
+  func delay(_ branch: NamedRevision, movingTo new: HubSnapshot) throws -> UInt64? {
     guard new.isBranch(branch.revision), let old = try commit(of: branch), old.snapshot.commit != new.commit,
-      let largest = try missing(in: new, after: old).first
+      let largest = try missing(successors(in: new, after: old), of: old.name).first
     else {
-      updates.change { $0[branch] = nil }
-      return true
+      updates.change { if $0[branch]?.target != new.commit { $0[branch] = nil } }
+      return nil
     }
     let isActive = try updates.change { updates in
       if let update = updates[branch], update.target == new.commit, Retry.now < update.retryTime ?? .max {
@@ -52,7 +55,7 @@ final class BranchUpdates: Sendable {
     }
     // Large files come from another host than the answer that the branch has moved.
     if isActive { try (try? fetches.prefetch(largest, in: kept.commit(branch.name, new)))?.checkUpstream() }
-    return false
+    return isActive ? 1_000 : Self.pause.afterOutage
   }
 
   /// Nil unless the branch follows the upstream.
@@ -64,16 +67,33 @@ final class BranchUpdates: Sendable {
     return try listing.flatMap { $0.version.author == Mirror.author ? try kept.commit(branch.name, of: $0) : nil }
   }
 
+  private func successors(in new: HubSnapshot, after old: Mirrored) throws -> [FileList.File] {
+    // Files move from a fetch to the writer, and then to a version, so they are looked for in this order.
+    let running = fetches.runningTags(of: old.name)
+    var paths = running.isEmpty ? [] : old.snapshot.list.files.filter { running.contains($0.tag) }.map(\.path)
+    paths += writer.files(of: old.name)[old.snapshot.commit, default: []].map(\.path)
+    for (commit, id) in try readerPool.now({ try $0.notes.commits(of: old.name) }) where commit != new.commit {
+      // Authors may delete their weights in one commit, and upload them again in the next.
+      let signed = try readerPool.now { try $0.notes.version(old.name, id) }?.files.map(\.path) ?? []
+      paths += signed.filter { commit == old.snapshot.commit || old.snapshot[$0] == nil }
+    }
+    return new.successors(of: Set(exactly: paths), in: old.snapshot)
+  }
+
   /// The largest comes first.
-  private func missing(in new: HubSnapshot, after old: Mirrored) throws -> [FileList.File] {
-    // Files move from the writer to a version, so the version is read second.
-    let pending = writer.files(of: old.name)
-    let signed = try kept.commit(old.name, old.snapshot).kept?.files.map(\.path) ?? []
-    let paths = Set(exactly: signed + pending[old.snapshot.commit, default: []].map(\.path))
-    let tags = Set(pending.values.joined().map(\.tag))
-    let wanted = new.successors(of: paths, in: old.snapshot).filter { !tags.contains($0.tag) }
-    let stored = try kept.duplicates(of: wanted, in: old.name)
-    return wanted.filter { stored[$0] == nil }.sorted { $0.byteCount > $1.byteCount }
+  private func missing(_ files: [FileList.File], of name: String) throws -> [FileList.File] {
+    let pending = Set(writer.files(of: name).values.joined().map(\.tag))
+    let stored = try kept.duplicates(of: files, in: name)
+    return files.filter { stored[$0] == nil && !pending.contains($0.tag) }.sorted { $0.byteCount > $1.byteCount }
+  }
+
+  private func fetch(_ files: [FileList.File], of commit: Mirrored, while isWanted: () throws -> Bool) throws {
+    for start in stride(from: 0, to: files.count, by: Self.parallelCount) {
+      guard try isWanted() else { return }
+      // Clients and other nodes fetch files, too.
+      let batch = try missing(Array(files[start...].prefix(Self.parallelCount)), of: commit.name)
+      for fetch in try batch.map({ try fetches.prefetch($0, in: commit) }) { try fetch.awaitEnd() }
+    }
   }
 
   private func run(_ branch: NamedRevision, from start: VersionID, to new: HubSnapshot) {
@@ -95,15 +115,48 @@ final class BranchUpdates: Sendable {
 
   /// Stops if the branch has moved meanwhile, here or at the upstream.
   private func update(_ branch: NamedRevision, from start: VersionID, to new: HubSnapshot) throws {
-    var fetched: Set<FileList.File> = []
-    while updates.wait()[branch]?.target == new.commit, let old = try commit(of: branch), old.snapshot.commit == start {
-      let batch = try missing(in: new, after: old).prefix(Self.parallelCount)
-      guard !batch.isEmpty else { return writer.add(branch.name, new, as: branch.revision) }
-      if let lost = batch.first(where: { !fetched.insert($0).inserted }) {
-        throw HubError(507, "\(lost.path) was fetched, but could not be kept")
+    func source() throws -> Mirrored? {
+      try commit(of: branch).flatMap {
+        updates.wait()[branch]?.target == new.commit && $0.snapshot.commit == start ? $0 : nil
       }
-      let commit = try kept.commit(branch.name, new)
-      for fetch in try batch.map({ try fetches.prefetch($0, in: commit) }) { try fetch.awaitEnd() }
+    }
+    var fetched: Set<FileList.File> = []
+    while let old = try source(), case let files = try missing(successors(in: new, after: old), of: old.name),
+      !files.isEmpty
+    {
+      guard files.allSatisfy({ fetched.insert($0).inserted }) else { throw Self.notKept }
+      try fetch(files, of: kept.commit(old.name, new)) { try source() != nil }
+    }
+    if try source() != nil { writer.add(branch.name, new, as: branch.revision) }
+    writer.awaitMove(of: branch, milliseconds: Self.pause.afterOutage)
+    if try source() != nil { throw Self.notKept }
+  }
+
+  private static let notKept = HubError(507, "they were fetched, but could not be kept")
+
+  /// Gives branches that have just moved the successors of files that reached an older commit only afterward: from a
+  /// download that was under way, or from a node that had not published them yet.
+  private func catchUp(_ name: String, with id: VersionID) throws {
+    let refs = try readerPool.now { try $0.notes.refs(of: name) }
+    let branches = refs.filter { !$0.isTag && Mirror.commit(ofBranch: $0.name) == nil }
+    guard let own = refs.first(where: { $0.name == Mirror.branch(of: id) }),
+      !branches.contains(where: { $0.id == own.id }),
+      let old = try kept.commit(name, id)
+    else { return }
+    for ref in branches {
+      let branch = NamedRevision(name: name, revision: ref.name)
+      guard let new = try commit(of: branch), new.snapshot.time > old.snapshot.time,
+        new.snapshot.time + 6 * PendingCommit.longestDelay > SystemClock.milliseconds()
+      else { continue }
+      let present = Set(exactly: new.kept?.files.map(\.path) ?? [])
+      let wanted = try successors(in: new.snapshot, after: old).filter { !present.contains($0.path) }
+      for (file, content) in try kept.duplicates(of: wanted, in: name) { writer.add(file, content, to: new) }
+      try queue.add { [self] in
+        // `Fetches` logs a failure.
+        try? fetch(missing(wanted, of: name), of: new) {
+          try commit(of: branch)?.snapshot.commit == new.snapshot.commit
+        }
+      }
     }
   }
 }

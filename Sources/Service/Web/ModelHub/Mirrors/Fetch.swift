@@ -68,7 +68,7 @@ final class Fetch: Sendable {
   /// - Parameter write: appends to the file of ``opened(_:)``.
   func download(_ file: FileList.File, of snapshot: HubSnapshot, from hub: Upstream, _ write: Curl.Sink) throws {
     var retry = Retry.patient
-    retry.protectsProgress = true
+    retry.isForClients = true
     retry.onPause = { [self] failure, pause in
       try proceed { $0.trouble = (failure, $0.trouble?.since ?? Retry.now, Retry.now + pause) }
     }
@@ -140,10 +140,10 @@ final class Fetch: Sendable {
       }
       if readableEnd(now) > wanted.lowerBound { return now }
       // The fetch goes on, to keep what has arrived, but a client should hear of a long outage.
-      if case (.unavailable(let text), let since, _)? = now.trouble,
+      if let (failure, since, _) = now.trouble,
         Retry.now > max(since + Retry.patient.outage + 1_000, start + Retry.brief.limit)
       {
-        throw UpstreamFailure.unavailable(text)
+        throw failure
       }
       if Retry.now >= start + 1_000 { try checkClient?() }
       now = state.wait(milliseconds: 1_000) { [seen = now.trouble?.retryTime] in

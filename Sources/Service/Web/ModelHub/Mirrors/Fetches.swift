@@ -31,6 +31,8 @@ final class Fetches: Sendable {
   private let running = Mutex([Key: Fetch]())
   /// How many bytes clients have asked for in ranges of each content that is not fetched.
   private let demand = Mutex([Key: UInt64]())
+  /// Until when contents that have been wrong twice are refused. The Python client would start over forever.
+  private let refusals = Mutex([Key: UInt64]())
 
   init(_ readerPool: StoreReaderPool, _ uploads: Uploads, _ kept: KeptCommits, _ writer: MirrorWriter, _ access: Access)
   {
@@ -65,6 +67,10 @@ final class Fetches: Sendable {
     return FetchReader(whole, mayPassThrough: isPart, checkClient: { try transfer.checkWaiting() }) { [self] in
       try passThrough($0, of: file, in: snapshot, upstream.hub)
     }.read
+  }
+
+  func runningTags(of name: String) -> Set<String> {
+    Set(running.withLock { $0.keys.filter { $0.name == name } }.map(\.tag))
   }
 
   /// Fetches a file that no client has asked for yet.
@@ -131,6 +137,7 @@ final class Fetches: Sendable {
 
   private func start(_ file: FileList.File, _ commit: Mirrored, _ upstream: UpstreamSettings) throws -> Fetch {
     let key = Key(file, in: commit.name)
+    guard refusals.withLock({ $0[key] ?? 0 }) <= Retry.now else { throw ContentCheck.mismatch(file) }
     return try running.withLock { running in
       if let fetch = running[key], fetch.add(file, of: commit) { return fetch }
       if case .upload(let item)? = writer.content(of: file, in: key.name)?.source { return Fetch(whole: item) }
@@ -163,7 +170,13 @@ final class Fetches: Sendable {
       guard let item = uploads[.content(hash)] else { throw HubError(507, "the node has no room for \(file.path)") }
       return MirrorWriter.Content(hash: hash, source: .upload(item))
     }
-    if case .failure(let error) = result, error as? UpstreamFailure == mismatch { hub.count(mismatch) }
+    if case .failure(let error) = result, error as? UpstreamFailure == mismatch {
+      hub.count(mismatch)
+      refusals.withLock { refusals in
+        refusals = refusals.filter { $0.value > Retry.now }
+        if snapshot.doubted.contains(file.tag) { refusals[key] = Retry.now + Retry.brief.limit }
+      }
+    }
     fetch.end(result.map { _ in }) { destinations, wasRead in
       for (file, commit) in destinations {
         switch result {

@@ -14,8 +14,8 @@ struct NamedRevision: Hashable { let name, revision: String }
 final class Lookups: Sendable {
   struct Answer {
     let commit: VersionID
-    /// Whether the mirror's branch is still at an earlier commit; see ``BranchUpdates``.
-    var isAhead = false
+    /// How long the answer holds while the mirror's branch is still at an earlier commit; see ``BranchUpdates``.
+    var aheadMilliseconds: UInt64?
   }
 
   /// One request to the upstream, shared by all waiting clients. It continues after they have given up.
@@ -56,7 +56,14 @@ final class Lookups: Sendable {
       if lookups.count >= Self.rememberedCount { lookups = [:] }
       let lookup = Lookup()
       try queue.add { [self] in
-        let result = Result { try run(lookup, key, upstream) }.mapError(readerPool.problem)
+        let result = Result { try run(lookup, key, upstream) }.mapError { error in
+          let problem = readerPool.problem(error)
+          if case UpstreamFailure.misconfigured = error {
+            readerPool.settings.warn(problem.text)
+            UpstreamNote.stale.leave(problem.text, in: readerPool.settings.directory)
+          }
+          return problem
+        }
         lookup.stage.change { $0 = .done(time: SystemClock.milliseconds(), result) }
       }
       lookups[key] = lookup
@@ -75,7 +82,9 @@ final class Lookups: Sendable {
       readerPool.settings.warn(
         "the upstream now names other files for \(key.name)@\(snapshot.commit); the first list stays")
     }
-    guard try updates.isReady(key, toMoveTo: snapshot) else { return Answer(commit: snapshot.commit, isAhead: true) }
+    if let span = try updates.delay(key, movingTo: snapshot) {
+      return Answer(commit: snapshot.commit, aheadMilliseconds: span)
+    }
     let isKept = try readerPool.now { registry in
       let id = try registry.notes.ref(key.name, Mirror.branch(of: snapshot.commit))?.id
       return try id != nil && (!snapshot.isBranch(key.revision) || registry.notes.ref(key.name, key.revision)?.id == id)

@@ -28,6 +28,9 @@ final class MirrorWriter: Sendable {
     /// Cached results for commits that the upstream has lost or not answered for, each with its expiry time.
     var probes: [Key: (isLost: Bool?, end: UInt64)] = [:]
     var shortage: String?
+    /// The files of commits whose lists are still on their way.
+    var unlisted: [Key: [FileList.File: Content]] = [:]
+    var observer: @Sendable (String, VersionID) -> Void = { _, _ in }
     /// ``PendingCommit/additionCount`` of the commits that were published lately.
     var additions: [Key: (count: Int, time: UInt64)] = [:]
   }
@@ -46,11 +49,23 @@ final class MirrorWriter: Sendable {
 
   func hasUnsigned(_ name: String) -> Bool { state.wait().pending.keys.contains { $0.name == name } }
 
+  /// A commit that only waits with files is found in the signed view instead, unless it was deleted.
   func snapshot(_ name: String, _ revision: String) -> HubSnapshot? {
-    state.wait().pending.first {
-      $0.key.name == name && ($0.value.revisions.contains(revision) || $0.value.snapshot.isNamed(by: revision))
+    state.wait().pending.first { key, pending in
+      key.name == name && (!pending.revisions.isEmpty || pending.hasNewDoubts)
+        && (pending.revisions.contains(revision) || pending.snapshot.isNamed(by: revision))
     }?.value.snapshot
   }
+
+  /// Waits until the move of a branch is published, or given up.
+  func awaitMove(of branch: NamedRevision, milliseconds: UInt64) {
+    _ = state.wait(milliseconds: milliseconds) {
+      !$0.pending.contains { $0.key.name == branch.name && $0.value.revisions.contains(branch.revision) }
+    }
+  }
+
+  /// Has `observer` called whenever files of a commit were published.
+  func observe(_ observer: @escaping @Sendable (String, VersionID) -> Void) { state.change { $0.observer = observer } }
 
   /// A commit that is pending or signed.
   func commit(_ name: String, _ id: VersionID) throws -> Mirrored? {
@@ -66,8 +81,13 @@ final class MirrorWriter: Sendable {
   }
 
   func content(of file: FileList.File, in name: String) -> Content? {
-    state.wait().pending.lazy.filter { $0.key.name == name }.flatMap(\.value.files)
-      .first { $0.key.content == file.content && $0.key.byteCount == file.byteCount }?.value
+    contents(of: name).joined().first { $0.key.content == file.content && $0.key.byteCount == file.byteCount }?.value
+  }
+
+  private func contents(of name: String) -> [[FileList.File: Content]] {
+    let now = state.wait()
+    return now.pending.filter { $0.key.name == name }.map(\.value.files)
+      + now.unlisted.filter { $0.key.name == name }.values
   }
 
   func requireRoom(
@@ -94,11 +114,14 @@ final class MirrorWriter: Sendable {
 
   func add(_ file: FileList.File, _ content: Content, to commit: Mirrored) {
     let (name, keptCount, settings) = (commit.name, commit.kept?.files.count ?? 0, readerPool.settings)
+    let key = Key(name: name, commit: commit.snapshot.commit)
+    if commit.listDownload != nil { state.change { $0.unlisted[key, default: [:]][file] = content } }
     commit.withWholeList { [self] snapshot in
+      defer { state.change { $0.unlisted[key] = nil } }
       guard let snapshot, HubSnapshot.obstacle(toStoring: file.path) == nil else {
         return uploads.release([content.hash])
       }
-      guard state.wait().pending[Key(name: name, commit: snapshot.commit)]?.files[file] == nil else { return }
+      guard state.wait().pending[key]?.files[file] == nil else { return }
       change(name, snapshot) { pending in
         (pending.files[file], pending.keptCount) = (content, max(keptCount, pending.keptCount))
         guard pending.isSmallAddition else { return }
@@ -135,10 +158,8 @@ final class MirrorWriter: Sendable {
   /// Publishes the pending commits at shutdown, and warns about those that are not signed in time.
   func finish(within milliseconds: UInt64) {
     state.change { $0.isEnding = true }
-    for name in Set(
-      state.wait(milliseconds: milliseconds) { $0.pending.values.allSatisfy { $0.failure != nil } }.pending.keys.map(
-        \.name))
-    {
+    let rest = state.wait(milliseconds: milliseconds) { $0.pending.values.allSatisfy { $0.failure != nil } }
+    for name in Set(rest.pending.keys.map(\.name) + rest.unlisted.keys.map(\.name)) {
       readerPool.settings.warn("the newest files of \(name) are not signed, and must be fetched again")
     }
   }
@@ -154,12 +175,13 @@ final class MirrorWriter: Sendable {
           fitting.files = [:]
           fitting.revisions = try pending.revisions.filter { try !hasRef(key.name, $0) }
         }
-        // Files that have waited must not bring back a mirror that was deleted meanwhile.
-        if try !pending.isSmallAddition || hasRef(key.name, Mirror.branch(of: key.commit)) {
+        // Files must not bring back a mirror that was deleted meanwhile.
+        if try !pending.revisions.isEmpty || hasRef(key.name, Mirror.branch(of: key.commit)) {
           try publish(key.name, fitting)
         }
         uploads.release(Set(pending.files.values.map(\.hash)))
         settle(key, pending)
+        if !fitting.files.isEmpty { state.wait().observer(key.name, key.commit) }
         makeRoom(for: key)
       } catch {
         let problem = error as? HubError ?? readerPool.settings.explain(error)
@@ -236,10 +258,15 @@ final class MirrorWriter: Sendable {
       }
       for (file, content) in pending.files where snapshot[file.path] == file { put(file.path, content) }
       // Add the files whose contents are stored already: a client requests only what its cache lacks, and this commit
-      // must outlast earlier ones. Their contents may be unreachable, so every second attempt does without them.
+      // must outlast earlier ones. Their contents may be unreachable, so every second attempt does without them,
+      // unless a branch would lose them by its move.
       let missing = snapshot.storableFiles.filter { files[$0.path] == nil }
-      let arrived = Dictionary(pending.files.map { ($0.key.tag, $0.value) }) { first, _ in first }
-      let duplicates = try pending.failureCount.isMultiple(of: 2) ? kept.duplicates(of: missing, in: name) : [:]
+      let others = state.wait().pending.filter { $0.key.name == name && $0.key.commit != snapshot.commit }.map(
+        \.value.files)
+      let moves = try pending.revisions.contains { try registry.notes.ref(name, $0) != nil }
+      let arrived = Dictionary((others + [pending.files]).joined().map { ($0.key.tag, $0.value) }) { first, _ in first }
+      let duplicates =
+        try moves || pending.failureCount.isMultiple(of: 2) ? kept.duplicates(of: missing, in: name) : [:]
       var room = ModelVersion.maximumSize - 4_096 - files.keys.reduce(0) { $0 + $1.text.utf8.count + 44 }
       for file in missing {
         guard let content = arrived[file.tag] ?? duplicates[file], content.source.byteCount == file.byteCount else {

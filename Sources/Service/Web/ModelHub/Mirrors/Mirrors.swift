@@ -33,8 +33,6 @@ final class Mirrors: Sendable {
   /// How long a client waits for the upstream with a stale answer at hand, and for a list of which it needs only a part.
   /// Clients time out after ten seconds.
   private static let timeout = TimeScale.scaled(UInt64(3_000))
-  /// How long an answer holds while ``BranchUpdates`` is fetching its files, since an outage must be noticed at once.
-  private static let aheadMilliseconds: UInt64 = 1_000
   /// How long "not found" is cached. Other failures are cached as long, but only if a stale answer can be served.
   private static let failureCacheMilliseconds = TimeScale.scaled(UInt64(60_000))
 
@@ -125,16 +123,16 @@ final class Mirrors: Sendable {
     return commit
   }
 
-  /// The upstream's branches and tags of a mirror; nil if they are not known. Warns if they may be out of date.
-  func upstreamRefs(of name: String, for request: HubRequest) throws -> [Upstream.Ref]? {
+  /// The upstream's branches and tags of a mirror, as far as they are known. Warns if they may be out of date.
+  func upstreamRefs(of name: String, for request: HubRequest) throws -> (refs: [Upstream.Ref], isFresh: Bool) {
     let subject = "branches and tags of \(HubName.id(of: name)) may be missing"
     guard let upstream = readerPool.settings.upstream, try isAllowed(name, for: request) else {
       request.warn("\(subject): this node does not ask the upstream")
-      return nil
+      return ([], false)
     }
     let (refs, failure) = try refCache.refs(of: name, upstream, waits: request.transfer.fields["X-Upstream-Age"] == nil)
     if let failure { request.warn("\(subject): \(failure.text)") }
-    return refs
+    return (refs ?? [], failure == nil)
   }
 
   private func refresh(
@@ -145,8 +143,9 @@ final class Mirrors: Sendable {
     func isRecent(_ time: UInt64, _ span: UInt64?) -> Bool { now - min(now, time) < span ?? .max }
     var (current, lookup) = (current, last)
     switch last?.stage.wait() {
-    case .done(let time, .success(let answer))? where answer.isAhead && answer.commit != current?.snapshot.commit:
-      if !isRecent(time, min(Self.aheadMilliseconds, refresh ?? .max)) { lookup = nil }
+    case .done(let time, .success(let answer))?
+    where answer.aheadMilliseconds != nil && answer.commit != current?.snapshot.commit:
+      if !isRecent(time, min(answer.aheadMilliseconds ?? 0, refresh ?? .max)) { lookup = nil }
     case .done(let time, .success(let answer))?:
       // Not every upstream revision can be stored as a branch here, so look it up by its commit.
       current = try current ?? writer.commit(key.name, answer.commit)
