@@ -203,7 +203,8 @@ def lose_fetch(episode: Episode) -> Iterator[None]:
     cluster.wait("recovery", node, "it sends while it fetches", lambda: cluster.http(
         node, "GET", f"/{model}/resolve/main/rest", 30, Range="bytes=0-499999").body == files["rest"][:500_000])
     episode.harm("killed", node, away=True).stop()
-    cluster.upstream.spoil(status=502)
+    # A node would retry a 5xx for 25 seconds.
+    cluster.upstream.spoil(status=403)
     cluster.wait("recovery", other, f"it gives what was fetched of {model}, and no more",
                  lambda: [status(other, path) for path in files] == [200, 200, 503])
     yield
