@@ -109,6 +109,39 @@ import Testing
       html("# A\n\n\(costly)\n\n*b*&#26;0&#26;") == "<h1>A</h1><pre><code>\(costly)\n</code></pre><p><em>b</em></p>")
   }
 
+  @Test(arguments: [
+    "<!--\n```\n-->\n# A\n\n`<b>`", "- ```\n  a\n\n# A\n\n```\n<b>\n```", "a\n\n    ```\n\n# A\n\n```\n<b>\n```",
+    "```\n|a|\n|-|\n|-|\n```", "|a|\n|-|\n| - |",
+  ])
+  func aCostlyBlockChangesNoOther(text: String) {
+    let costly = String(repeating: "- ", count: 140) + "a"
+    #expect(html("\(text)\n\n\(costly)") == html(text) + "<pre><code>\(costly)\n</code></pre>")
+  }
+
+  @Test(arguments: [
+    ("<pre>\n\n@<b>\n\n</pre>", "<pre>\n\n@&lt;b&gt;\n\n</pre>\n"), ("<!--\n\n@\n-->\n# A", "\n<h1>A</h1>"),
+    ("* ```\n  a\n\n    @\n    b\n  ```", "<ul><li><pre><code>a\n\n  @\n  b\n</code></pre></li></ul>"),
+    ("---\na: 1\n---\n\u{feff}@", "<pre><code>@\n</code></pre>"), ("\u{feff}\u{feff}@", "<p>\u{feff}@</p>"),
+  ])
+  func aCostlyLineStaysTextInItsPlace(text: String, expected: String) {
+    func filled(_ text: String) -> String {
+      text.map { $0 == "@" ? String(repeating: "- ", count: 140) + "a" : String($0) }.joined()
+    }
+    #expect(html(filled(text)) == filled(expected))
+  }
+
+  @Test(arguments: [0, 0xff] as [UInt8]) func replacedBytesCountInFull(byte: UInt8) {
+    let uses = "\n\n" + String(repeating: "[a] ", count: 1_000)
+    let card = Array("[a]: /".utf8) + Array(repeating: byte, count: 30_000) + Array(uses.utf8)
+    #expect(ModelCard.html(card).hasPrefix("<pre><code>"))
+  }
+
+  @Test(arguments: [
+    ("\n---\na: b: c\n\n---\nd", "<hr><p>a: b: c</p><hr><p>d</p>"), ("---\n# A\n---", "<hr><h1>A</h1><hr>"),
+    ("---\n---\na: b\n\n---\nd", "<p>a: b</p><hr><p>d</p>"),
+  ])
+  func proseBetweenRulesIsShown(text: String, expected: String) { #expect(html(text) == expected) }
+
   @Test(arguments: [("[a](b)<br>", 8, 1_000), ("-", 8, 1_000), ("1", 300, 20)])
   func largeTablesStayTables(cell: String, columns: Int, rows: Int) {
     func row(_ cell: String) -> String { String(repeating: "|" + cell, count: columns) + "|\n" }

@@ -11,6 +11,12 @@ struct BalancedHTML {
   /// With the node of Markdown that each stands for, if any.
   private var open: [(name: String, node: OpaquePointer?)] = []
 
+  static func escaped(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    var html = Self()
+    html.write(text)
+    return html.bytes[...]
+  }
+
   mutating func begin(_ element: CardElement, for node: OpaquePointer? = nil) {
     bytes += "<\(element.name)".utf8
     for (name, value) in element.attributes {

@@ -2,15 +2,27 @@ package import JSON
 
 /// What the YAML at the start of a card says of a model or a data set.
 package struct CardHead: Sendable {
+  /// The keys that give tags. A named tag begins with its key.
+  private static let modelKeys = (
+    plain: ["library_name", "tags", "pipeline_tag", "language"], named: ["datasets", "base_model", "license"]
+  )
+  private static let dataSetKeys = (
+    plain: ["tags"], named: ["task_categories", "task_ids", "language", "size_categories", "license"]
+  )
+  private static let tagKeys = modelKeys.plain + modelKeys.named + dataSetKeys.named
+
   /// Nil when the card has no head, or a broken one.
   package let data: JSONObject?
 
   package init(_ card: [UInt8]) {
-    var data = YAMLReader.parse(CardParts(card).head)?.object
-    // YAML reads `no` as false, but as a language it is Norwegian.
-    func code(_ value: JSON) -> JSON { value == false ? "no" : value }
-    if let language = data?["language"] {
-      data?["language"] = language.array.map { .array($0.map(code)) } ?? code(language)
+    let head = CardParts(card).head
+    var data = YAMLReader.parse(head)?.object
+    // Tags stay as they are written, although YAML reads `no` as false and `16:9` as 969.
+    lazy var texts = YAMLReader.parse(head, keepsText: true)
+    for key in Self.tagKeys {
+      guard let value = data?[key], (value.array ?? [value]).contains(where: { $0.string == nil }) else { continue }
+      // Outside a list, a value in JSON's own spelling, such as `false` or `2024`, is no tag.
+      if texts?[key]?.string?.utf8.elementsEqual(value.utf8()) != true { data?[key] = texts?[key] }
     }
     self.data = data
   }
@@ -28,11 +40,7 @@ package struct CardHead: Sendable {
 
   /// As the public hub spells them.
   package func tags(isOfDataSet: Bool) -> [String] {
-    let plain = isOfDataSet ? ["tags"] : ["library_name", "tags", "pipeline_tag", "language"]
-    let named =
-      isOfDataSet
-      ? ["task_categories", "task_ids", "language", "size_categories", "license"]
-      : ["datasets", "base_model", "license"]
+    let (plain, named) = isOfDataSet ? Self.dataSetKeys : Self.modelKeys
     var seen: Set<String> = []
     return
       (plain.flatMap(words) + named.flatMap { key in words(key).map { "\(key == "datasets" ? "dataset" : key):\($0)" } })

@@ -5,14 +5,29 @@ import JSON
 /// As in the Python client, white space may come first, and the head does not include its last line break.
 struct CardParts {
   private(set) var head: ArraySlice<UInt8> = []
-  private(set) var text: ArraySlice<UInt8>
+  private let whole: ArraySlice<UInt8>
+  /// What lies between the first two fences, and what follows them.
+  private var sections: (first: ArraySlice<UInt8>, rest: ArraySlice<UInt8>)?
+
+  /// Includes a first section that is no YAML mapping, unless it is empty or would leave no room for the rest.
+  var text: ArraySlice<UInt8> {
+    guard let (first, rest) = sections,
+      first.allSatisfy({ $0 <= 0x20 }) || first.count > ModelCard.maximumByteCount
+        || YAMLReader.parse(first)?.object != nil
+    else { return whole }
+    return Self.withoutByteOrderMark(rest)
+  }
+
+  private static func withoutByteOrderMark(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    text.dropFirst(text.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
+  }
 
   init(_ card: [UInt8]) {
     // Markdown also ends a line at a carriage return alone.
     let all = card.indices.compactMap { card[$0] != 0x0d ? card[$0] : card[($0 + 1)...].first == 0x0a ? nil : 0x0a }
-    text = all.dropFirst(all.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0)
-    let space = String(decoding: text.prefix { $0 <= 0x20 || $0 >= 0x80 }, as: UTF8.self).prefix(while: \.isWhitespace)
-    var rest = text.dropFirst(space.utf8.count)
+    whole = Self.withoutByteOrderMark(all[...])
+    let space = String(decoding: whole.prefix { $0 <= 0x20 || $0 >= 0x80 }, as: UTF8.self).prefix(while: \.isWhitespace)
+    var rest = whole.dropFirst(space.utf8.count)
     /// Takes a line, and tells whether it is `---`.
     func takeFence() -> Bool {
       let line = rest.prefix { $0 != 0x0a }
@@ -23,9 +38,9 @@ struct CardParts {
     let start = rest.startIndex
     while case let end = rest.startIndex, !rest.isEmpty {
       guard takeFence() else { continue }
-      // A doubled first fence is YAML's own start of a document if a mapping follows, and otherwise ends an empty head.
-      if text.startIndex > start, YAMLReader.parse(all[start..<end])?.object == nil { return }
-      (head, text) = (all[start..<end].dropLast(), rest)
+      head = all[start..<end].dropLast()
+      if sections == nil { sections = (head, rest) }
+      // The client reads on after a doubled first fence. What follows may be prose, so it also stays in the text.
       if end > start { return }
     }
   }

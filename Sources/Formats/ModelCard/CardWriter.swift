@@ -35,8 +35,11 @@ struct CardWriter {
 
   /// Writes a node without children, or the beginning of another one.
   private mutating func write(_ node: Node) {
-    let literal = input.restore(Self.text(cmark_node_get_literal(node)))
-    switch Self.kind(node) {
+    let (kind, isWithheld) = (Self.kind(node), isPlaceholder(node))
+    let literal = input.restore(Self.text(cmark_node_get_literal(node)), isHTML: kind.hasPrefix("html"))
+    switch kind {
+    case "text" where isWithheld: write(code: literal + [0x0a])
+    case "paragraph" where isPlaceholder(cmark_node_first_child(node)): break
     case "text": html.write(literal)
     case "code": html.write(literal, in: ["code"])
     case "code_block": write(code: literal)
@@ -63,6 +66,10 @@ struct CardWriter {
     case "table_cell": beginCell(node)
     default: break
     }
+  }
+
+  private func isPlaceholder(_ node: Node?) -> Bool {
+    input.beginsWithPlaceholder(Self.text(cmark_node_get_literal(node)))
   }
 
   private mutating func begin(_ tag: String, _ node: Node, _ attributes: [String: Bytes] = [:]) {

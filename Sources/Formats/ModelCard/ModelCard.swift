@@ -6,7 +6,7 @@ import Synchronization
 /// The text is GitHub's Markdown with tables, struck text and bare links, as libcmark-gfm parses it. The result has only
 /// the elements and attributes of ``CardElement``, and closes each element.
 ///
-/// * YAML between two lines `---` at the start is left out.
+/// * A YAML mapping between two lines `---` at the start is left out.
 /// * Of other tags, only the text between them remains; of comments, and of blocks `script` and `style`, nothing.
 /// * A link has `href` if it begins with `http://`, `https://`, `mailto:` or `#`, and `data-href` if it is a path. Of
 ///   others, the text remains. What `id` or `name` has marked as a target has `data-anchor`.
@@ -44,6 +44,8 @@ package enum ModelCard {
       for name in ["table", "strikethrough"] + (findsLinks ? ["autolink"] : []) {
         cmark_parser_attach_syntax_extension(parser, cmark_find_syntax_extension(name))
       }
+      // In its first line, the parser would skip a byte order mark that ``ParsingCost`` has read as text.
+      cmark_parser_feed(parser, "\n", 1)
       text.withUnsafeBytes { cmark_parser_feed(parser, $0.baseAddress?.assumingMemoryBound(to: CChar.self), $0.count) }
       guard let document = cmark_parser_finish(parser) else { return }
       defer { cmark_node_free(document) }

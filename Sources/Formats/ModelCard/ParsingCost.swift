@@ -68,7 +68,7 @@ struct ParsingCost {
 
   /// Whether a line may be the one below the header of a table.
   static func isRuler(_ line: Line) -> Bool {
-    line.allSatisfy { $0 <= 0x20 || ">|:-".utf8.contains($0) } && line.contains(UInt8(ascii: "-"))
+    line.allSatisfy { 0x09...0x0d ~= $0 || " >|:-".utf8.contains($0) } && line.contains(UInt8(ascii: "-"))
   }
 
   /// Whether the text after a `[` is a plain `text]` or `text](address)`, beyond which the parser does not search.

@@ -7,32 +7,36 @@ struct YAMLReader {
 
   private struct Node {
     var value = JSON.null
-    /// With aliases expanded: the bytes of all scalars, and eight more for each item.
-    var size = 8
+    /// Roughly its bytes as JSON, with aliases expanded.
+    var size = 4
     var depth = 0
     var isMergeKey = false
   }
 
   private var open: [(anchor: String?, items: [Node])] = [(nil, [])]
   private var anchors: [String: Node] = [:]
-  /// The size that further aliases may add. Beyond it they count as null, since a few can stand for gigabytes.
-  private var aliasBudget = 2 << 20
+  /// The size that further aliases and merges may copy. Beyond it they count as null: a few can stand for gigabytes.
+  private var budget: Int
+  private let keepsText: Bool
 
   /// The first document; nil if it is broken or too large.
-  static func parse(_ text: ArraySlice<UInt8>) -> JSON? {
-    text.isEmpty ? nil : read(text) ?? joiningSurrogates(text).flatMap(read)
+  ///
+  /// - Parameter keepsText: whether numbers and Booleans stay as they are written.
+  static func parse(_ text: ArraySlice<UInt8>, keepsText: Bool = false) -> JSON? {
+    let reader = Self(budget: min(64 * text.count, 2 << 20), keepsText: keepsText)
+    return text.isEmpty ? nil : reader.read(text) ?? joiningSurrogates(text).flatMap(reader.read)
   }
 
-  private static func read(_ text: ArraySlice<UInt8>) -> JSON? {
-    var (parser, reader) = (yaml_parser_t(), Self())
+  private func read(_ text: ArraySlice<UInt8>) -> JSON? {
+    var (parser, reader) = (yaml_parser_t(), self)
     return withUnsafeMutablePointer(to: &parser) { parser in
       guard yaml_parser_initialize(parser) == 1 else { return nil }
       defer { yaml_parser_delete(parser) }
       return text.withUnsafeBufferPointer { text in
         yaml_parser_set_input_string(parser, text.baseAddress, text.count)
-        for _ in 0..<maximumCount {
+        for _ in 0..<Self.maximumCount {
           var event = yaml_event_t()
-          guard reader.open.count <= maximumDepth, yaml_parser_parse(parser, &event) == 1 else { return nil }
+          guard reader.open.count <= Self.maximumDepth, yaml_parser_parse(parser, &event) == 1 else { return nil }
           defer { yaml_event_delete(&event) }
           if event.type == YAML_DOCUMENT_END_EVENT || event.type == YAML_STREAM_END_EVENT {
             return reader.open[0].items.first?.value
@@ -61,17 +65,20 @@ struct YAMLReader {
       let word = String(decoding: UnsafeBufferPointer(start: scalar.value, count: scalar.length), as: UTF8.self)
       let isPlain = scalar.plain_implicit == 1
       node.value = isPlain ? YAMLScalar.plain(word) : YAMLScalar.value(word, tag: text(scalar.tag))
-      node.size += scalar.length
+      if keepsText, node.value != .null { node.value = .string(word) }
+      for byte in word.utf8 { node.size += byte < 0x20 ? 6 : byte == 0x22 || byte == 0x5c ? 2 : 1 }
       (node.isMergeKey, anchor) = (isPlain && word == "<<", text(scalar.anchor))
     case YAML_ALIAS_EVENT:
-      guard let name = text(event.data.alias.anchor), let found = anchors[name], found.size <= aliasBudget,
+      guard let name = text(event.data.alias.anchor), let found = anchors[name],
         open.count + found.depth <= Self.maximumDepth
       else { break }
       node = found
-      aliasBudget -= found.size
     default: return
     }
     if let anchor { anchors[anchor] = node }
+    if event.type == YAML_ALIAS_EVENT || open.last?.items.last?.isMergeKey == true {
+      if node.size <= budget { budget -= node.size } else { node = Node() }
+    }
     open[open.count - 1].items.append(node)
   }
 

@@ -16,6 +16,22 @@ import Testing
     #expect(try data(head) == JSON(parsing: expected))
   }
 
+  @Test func tagsStayAsTheyAreWritten() {
+    let head = CardHead(Array("---\na: &a [16:9, no, on, 007, 1_000, ~]\ntags: *a\n<<: {license: no}\n---".utf8))
+    #expect(head.tags(isOfDataSet: false) == ["16:9", "no", "on", "007", "1_000", "license:no"])
+    #expect(head.data?["a"]?.array?[1] == false)
+  }
+
+  @Test func aliasesAndMergesShareABudgetThatGrowsWithTheHead() throws {
+    func times(_ count: Int, _ text: String) -> String { String(repeating: text, count: count) }
+    let small = "a: &a \"\(times(500, "\\0"))\"\nb: &b [\(times(62, "*a,"))]\nc: [\(times(64, "*b,"))]"
+    #expect(try #require(data(small)).utf8().count < 70 * small.utf8.count)
+    #expect(data("a: &a\n\(times(1_000, "- en\n"))b:\n\(times(48, "- *a\n"))c: *a")?["c"]?.array?.count == 1_000)
+    for (depth, count) in [(3, 1), (29, 0)] {
+      #expect(data("\(times(depth, "{<<: ")){a: \(times(100_000, "b"))}\(times(depth, "}"))")?.object?.count == count)
+    }
+  }
+
   @Test(arguments: [1, 9]) func aliasesAreBoundedInDepthAndSize(width: Int) throws {
     let lines = (1...2_000).map { "a\($0): &a\($0) [" + String(repeating: "*a\($0 - 1), ", count: width) + "]\n" }
     let head = try #require(data("a0: &a0 [word, *a0]\n" + lines.joined() + "license: mit"))

@@ -26,8 +26,10 @@ extension SignedRegistry {
     }
     func same(_ found: String) -> String? { HubName.isDataSet(found) == isDataSet ? found : nil }
     if try exists(name) { return name }
+    // An unfinished model has taken the name, so requests for it must not reach another model.
+    if try has(name) { return nil }
     // A match in another letter case wins over a rename, because an upload would go to that model.
-    if let found = try notes.name(like: name).flatMap(same), try exists(found) { return found }
+    if let found = try notes.name(like: name).flatMap(same), try has(found) { return try exists(found) ? found : nil }
     if followsMoves, let moved = try notes.newName(of: name), !TrashItem.isPlace(moved), try exists(moved) {
       return same(moved)
     }

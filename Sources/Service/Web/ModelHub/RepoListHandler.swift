@@ -9,6 +9,8 @@ import Upstream
 /// Lists and describes models and data sets.
 struct RepoListHandler {
   private static let pageSize = 1_000
+  /// A page with cards or files ends early once it has this size.
+  private static let pageByteCount = 16 << 20
   /// How many models a request looks at, unless it needs all.
   private static let scanCount = 5_000
 
@@ -121,18 +123,21 @@ struct RepoListHandler {
       found = found.map { (place($0), $0) }.filter { place, _ in request["cursor"].map { isBefore($0, place) } ?? true }
         .sorted { isBefore($0.0, $1.0) }.map(\.1)
     }
-    let next = found.count > limit ? place(found[limit - 1]) : scan.last
     let expanded = request.all("expand", "expand[]")
     let hasFiles = request.isSet("full") || expanded.contains("siblings")
     let hasCards = request.isSet("cardData") || expanded.contains("cardData")
-    let page = try found.prefix(limit).map { item, members in
+    var (page, byteCount) = ([JSON](), 0)
+    for (item, members) in found.prefix(limit) where byteCount < Self.pageByteCount {
       let revision = try hasFiles || hasCards ? summaries.revision(item.name, item.id) : nil
       var members = members
       if hasCards, let revision {
         members["cardData"] = try summaries.whole(item.name, revision, mayFetch: false).members["cardData"]
       }
-      return try completed(members, files: hasFiles ? revision?.list : nil)
+      let row = try completed(members, files: hasFiles ? revision?.list : nil)
+      if revision != nil { byteCount += row.utf8().count }
+      page.append(row)
     }
+    let next = found.count > page.count ? place(found[page.count - 1]) : scan.last
     request.answer(.array(page), at: hasDataSets ? "api/datasets" : "api/models", next: next)
   }
 
