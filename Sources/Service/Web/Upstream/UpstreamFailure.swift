@@ -89,8 +89,8 @@ extension Curl {
     case 407: refusal(byProxy: head.status, at: head.address)
     case 429:
       head.waitSeconds.map { .limited(seconds: $0) } ?? .unavailable(subject + "has had too many requests (429)")
-    // A node of ours asks for one second with every 503.
-    case 503 where head.waitSeconds ?? 0 > 1: .limited(seconds: head.waitSeconds ?? 0)
+    // A node of ours asks for one second with every 503. A 503 may concern only one file, so it is soon checked again.
+    case 503 where head.waitSeconds ?? 0 > 1: .limited(seconds: min(head.waitSeconds ?? 0, 30))
     case 408, 500...:
       .unavailable(
         subject + "fails with the status \(head.status)" + (head.waitSeconds.map { ", and asks to wait \($0) s" } ?? "")

@@ -98,7 +98,9 @@ struct GrantCommand: AuditedCommand {
           + (old.expiry != nil && grant.expiry == nil ? "; the new one never expires" : ""))
     }
     if case let count = others.count(where: { !$0.isSuspended && !$0.hasExpired(at: now) }), count > 0 {
-      Messages.note("\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first")
+      Messages.note(
+        "\(name) also keeps \(counted(count, "earlier grant")); to replace grants, revoke the name first, and repeat --right"
+      )
     }
   }
 

@@ -84,6 +84,9 @@ struct ModelRestoration {
       throw ToolError(
         .refused, "the entry \(name) now names a drive without versions", hint: "delete that entry first")
     }
+    if isNewEntry, let moved = try table.newName(of: name), !TrashItem.isPlace(moved), try registry.has(moved) {
+      Messages.warning("\(name) was renamed to \(moved); clients of the old name will get the restored model instead")
+    }
     try Publication.check(name, isMirror: model.isMirror, in: table)
     // Refuses a node that keeps no files.
     _ = try hold([0])

@@ -1,11 +1,11 @@
 import Basics
 import ByteCoding
-import Corestore
 import HubProtocol
 import Models
 import Pipelines
 import Registry
 import RegistryNode
+import Synchronization
 import Upstream
 
 /// Moves a mirror's branch only after fetching the new forms of the files that it had. So what has loaded from the
@@ -20,7 +20,7 @@ final class BranchUpdates: Sendable {
   private static let pause = (
     afterOutage: TimeScale.scaled(UInt64(60_000)), afterRefusal: TimeScale.scaled(UInt64(3_600_000))
   )
-  private static let (parallelCount, attemptCount) = (4, 10)
+  private static let (parallelCount, attemptCount, rememberedCount) = (4, 10, 20_000)
 
   private let readerPool: StoreReaderPool
   private let kept: KeptCommits
@@ -28,6 +28,8 @@ final class BranchUpdates: Sendable {
   private let fetches: Fetches
   private let queue = WorkQueue(width: 8)
   private let updates = Monitor([NamedRevision: Update]())
+  /// The last commits at which this node has seen each branch.
+  private let history = Mutex([NamedRevision: [VersionID]]())
 
   init(_ readerPool: StoreReaderPool, _ kept: KeptCommits, _ writer: MirrorWriter, _ fetches: Fetches) {
     (self.readerPool, self.kept, self.writer, self.fetches) = (readerPool, kept, writer, fetches)
@@ -39,7 +41,13 @@ final class BranchUpdates: Sendable {
   /// - Returns: nil if it can; otherwise, how long clients may get the new commit before the upstream is checked again.
   /// - Throws: if the missing files cannot be reached, so that clients are better off with the present commit.
   func delay(_ branch: NamedRevision, movingTo new: HubSnapshot) throws -> UInt64? {
-    guard new.isBranch(branch.revision), let old = try commit(of: branch), old.snapshot.commit != new.commit,
+    guard new.isBranch(branch.revision), case let old = try commit(of: branch) else { return nil }
+    history.withLock { history in
+      if history.count >= Self.rememberedCount { history = [:] }
+      let seen = [old?.snapshot.commit, new.commit].compactMap(\.self)
+      history[branch] = history[branch, default: []].filter { !seen.contains($0) }.suffix(4) + seen
+    }
+    guard let old, old.snapshot.commit != new.commit,
       let largest = try missing(successors(in: new, after: old), of: old.name).first
     else {
       updates.change { if $0[branch]?.target != new.commit { $0[branch] = nil } }
@@ -134,19 +142,11 @@ final class BranchUpdates: Sendable {
 
   private static let notKept = HubError(507, "they were fetched, but could not be kept")
 
-  /// Gives branches that have just moved the successors of files that reached an older commit only afterward: from a
+  /// Gives branches the successors of files that reached a commit only after they had left it: from a
   /// download that was under way, or from a node that had not published them yet.
   private func catchUp(_ name: String, with id: VersionID) throws {
-    let refs = try readerPool.now { try $0.notes.refs(of: name) }
-    let branches = refs.filter { !$0.isTag && Mirror.commit(ofBranch: $0.name) == nil }
-    guard let own = refs.first(where: { $0.name == Mirror.branch(of: id) }),
-      !branches.contains(where: { $0.id == own.id }),
-      let old = try kept.commit(name, id)
-    else { return }
-    for ref in branches {
-      let branch = NamedRevision(name: name, revision: ref.name)
-      guard let new = try commit(of: branch), new.snapshot.time > old.snapshot.time,
-        new.snapshot.time + 6 * PendingCommit.longestDelay > SystemClock.milliseconds()
+    for branch in history.withLock({ $0.filter { $0.key.name == name && $0.value.contains(id) }.keys }) {
+      guard let old = try kept.commit(name, id), let new = try commit(of: branch), new.snapshot.time > old.snapshot.time
       else { continue }
       let present = Set(exactly: new.kept?.files.map(\.path) ?? [])
       let wanted = try successors(in: new.snapshot, after: old).filter { !present.contains($0.path) }

@@ -192,7 +192,7 @@ final class MirrorWriter: Sendable {
         if problem.status == 400 { uploads.release(Set(pending.files.values.map(\.hash))) }
         state.change { state in
           guard var rest = state.pending.removeValue(forKey: key), problem.status != 400 else { return }
-          rest.fail(problem.text, at: TransportLoop.now)
+          rest.fail(problem.text, isAboutFiles: error is HubError || error is VersionMismatch, at: TransportLoop.now)
           state.pending[key] = rest
         }
       }
@@ -258,15 +258,13 @@ final class MirrorWriter: Sendable {
       }
       for (file, content) in pending.files where snapshot[file.path] == file { put(file.path, content) }
       // Add the files whose contents are stored already: a client requests only what its cache lacks, and this commit
-      // must outlast earlier ones. Their contents may be unreachable, so every second attempt does without them,
-      // unless a branch would lose them by its move.
+      // must outlast earlier ones.
       let missing = snapshot.storableFiles.filter { files[$0.path] == nil }
       let others = state.wait().pending.filter { $0.key.name == name && $0.key.commit != snapshot.commit }.map(
         \.value.files)
-      let moves = try pending.revisions.contains { try registry.notes.ref(name, $0) != nil }
       let arrived = Dictionary((others + [pending.files]).joined().map { ($0.key.tag, $0.value) }) { first, _ in first }
       let duplicates =
-        try moves || pending.failureCount.isMultiple(of: 2) ? kept.duplicates(of: missing, in: name) : [:]
+        try pending.sharesFiles ? kept.duplicates(of: missing, in: name) : [:]
       var room = ModelVersion.maximumSize - 4_096 - files.keys.reduce(0) { $0 + $1.text.utf8.count + 44 }
       for file in missing {
         guard let content = arrived[file.tag] ?? duplicates[file], content.source.byteCount == file.byteCount else {

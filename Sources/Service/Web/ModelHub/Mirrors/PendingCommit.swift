@@ -23,6 +23,8 @@ struct PendingCommit {
   private(set) var changeCount = 0
   private(set) var failure: String?
   private(set) var failureCount = 0
+  /// Those of the failures that came from the files, and not from the cluster.
+  private var fileFailureCount = 0
   private var time: (first: UInt64, last: UInt64, retry: UInt64)
 
   init(_ snapshot: HubSnapshot, additionCount: Int, at now: UInt64) {
@@ -42,6 +44,9 @@ struct PendingCommit {
     return max(usual, time.first + min(wait, Self.longestDelay))
   }
 
+  /// Whether to add the files that other commits have. Those may be lost, so some attempts do without them in the end.
+  var sharesFiles: Bool { fileFailureCount < 4 || fileFailureCount.isMultiple(of: 2) }
+
   mutating func noteChange(at now: UInt64) { (time.last, changeCount) = (now, changeCount + 1) }
 
   /// Leaves what has changed since `done` was taken for publishing.
@@ -49,11 +54,12 @@ struct PendingCommit {
     files = files.filter { done.files[$0.key] == nil }
     revisions.subtract(done.revisions)
     (isBulky, hasNewDoubts) = (isBulky && !files.isEmpty, snapshot.doubted != done.snapshot.doubted)
-    (failure, failureCount, time.first) = (nil, 0, now)
+    (failure, failureCount, fileFailureCount, time.first) = (nil, 0, 0, now)
   }
 
   /// Backs off exponentially, since each attempt leaves an unfinished version in the logs.
-  mutating func fail(_ cause: String, at now: UInt64) {
+  mutating func fail(_ cause: String, isAboutFiles: Bool, at now: UInt64) {
+    if isAboutFiles { fileFailureCount += 1 }
     // Keep only uploads: a version that was to supply a content may be gone. The next reader finds another source.
     files = files.filter { if case .upload = $0.value.source { true } else { false } }
     time.retry = now + Self.delay.afterFailure << min(failureCount, 7)
