@@ -150,6 +150,11 @@ public final class Hypercore {
     get throws { try context.mainContext.state(core.record.area) }
   }
 
+  /// The same for callers that may have no transaction. It begins one only if the store has changed.
+  private var newestMainState: LogState? {
+    context.mainContext.loadedState(core.record.area) ?? (try? context.mainContext.read { try mainState })
+  }
+
   /// Number of blocks.
   public var length: UInt64 { tree.length }
   /// Number of truncations.
@@ -163,6 +168,9 @@ public final class Hypercore {
   public var contiguousLength: UInt64 {
     refresh()
     let context = context.mainContext
+    if let main = context.loadedState(core.record.area), main.area.contiguousLength >= main.length {
+      return main.length
+    }
     let found = try? context.read {
       let main = try mainState
       let end = main.area.contiguousLength
@@ -173,13 +181,13 @@ public final class Hypercore {
   /// Number of leading blocks that some peer is known to store.
   public var remoteContiguousLength: UInt64 {
     refresh()
-    guard let main = try? context.mainContext.read({ try mainState }) else { return 0 }
+    guard let main = newestMainState else { return 0 }
     return min(main.length, main.area.remoteContiguousLength)
   }
   /// Number of leading blocks that are part of the signed log.
   public var signedLength: UInt64 {
     refresh()
-    guard let main = try? context.mainContext.read({ try mainState }) else { return 0 }
+    guard let main = newestMainState else { return 0 }
     return min(main.length, sharedLength)
   }
   /// Number of leading blocks shared with the default state. All of them unless this is a draft.
@@ -226,7 +234,7 @@ public final class Hypercore {
   /// Reads the head again if another process may have changed it. Keeps the known head inside a transaction, and when
   /// the storage fails: the next operation that can throw reports that failure.
   func refresh() {
-    guard !isClosed, !(context.isCurrent && !core.isStale && !state.isStale) else { return }
+    guard !isClosed, core.isStale || state.isStale || !context.isInTransaction && !context.isCurrent else { return }
     try? context.read {
       try core.refresh()
       try state.refresh()

@@ -164,13 +164,39 @@ extension SQLiteStorage {
     let range = range.clamped(to: 0..<BlockID.limit)
     guard !range.isEmpty else { return }
     willWrite()
-    bind(range, in: source, sql.copyEntries)
-    sql.copyEntries.bind(Int64(BlockID.make(target, 0)) - Int64(BlockID.make(source, 0)), at: 3)
-    try sql.copyEntries.run()
+    var rest = range
+    while !rest.isEmpty { rest = try copyRows(rest, from: source, to: target)..<rest.upperBound }
     // The copy keeps its blocks, whatever becomes of the files.
     for index in try soundPlaces(range, in: source).joined() {
       if let block = try block(index, in: source) { try putBlock(block, at: index, in: target) }
     }
+  }
+
+  /// Copies the first rows of a range, and returns where to continue. For `INSERT … SELECT` within one table, SQLite would
+  /// build a temporary table of the rows, and a journal of the pages that change.
+  private func copyRows(_ range: Range<UInt64>, from source: AreaID, to target: AreaID) throws -> UInt64 {
+    var (bytes, end) = ([UInt8](), range.upperBound)
+    var rows: [(index: UInt64, nodes: Range<Int>, value: Range<Int>?)] = []
+    func take(_ column: Int32) -> Range<Int> {
+      let start = bytes.count
+      sql.rowsOfRange.withBytes(column) { bytes.append(contentsOf: $0.assumingMemoryBound(to: UInt8.self)) }
+      return start..<bytes.count
+    }
+    bind(range, in: source, sql.rowsOfRange)
+    while end == range.upperBound, try sql.rowsOfRange.step() {
+      let index = BlockID.index(sql.rowsOfRange.unsigned(0))
+      rows.append((index, take(1), sql.rowsOfRange.isNull(2) ? nil : take(2)))
+      if bytes.count >= 32 << 10 { end = index + 1 }
+    }
+    sql.rowsOfRange.reset()
+    try bytes.withUnsafeBytes { bytes in
+      for row in rows {
+        sql.putEntry.bind(BlockID.make(target, row.index), at: 1)
+        try sql.putEntry.run(
+          .init(rebasing: bytes[row.nodes]), at: 2, row.value.map { .init(rebasing: bytes[$0]) }, at: 3)
+      }
+    }
+    return end
   }
 
   public func deleteBlocks(_ range: Range<UInt64>, in area: AreaID) throws {

@@ -69,10 +69,14 @@ struct Statement: ~Copyable {
 
   /// Runs a statement that returns no rows, with two blobs bound without a copy.
   borrowing func run(
-    _ first: UnsafeRawBufferPointer, at firstIndex: Int32, _ second: UnsafeRawBufferPointer, at secondIndex: Int32
+    _ first: UnsafeRawBufferPointer, at firstIndex: Int32, _ second: UnsafeRawBufferPointer?, at secondIndex: Int32
   ) throws(StoreError) {
     hypertools_bind_blob(handle, firstIndex, first.baseAddress, Int32(first.count))
-    hypertools_bind_blob(handle, secondIndex, second.baseAddress, Int32(second.count))
+    if let second {
+      hypertools_bind_blob(handle, secondIndex, second.baseAddress, Int32(second.count))
+    } else {
+      bindNull(at: secondIndex)
+    }
     try run()
   }
 

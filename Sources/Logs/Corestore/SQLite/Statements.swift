@@ -4,8 +4,8 @@ final class Statements {
   let coreByID, coreByDiscoveryKey, allCores, insertCore, setCoreArea, updateCore: Statement
   let coreByAlias, setAlias, aliases, aliasesOfNamespace, aliasesOfCore: Statement
   let areaByID, draftByName, draftsOfCore, dependents, insertArea, updateArea, deleteArea: Statement
-  let block, blockAndNodes, hasBlock, blockIndexes, entries, nodes, nodesOfRange: Statement
-  let putEntry, putBlock, putNodes, copyEntries, deleteBlocks, deleteEntries: Statement
+  let block, blockAndNodes, hasBlock, blockIndexes, entries, nodes, nodesOfRange, rowsOfRange: Statement
+  let putEntry, putBlock, putNodes, deleteBlocks, deleteEntries: Statement
   let userData, putUserData, deleteUserData, userDataKeys, deleteAreaUserData: Statement
   let local, putLocal, deleteLocal, locals, deleteAreaLocal: Statement
 
@@ -73,11 +73,7 @@ final class Statements {
       "INSERT INTO blocks(id, value, nodes) VALUES(?, ?, x'') ON CONFLICT(id) DO UPDATE SET value = excluded.value")
     putNodes = try prepare(
       "INSERT INTO blocks(id, nodes) VALUES(?, ?) ON CONFLICT(id) DO UPDATE SET nodes = excluded.nodes")
-    copyEntries = try prepare(
-      """
-      INSERT OR REPLACE INTO blocks(id, nodes, value)
-      SELECT id + ?3, nodes, value FROM blocks WHERE id >= ?1 AND id < ?2 ORDER BY id
-      """)
+    rowsOfRange = try prepare("SELECT id, nodes, value FROM blocks WHERE id >= ? AND id < ? ORDER BY id")
     deleteBlocks = try prepare("UPDATE blocks SET value = NULL WHERE id >= ? AND id < ?")
     deleteEntries = try prepare("DELETE FROM blocks WHERE id >= ? AND id < ?")
 

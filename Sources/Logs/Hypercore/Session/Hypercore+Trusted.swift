@@ -11,13 +11,30 @@ extension Hypercore {
     try write("append") {
       guard !isReadOnly, !isSnapshot, name == nil else { throw SessionError.notWritable }
       if core.record.isFrozen { throw SessionError.frozen }
-      if let large = blocks.first(where: { $0.count > Self.maximumBlockSize }) {
-        throw SessionError.blockTooLarge(size: large.count)
-      }
+      try checkSizes(blocks)
       if let hashed, !hashed.isCommittable(onto: state.tree) || hashed.ancestors != hashed.baseLength {
         throw MerkleError.treeModified
       }
       try state.append(blocks, hashed: hashed, .given(signature))
+    }
+  }
+
+  /// Appends blocks in their stored form to this draft, without hashing them again.
+  ///
+  /// - Parameter hashed: the same blocks as a batch. If that began with a truncation, the draft must have had it, too.
+  package func append(toDraft blocks: [[UInt8]], hashed: MerkleBatch) throws {
+    guard !blocks.isEmpty else { return }
+    try write("append") {
+      guard isWritable, name != nil else { throw SessionError.notADraft }
+      try checkSizes(blocks)
+      let fits = hashed.ancestors == state.length && hashed.tree.fork == state.fork
+      try state.append(blocks, hashed: fits ? hashed : nil, .keep)
+    }
+  }
+
+  private func checkSizes(_ blocks: [[UInt8]]) throws {
+    if let large = blocks.first(where: { $0.count > Self.maximumBlockSize }) {
+      throw SessionError.blockTooLarge(size: large.count)
     }
   }
 }

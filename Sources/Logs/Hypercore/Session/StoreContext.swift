@@ -264,6 +264,14 @@ extension StoreContext {
     return try adopt(area)
   }
 
+  /// The state of an area if it is in memory, and a transaction would neither change it nor wait for the disk.
+  func loadedState(_ id: AreaID) -> LogState? {
+    guard kind != nil || !owesDurability && isCurrent, let state = states[id], !state.isDead, !state.isStale else {
+      return nil
+    }
+    return state
+  }
+
   /// Creates the state of an area that was just read or stored.
   func adopt(_ area: Area) throws -> LogState {
     let state = try LogState(area, context: self)

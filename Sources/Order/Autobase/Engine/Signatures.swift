@@ -14,10 +14,12 @@ struct Signatures {
   /// Whether a signer has told signatures that were not tried yet.
   var hasNews = false
   private(set) var sources: [CheckpointSource] = []
-  /// The newest signature of each view by name, with its core: an unchanged view is not signed again.
-  private var newest: [ExactText: (key: Fixed32, value: IndexCheckpoint)] = [:]
-  /// The last signature of each signer that was checked, by the core that it signs, so that none is checked twice.
-  private var checked: [Fixed32: [Int: (value: IndexCheckpoint, isValid: Bool)]] = [:]
+  /// The local writer's last signatures, by the core that they sign. They need no check, and an unchanged view is not signed again.
+  private var made: [Fixed32: [IndexCheckpoint]] = [:]
+  /// The last signatures of each signer that were checked, by the core that they sign, so that none is checked twice.
+  private var checked: [Fixed32: [Int: [(value: IndexCheckpoint, isValid: Bool)]]] = [:]
+  /// How many earlier signatures are kept beside a new one. That in a signer's log stays in use while it tells newer ones.
+  private static let earlierCount = 3
 
   /// Number of system blocks that the local writer has signed.
   var signedLength: UInt64 { own.signedLength }
@@ -25,7 +27,7 @@ struct Signatures {
   /// Forgets the local writer's signatures: after a rollback, they may cover blocks that were never stored.
   mutating func dropOwn() {
     (own, ahead, isLoggedWrong) = (CheckpointState(), nil, false)
-    newest.removeAll()
+    made.removeAll()
   }
 
   /// Replaces the signers.
@@ -45,14 +47,15 @@ struct Signatures {
 
   /// Whether a signature of a view is valid for the blocks stored here.
   mutating func accepts(_ value: IndexCheckpoint, of view: View, by signer: Int, isLocal: Bool) throws -> Bool {
-    if isLocal, let made = newest[view.name], made.key == view.key, made.value == value { return true }
-    if let known = checked[view.key]?[signer], known.value == value { return known.isValid }
+    if isLocal, made[view.key]?.contains(value) == true { return true }
+    let earlier = checked[view.key]?[signer] ?? []
+    if let known = earlier.last(where: { $0.value == value }) { return known.isValid }
     let signers = view.manifest.signers
     guard signers.indices.contains(signer), value.length <= view.length else { return false }
     let bytes = Signable.core(view.key).bytes(
       treeHash: try view.treeHash(at: value.length), length: value.length, fork: 0)
     let isValid = verifySignature(value.signature, of: bytes, publicKey: signers[signer].publicKey)
-    checked[view.key, default: [:]][signer] = (value, isValid)
+    checked[view.key, default: [:]][signer] = earlier.suffix(Self.earlierCount) + [(value, isValid)]
     return isValid
   }
 
@@ -62,12 +65,11 @@ struct Signatures {
   mutating func sign(
     _ view: View, _ signed: UInt64, _ keyPair: KeyPair, at length: UInt64
   ) throws -> CheckpointState.Mark<IndexCheckpoint> {
-    if let last = newest[view.name], last.key == view.key, last.value.length == signed {
-      return CheckpointState.Mark(value: last.value, length: length)
-    }
+    let earlier = made[view.key] ?? []
+    if let last = earlier.last, last.length == signed { return CheckpointState.Mark(value: last, length: length) }
     let bytes = Signable.core(view.key).bytes(treeHash: try view.tree(at: signed).hash, length: signed, fork: 0)
     let value = IndexCheckpoint(signature: keyPair.sign(bytes), length: signed)
-    newest[view.name] = (view.key, value)
+    made[view.key] = earlier.suffix(Self.earlierCount) + [value]
     return CheckpointState.Mark(value: value, length: length)
   }
 

@@ -252,6 +252,10 @@ extension FastForwardState {
     // The newest nodes of a busy member are always on their way.
     let keys = { (needs: NeededBlocks) in needs.missing.filter { base.isFresh || base.readers[$0.key] == nil } }
     if keys(survey.logs.needs) != keys(needs) { eagerTime = dueTime }
+    // A base that keeps up on its core, and has asked for nothing, expects no answers.
+    if hasProgress, base.isInStep, surveyed?.core == base.systemKey, marks.isEmpty, keys(survey.logs.needs).isEmpty {
+      eagerTime = now
+    }
     (needs, lengths, checkpoint) = (survey.logs.needs, survey.lengths, survey.checkpoint)
     // Every node adds two blocks to the system view.
     let founder = (base.readers[base.key]?.source as? LoggedMessages)?.log

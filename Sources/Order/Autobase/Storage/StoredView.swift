@@ -66,7 +66,7 @@ final class StoredView: ViewStorage {
     }
     let draft = try openDraft()
     if change.keptLength < draft.length { try draft.truncate(to: change.keptLength, fork: 0) }
-    try draft.append(change.blocks)
+    try draft.append(toDraft: change.blocks, hashed: change.batch)
     guard let signed = change.signed else { return }
     let length = signed.tree.length
     if core.length > length {

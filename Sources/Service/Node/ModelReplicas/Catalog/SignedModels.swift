@@ -60,9 +60,10 @@ struct SignedModels {
         return (true, true)
       }
       plain.follow(view.cut)
-      let isOpen = { [catalog] (log: Fixed32) in
+      let isOpen = { [catalog, sharing] (log: Fixed32) in
+        // A peer may have asked for an empty view before this node knew of it.
         try logs.isNamed(log) && !catalog.pins(discoveryKey: log)
-          && (node.store.log(discoveryKey: log)?.length ?? 0) == 0
+          && node.store.log(discoveryKey: log).map { $0.length == 0 && !sharing.isOfRegistry($0) } != false
       }
       try plain.survey(sharing, signed: bee.at(length), at: now, isOpen: isOpen)
       return (true, try plain.search(bee, to: length, at: now, work: &work, isOpen: isOpen))
