@@ -61,8 +61,7 @@ extension Hyperbee {
   /// differ.
   public func count(_ range: KeyRange = KeyRange(), since earlier: (version: UInt64, count: Int)) throws -> Int {
     try log.reading {
-      var differences = try at(earlier.version).diff(self, range: range)
-      return try earlier.count + differences.growth()
+      try earlier.count + tree.growth(since: at(earlier.version).tree, in: bounds(range))
     }
   }
 

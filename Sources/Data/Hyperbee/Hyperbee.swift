@@ -66,6 +66,7 @@ public final class Hyperbee {
       core.checkReads()
     } else {
       cache.distant = ((log as? NotedLog)?.log ?? log) as? any DistantLog
+      live.rewinding = log as? any RewindingLog
     }
   }
 

@@ -5,15 +5,21 @@ import Testing
 
 /// Which nodes a bee keeps when its tree is larger than its memory, seen by the blocks that it reads.
 @Suite struct LiveTreeTests {
-  private final class CountingLog: AppendableLog {
+  private final class CountingLog: AppendableLog, RewindingLog {
     private let log = MemoryLog()
     private var readCount = 0
+    private var truncations: [UInt64] = []
 
     var length: UInt64 { log.length }
     var fork: UInt64 { log.fork }
     func snapshot() throws -> any ReadableLog { try log.snapshot() }
     func append(_ blocks: [[UInt8]]) throws -> UInt64 { try log.append(blocks) }
-    func truncate(to length: UInt64) throws { try log.truncate(to: length) }
+    func unchangedLength(since epoch: UInt64) -> UInt64 { truncations[Int(epoch)...].min() ?? length }
+
+    func truncate(to length: UInt64) throws {
+      try log.truncate(to: length)
+      if fork > truncations.count { truncations.append(length) }
+    }
 
     func block(at index: UInt64) throws -> [UInt8] {
       readCount += 1
@@ -80,5 +86,39 @@ import Testing
       }
     }
     #expect(reads <= 1)
+  }
+
+  @Test func truncationCostsOnlyThePathsThatItUndoes() throws {
+    let log = CountingLog()
+    let bee = Hyperbee(log)
+    for number in 0..<1_000 { try bee.put(key(2 * number), nil) }
+    try bee.put(key(777), nil)
+    try log.truncate(to: log.length - 1)
+    let reads = try log.reads { for number in 0..<1_000 { #expect(try bee.get(key(2 * number + 1)) == nil) } }
+    #expect(reads <= 5)
+  }
+
+  /// The other bee is new for each batch, and so has nothing in memory.
+  @Test(arguments: 0..<6) func nodesThatOutlastTruncationsChangeNoByte(seed: Int) throws {
+    let (log, plain) = (CountingLog(), MemoryLog())
+    let bee = Hyperbee(log, options: Hyperbee.Options(cachedNodes: seed % 2 == 0 ? 4_096 : 12))
+    var (random, ends) = (SeededGenerator(seed: UInt64(seed)), [UInt64]())
+    for round in 0..<500 {
+      while ends.count > 4, random.next() % 4 == 0 {
+        ends.removeLast(1 + Int(random.next() % 3))
+        try log.truncate(to: ends[ends.count - 1])
+        try plain.truncate(to: ends[ends.count - 1])
+      }
+      let asked = key(Int(random.next() % 600))
+      if round % 3 == 0 { try #require(try bee.get(asked) == Hyperbee(plain).get(asked)) }
+      let (start, batches) = (log.length, [try bee.batch(), try Hyperbee(plain).batch()])
+      for _ in 0...random.next() % 12 {
+        let (key, isPut) = (key(Int(random.next() % 600)), random.next() % 8 < (round < 300 ? 7 : 1))
+        for batch in batches { if isPut { try batch.put(key, self.key(round)) } else { try batch.delete(key) } }
+      }
+      for batch in batches { if round % 50 == 49 { batch.close() } else { try batch.flush() } }
+      try #require(try (start..<log.length).map(log.block) == (start..<plain.length).map(plain.block))
+      ends.append(log.length)
+    }
   }
 }

@@ -110,7 +110,7 @@ public final class Batch {
       try bee.live.header.expectBee(in: log)
       return (bee.tree, log.length)
     }
-    (loadedRoot, size) = bee.live.take(for: tree)
+    (loadedRoot, size) = try bee.live.take(for: tree)
     hasStarted = true
   }
 
@@ -124,7 +124,11 @@ public final class Batch {
 
   @inline(__always)
   func child(_ index: Int, of node: DraftNode) throws -> DraftNode {
-    let child = try tree.child(index, of: node, size: &size)
+    let child =
+      switch node.children[index] {
+      case .loaded(let child): child.node
+      case .stored(let address): bee.live.keep(try tree.load(address), at: index, of: node, in: tree, size: &size)
+      }
     child.lastUse = time
     return child
   }
@@ -136,7 +140,7 @@ public final class Batch {
 
   func bytes(ofKeyAt sequence: UInt64) throws -> [UInt8] {
     if sequence >= base, sequence - base < UInt64(pending.count) { return pending[Int(sequence - base)].key }
-    return try tree.key(at: sequence, size: &size)
+    return try bee.live.key(at: sequence, in: tree, size: &size)
   }
 
   func value(at sequence: UInt64) throws -> [UInt8]? {

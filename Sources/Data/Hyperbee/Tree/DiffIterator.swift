@@ -43,16 +43,6 @@ public struct DiffIterator {
       right: isRight ? try DiffIterator.take(&right, prefixCount) : nil)
   }
 
-  /// How many more keys the right version has than the left one. Skips all differences, without reading their entries.
-  mutating func growth() throws -> Int {
-    var growth = 0
-    while let (isLeft, isRight) = try find() {
-      if isLeft, try left.next() != nil { growth -= 1 }
-      if isRight, try right.next() != nil { growth += 1 }
-    }
-    return growth
-  }
-
   /// Moves both cursors to the next key that differs. Returns which of them are in front of it; nil at the end.
   private mutating func find() throws -> (left: Bool, right: Bool)? {
     while true {

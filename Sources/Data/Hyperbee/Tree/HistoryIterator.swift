@@ -61,8 +61,8 @@ public struct HistoryIterator {
     guard remaining > 0, lower < end else { return nil }
     let sequence = reverse ? end - 1 : lower
     let block = try bee.tree.block(at: sequence)
-    let entry = Hyperbee.Entry(
-      sequence: sequence, key: Array(block.key.dropFirst(bee.prefix.count)), value: block.value)
+    let key = bee.prefix.isEmpty ? block.key : Array(block.key.dropFirst(bee.prefix.count))
+    let entry = Hyperbee.Entry(sequence: sequence, key: key, value: block.value)
     let kind: Change.Kind = try block.isDeletion() ? .delete : .put
     if reverse { upper = sequence } else { lower = sequence + 1 }
     remaining -= 1

@@ -35,6 +35,8 @@ struct KeyList {
   @inline(__always)
   func sequence(_ index: Int) -> UInt64 { slots[index].sequence }
 
+  func isLoaded(_ index: Int) -> Bool { slots[index].isLoaded }
+
   @inline(__always)
   private func range(_ index: Int) -> Range<Int> { (index == 0 ? 0 : slots[index - 1].offset)..<slots[index].offset }
 

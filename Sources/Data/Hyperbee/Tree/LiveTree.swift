@@ -12,11 +12,14 @@ import Hypercore
 final class LiveTree {
   /// Checked before the first write.
   let header = HeaderCheck()
+  /// The bee's log, if it is of that kind.
+  var rewinding: (any RewindingLog)?
   private let capacity: Int
   private var version: UInt64 = 0
   private var epoch: UInt64 = 0
   private var root: DraftNode?
-  /// The memory of the nodes. Too high after deletes, until it is measured again.
+  private var spare = SpareNodes()
+  /// The memory of the nodes, with the spare ones. Too high after deletes and truncations, until it is measured again.
   private var size = 0
   /// The number of operations so far, as the time for ``DraftNode/lastUse``.
   private var clock: UInt32 = 0
@@ -45,7 +48,7 @@ final class LiveTree {
     var mayKeep = true
     for _ in 0..<Tree.maximumHeight {
       node.lastUse = time
-      let (isHit, index) = try node.keys.search(key) { try tree.key(at: $0, size: &size) }
+      let (isHit, index) = try node.keys.search(key) { try self.key(at: $0, in: tree, size: &size) }
       if isHit { return try tree.block(at: node.keys.sequence(index)) }
       if node.isLeaf { return nil }
       switch node.children[index] {
@@ -54,7 +57,7 @@ final class LiveTree {
         let stored = try tree.load(address)
         guard mayKeep, admits(stored) else { return try tree.find(key, below: stored) }
         mayKeep = !hasOverflowed
-        node = node.keep(stored, at: index, size: &size)
+        node = keep(stored, at: index, of: node, in: tree, size: &size)
       }
     }
     throw tree.tooHigh
@@ -68,25 +71,20 @@ final class LiveTree {
 
   /// Hands over the root for a batch that appends to `tree`, and the size of the nodes. Only the batch uses the tree
   /// until it gives it back.
-  func take(for tree: Tree) -> (root: DraftNode?, size: Int) {
-    guard tree.version == version, tree.epoch == epoch else { return (nil, 0) }
-    defer { reset() }
+  func take(for tree: Tree) throws -> (root: DraftNode?, size: Int) {
+    guard tree.version >= 2, let root = try root(of: tree) else { return (nil, 0) }
+    defer { (self.root, version, size) = (nil, 0, 0) }
     return (root, size)
   }
 
   /// Keeps the tree that a batch has changed.
   func give(_ root: DraftNode, size: Int, version: UInt64, epoch: UInt64) {
+    if epoch != self.epoch { spare = SpareNodes() }
     self.root = root
     self.size = size
     self.version = version
     self.epoch = epoch
     if size > capacity { trim(root: root) }
-  }
-
-  private func reset() {
-    root = nil
-    version = 0
-    size = 0
   }
 
   /// The root at the version of `tree`. Moves on to newer versions, but never back: nil for an older version.
@@ -95,10 +93,31 @@ final class LiveTree {
     guard tree.version >= version || tree.epoch > epoch, tree.epoch >= epoch, tree.version == tree.log.length else {
       return nil
     }
-    let loaded = DraftNode(try tree.load(tree.rootAddress))
-    reset()
-    (horizon, hasOverflowed) = (clock, false)
-    give(loaded, size: loaded.size, version: tree.version, epoch: tree.epoch)
+    let stored = try tree.load(tree.rootAddress)
+    if tree.epoch != epoch, let root, let length = rewinding?.unchangedLength(since: epoch), length > 0 {
+      spare = SpareNodes(of: root, before: length)
+    } else {
+      (spare, size, horizon, hasOverflowed) = (SpareNodes(), 0, clock, false)
+    }
+    let loaded = spare.node(stored)
+    (root, size, version, epoch) = (loaded, size + loaded.size, tree.version, tree.epoch)
+    return loaded
+  }
+
+  // MARK: Loading
+
+  /// Reads the key that a block holds, and counts its size.
+  func key(at sequence: UInt64, in tree: Tree, size: inout Int) throws -> [UInt8] {
+    let key = try (tree.epoch == epoch ? spare.key(at: sequence) : nil) ?? tree.block(at: sequence).key
+    size += key.count
+    return key
+  }
+
+  /// Makes a node that was just read the loaded child at `index`, and counts its size.
+  func keep(_ stored: BTreeNode, at index: Int, of parent: DraftNode, in tree: Tree, size: inout Int) -> DraftNode {
+    let loaded = tree.epoch == epoch ? spare.node(stored) : DraftNode(stored)
+    parent.children[index] = .loaded(Child(loaded, at: parent.children[index].address))
+    size += loaded.size
     return loaded
   }
 
@@ -110,9 +129,13 @@ final class LiveTree {
     var sizes = [Int](repeating: 0, count: 256)
     let step = (clock &- horizon) / UInt32(sizes.count) + 1
     root.lastUse = clock
-    visit(root) { [clock] in sizes[min(Int((clock &- $0.lastUse) / step), sizes.count - 1)] += $0.size }
+    for node in [root] + spare.roots {
+      visit(node) { [clock] in sizes[min(Int((clock &- $0.lastUse) / step), sizes.count - 1)] += $0.size }
+    }
     size = sizes.reduce(0, +)
-    guard size > capacity else { return }
+    // A tree that nearly fills the capacity would be measured again after each truncation.
+    guard size > capacity - capacity / 8 else { return }
+    spare = SpareNodes()
     size = 0
     var keptSteps: UInt32 = 0
     for part in sizes {
@@ -139,33 +162,5 @@ final class LiveTree {
         unload(below: child.node, from: age)
       }
     }
-  }
-}
-
-extension Tree {
-  /// Reads the key that a block holds, and counts its size.
-  func key(at sequence: UInt64, size: inout Int) throws -> [UInt8] {
-    let key = try block(at: sequence).key
-    size += key.count
-    return key
-  }
-
-  /// A child of a node. Loads it if needed, and counts its size.
-  @inline(__always)
-  func child(_ index: Int, of node: DraftNode, size: inout Int) throws -> DraftNode {
-    switch node.children[index] {
-    case .loaded(let child): return child.node
-    case .stored(let address): return node.keep(try load(address), at: index, size: &size)
-    }
-  }
-}
-
-extension DraftNode {
-  /// Makes a node that was just read the loaded child at `index`, and counts its size.
-  fileprivate func keep(_ stored: BTreeNode, at index: Int, size: inout Int) -> DraftNode {
-    let loaded = DraftNode(stored)
-    children[index] = .loaded(Child(loaded, at: children[index].address))
-    size += loaded.size
-    return loaded
   }
 }

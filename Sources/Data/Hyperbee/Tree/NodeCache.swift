@@ -9,6 +9,8 @@ final class NodeCache {
   private let generationCapacity: Int
   private var young: [NodeAddress: BTreeNode] = [:]
   private var old: [NodeAddress: BTreeNode] = [:]
+  /// Keys that searches have read, by their blocks. Each version has new nodes near the root, but with mostly the same keys.
+  private var keys: [UInt64: [UInt8]] = [:]
 
   /// - Parameter capacity: the maximum number of nodes, at least 2.
   init(capacity: Int) { generationCapacity = max(1, capacity / 2) }
@@ -19,6 +21,15 @@ final class NodeCache {
     self.epoch = epoch
     young = [:]
     old = [:]
+    keys = [:]
+  }
+
+  func key(at sequence: UInt64, read: () throws -> [UInt8]) rethrows -> [UInt8] {
+    if let key = keys[sequence] { return key }
+    let key = try read()
+    if keys.count >= min(generationCapacity, 128) { keys.removeAll(keepingCapacity: true) }
+    keys[sequence] = key
+    return key
   }
 
   func node(at address: NodeAddress) -> BTreeNode? {

@@ -78,7 +78,10 @@ struct Tree {
 
   /// The position of `key` in a node, or the position to insert it at.
   func search(_ key: [UInt8], in node: BTreeNode) throws -> (isHit: Bool, index: Int) {
-    try node.keys.search(key) { try block(at: $0).key }
+    try node.keys.search(key) { sequence in
+      guard let cache, cache.epoch == epoch, sequence < version else { return try block(at: sequence).key }
+      return try cache.key(at: sequence) { try block(at: sequence).key }
+    }
   }
 
   /// The block that holds `key`, or nil. The nodes on the way stay in the cache.

@@ -12,7 +12,7 @@ struct TreeCursor {
     case key(UInt64)
   }
 
-  private struct Frame {
+  struct Frame {
     let node: BTreeNode
     /// The remaining positions: 2i is child i, 2i + 1 is key i.
     var positions: Range<Int>
@@ -98,6 +98,12 @@ struct TreeCursor {
   }
 
   private mutating func push(_ node: BTreeNode, isLower: Bool, isUpper: Bool) throws {
+    frames.append(try Self.frame(node, of: tree, in: range, isLower: isLower, isUpper: isUpper))
+  }
+
+  /// The part of a node that lies in a range. `isLower` and `isUpper` say which of the bounds may lie within the node.
+  static func frame(_ node: BTreeNode, of tree: Tree, in range: KeyRange, isLower: Bool, isUpper: Bool) throws -> Frame
+  {
     var lower = 0
     var upper = 2 * node.keys.count + 1
     var lowerEdge = -1
@@ -112,7 +118,6 @@ struct TreeCursor {
       upper = isHit ? 2 * index + (range.lt == nil ? 2 : 1) : 2 * index + 1
       if !isHit { upperEdge = upper - 1 }
     }
-    frames.append(
-      Frame(node: node, positions: lower..<max(lower, upper), lowerEdge: lowerEdge, upperEdge: upperEdge))
+    return Frame(node: node, positions: lower..<max(lower, upper), lowerEdge: lowerEdge, upperEdge: upperEdge)
   }
 }

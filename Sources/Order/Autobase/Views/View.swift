@@ -21,6 +21,8 @@ public final class View: AppendableLog {
   var isOpenForWriting = false
   /// Number that changes with every truncation.
   public private(set) var fork: UInt64 = 0
+  /// The lengths to which the last forks have truncated the view, the newest last.
+  private var truncations: [UInt64] = []
 
   /// Lengths of the stored core when this object last read or wrote it.
   private(set) var storedLength: UInt64
@@ -127,7 +129,12 @@ public final class View: AppendableLog {
       kept = length
     }
     try batch.truncate(to: length, fork: 0, from: reader)
+    beginFork(at: length)
+  }
+
+  private func beginFork(at length: UInt64) {
     fork += 1
+    truncations = truncations.suffix(7) + [length]
   }
 
   /// Runs `body` in one read transaction of the store.
@@ -135,6 +142,13 @@ public final class View: AppendableLog {
 
   public func snapshot() throws -> any ReadableLog {
     ViewSnapshot(try storage.snapshot(), kept: kept, blocks: blocks, fork: fork, cipher: cipher)
+  }
+}
+
+extension View: RewindingLog {
+  package func unchangedLength(since epoch: UInt64) -> UInt64 {
+    guard epoch <= fork, fork - epoch <= truncations.count else { return 0 }
+    return truncations.suffix(Int(fork - epoch)).min() ?? length
   }
 }
 
@@ -238,7 +252,7 @@ extension View {
     storedLength = kept
     storedSignedLength = storage.signedLength
     former = try storage.former()
-    fork += 1
+    beginFork(at: 0)
   }
 
   /// Continues with another core that holds the same blocks.
