@@ -121,6 +121,27 @@ import Testing
     #expect(writer.replicator.peers.first?.lastServed == 5)
   }
 
+  @Test func pushedBlocksShareTheirProofsBetweenPeersThatKnowSections() throws {
+    func byteCount(asksForSections: Bool) throws -> Int {
+      var settings = ReplicationSettings()
+      (settings.pushesNewBlocks, settings.asksForSections) = (true, asksForSections)
+      let writer = try TestNode(testKeyPair(7), settings: settings)
+      let reader = try TestNode(nil, key: writer.log.key, settings: settings)
+      try writer.append([[0]])
+      let network = try connect(writer, reader)
+      var total = 0
+      network.mangle = { total += $1.count }
+      for count in [3, 60, 64, 1, 37, 5, 100] {
+        try writer.append((0..<count).map { [UInt8($0)] })
+        try network.run()
+        #expect(try reader.equals(writer))
+      }
+      #expect(writer.replicator.peers.first?.lastServed == 1)
+      return total
+    }
+    #expect(try 3 * byteCount(asksForSections: true) < byteCount(asksForSections: false))
+  }
+
   /// A channel that neither side wants is closed by either.
   @Test func idleChannelsAreClosed() throws {
     let writer = try TestNode(testKeyPair(7))

@@ -177,23 +177,29 @@ extension CorePeer {
     let tail = payload[value.endIndex...]
     var rest = Reader(tail.span.bytes)
     let nodeCount = try rest.count(minimumSize: 34)
-    guard id != 0, let entry = requests.entry(id), entry.kind == .block, !entry.hasUpgrade else {
+    if id == 0 {
+      guard acceptsPush(fork: fork) else { return }
+      return try replicator.gather(
+        value, at: index, fork: fork, nodeCount: nodeCount, from: &rest, peer: self, entry: nil)
+    }
+    guard let entry = requests.entry(id), entry.kind == .block, !entry.hasUpgrade else {
       return receive(try DataMessage(decoding: payload.span.bytes))
     }
     guard entry.target == index, entry.fork == fork else { return receiveMismatch(id, entry) }
     requests.remove(id)
     delivered(value.count, for: entry)
-    try replicator.gather(value, at: index, nodeCount: nodeCount, from: &rest, peer: self, entry: entry)
+    try replicator.gather(value, at: index, fork: fork, nodeCount: nodeCount, from: &rest, peer: self, entry: entry)
   }
 
-  /// Processes any other answer, a pushed block, or a proof that another history exists.
+  private func acceptsPush(fork: UInt64) -> Bool {
+    replicator.allowsPush && replicator.announcesDownloading && fork == replicator.state.fork
+  }
+
+  /// Processes any other answer, a pushed head, or a proof that another history exists.
   private func receive(_ message: DataMessage) {
     let proof = message.proof
     if message.request == 0 {
-      let isPushed = replicator.allowsPush && replicator.announcesDownloading
-      guard proof.upgrade?.start == 0 && proof.block == nil || isPushed && proof.fork == replicator.state.fork else {
-        return
-      }
+      guard proof.upgrade?.start == 0 && proof.block == nil || acceptsPush(fork: proof.fork) else { return }
       return replicator.gather(proof, nil, from: self)
     }
     guard let entry = requests.entry(message.request) else { return }

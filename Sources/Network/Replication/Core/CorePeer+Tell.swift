@@ -130,13 +130,18 @@ extension CorePeer {
       new.count <= Self.maximumNews,
       new.lowerBound == max(remote.length, pushed.fork == state.fork ? pushed.length : 0)
     else { return }
+    // Other programs may check the blocks in any order, so each needs its whole proof there.
+    let checksInOrder = new.count > 2 && Sections.areKnown(to: self)
     for index in new {
       // The peer requests the rest.
-      guard takesOutput, (try? push(index)) != nil else { return }
+      guard takesOutput, (try? push(index, followsPrevious: checksInOrder && index > new.lowerBound)) != nil else {
+        return
+      }
     }
   }
 
-  func push(_ index: UInt64) throws {
+  /// - Parameter followsPrevious: whether the peer gets the previous block first. Its proof has the largest node that begins here.
+  func push(_ index: UInt64, followsPrevious: Bool = false) throws {
     let state = replicator.state
     let known = max(remote.length, pushed.fork == state.fork ? pushed.length : 0)
     var request = ProofRequest(block: .init(index: index, nodes: 0), manifest: known == 0)
@@ -144,7 +149,8 @@ extension CorePeer {
       request.upgrade = .init(start: known, length: state.length - known)
       pushed = (state.length, state.fork)
     } else {
-      request.block?.nodes = MerkleTree.maximumMissingNodes(below: 2 * index, length: known)
+      let all = MerkleTree.maximumMissingNodes(below: 2 * index, length: known)
+      request.block?.nodes = followsPrevious ? min(all, UInt64(index.trailingZeroBitCount)) : all
     }
     send(.data, DataMessage(request: 0, proof: try replicator.log.proof(for: request)))
     carrier.setNeedsFlush()

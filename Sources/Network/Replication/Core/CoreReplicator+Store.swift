@@ -3,19 +3,19 @@ import Hypercore
 
 /// Checks and stores answers, many of them in one transaction.
 extension CoreReplicator {
-  /// Queues an answer that contains only a block. Reads its siblings from `reader`.
+  /// Queues a message that contains only a block. Reads its siblings from `reader`.
   func gather(
-    _ value: ArraySlice<UInt8>, at index: UInt64, nodeCount: Int, from reader: inout Reader, peer: CorePeer,
-    entry: RequestTable.Entry
+    _ value: ArraySlice<UInt8>, at index: UInt64, fork: UInt64, nodeCount: Int, from reader: inout Reader,
+    peer: CorePeer, entry: RequestTable.Entry?
   ) throws(DecodingError) {
     let first = gatheredNodes.count
     gatheredNodes.reserveCapacity(first + nodeCount)
     for _ in 0..<nodeCount { gatheredNodes.append(try reader.value()) }
     gatheredByteCount += value.count + 64 * (nodeCount + 1)
-    gathered.append(Gathered(peer: peer, entry: entry, block: (index, value, first..<gatheredNodes.count)))
+    gathered.append(Gathered(peer: peer, entry: entry, block: (index, value, first..<gatheredNodes.count), fork: fork))
   }
 
-  /// Queues any other answer, or unrequested data.
+  /// Queues any other data.
   func gather(_ proof: Proof, _ entry: RequestTable.Entry?, from peer: CorePeer) {
     gatheredByteCount += (proof.block?.value.count ?? 0) + 1_024
     gathered.append(Gathered(peer: peer, entry: entry, other: OtherAnswer(proof)))
@@ -149,7 +149,7 @@ extension CoreReplicator {
   private func process(_ item: Gathered, _ hashed: HashedBlock?, _ nodes: [TreeNode]) throws -> Outcome.Result {
     do {
       if let block = item.block, let hashed {
-        guard item.entry?.fork == verifier.fork else { return .stale }
+        guard item.fork == verifier.fork else { return .stale }
         let siblings = item.ownNodes?[...] ?? nodes[block.nodes]
         switch try verifier.add(hashed, siblings: siblings) {
         case .proven: return .stored

@@ -7,6 +7,8 @@ struct Gathered {
   let entry: RequestTable.Entry?
   /// Index and bytes of an answer that contains only a block. Its siblings are in `gatheredNodes`.
   var block: (index: UInt64, value: ArraySlice<UInt8>, nodes: Range<Int>)?
+  /// The fork that ``block`` belongs to.
+  var fork: UInt64 = 0
   var other: OtherAnswer?
   var section: Section?
   /// The siblings, copied from `gatheredNodes`, of a block that waits for other answers.

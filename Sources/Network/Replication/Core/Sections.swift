@@ -26,6 +26,15 @@ struct Sections {
 
   mutating func giveUp() { standing = .failed }
 
+  /// Whether the peer has agreed to sections, as only this program does. The first call sends the offer.
+  static func areKnown(to peer: CorePeer) -> Bool {
+    if peer.sections.standing == .unknown, peer.replicator.settings.asksForSections {
+      peer.sections.standing = .offered
+      send(.offer, to: peer)
+    }
+    return peer.sections.standing == .agreed
+  }
+
   // MARK: Fetching
 
   /// Requests the blocks from `first`, a multiple of 64, as a section if that pays.
@@ -41,11 +50,7 @@ struct Sections {
     var end = first
     while end + 64 <= limit, try replicator.local.word(end >> 6) | replicator.inFlight.word(end >> 6) == 0 { end += 64 }
     guard end >= first + leastCount else { return nil }
-    guard standing == .agreed else {
-      peer.sections.standing = .offered
-      send(.offer, to: peer)
-      return nil
-    }
+    guard areKnown(to: peer) else { return nil }
     guard peer.requests.entries.count(where: { $0.kind == .section }) < inFlightLimit else { return first }
     let id = peer.requests.insert(
       .init(kind: .section, fork: state.fork, target: first, end: end, length: state.length, time: replicator.now))
