@@ -1,34 +1,3 @@
-import Glibc
-
-/// A key of the bee, with all that a list needs of it.
-struct Row {
-  var key: ArraySlice<UInt8>
-  /// As in the bee: for the key of an index, the key of its record.
-  var value: ArraySlice<UInt8> = []
-  /// For the key of a record: the record as JSON, as it is searched, and the ``AbbreviatedKey`` of each field.
-  var json: ArraySlice<UInt8> = []
-  var text: ArraySlice<UInt8> = []
-  var abbreviations: ArraySlice<UInt8> = []
-  /// What the record counts towards the size of a page; 0 for a key that was deleted.
-  var size = 0
-
-  var isDeleted: Bool { size == 0 }
-  var byteCount: Int { key.count + value.count + json.count + text.count + abbreviations.count }
-}
-
-/// Compares two keys in the order of the bee, with the result of `memcmp`.
-@inline(__always)
-func compare(_ a: ArraySlice<UInt8>, _ b: ArraySlice<UInt8>) -> Int {
-  a.withUnsafeBytes { a in b.withUnsafeBytes { compare(a, $0) } }
-}
-
-@inline(__always)
-func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
-  let count = min(a.count, b.count)
-  let order = count == 0 ? 0 : memcmp(a.baseAddress!, b.baseAddress!, count)
-  return order == 0 ? a.count - b.count : Int(order)
-}
-
 /// Consecutive rows of a run: the unit that is read from the disk.
 ///
 /// A chunk starts with five 32-bit numbers for each row: the ends of its key, value, JSON and text, and its size. The
@@ -48,22 +17,36 @@ struct Chunk {
   var textCount: Int { bytes.count - textStart }
 
   init(_ rows: [Row]) {
-    var (numbers, data, text) = ([UInt32](), [UInt8](), [UInt8]())
-    var abbreviations = [UInt8]()
-    let width = rows.map(\.abbreviations.count).max() ?? 0
+    var (dataCount, textCount, width) = (0, 0, 0)
     for row in rows {
-      abbreviations += row.abbreviations
-      abbreviations += repeatElement(0xff, count: width - row.abbreviations.count)
-      for part in [row.key, row.value, row.json] {
-        data += part
-        numbers.append(UInt32(data.count))
-      }
-      text += row.text
-      numbers += [UInt32(text.count), UInt32(clamping: row.size)]
+      dataCount += row.jsonEnd - row.keyStart
+      textCount += row.textRange.count
+      width = max(width, row.abbreviationRange.count)
     }
-    bytes = numbers.withUnsafeBytes { Array($0) } + data + abbreviations + text
-    (count, textStart) = (rows.count, bytes.count - text.count)
-    abbreviationStart = textStart - abbreviations.count
+    let dataStart = 4 * Self.numberCount * rows.count
+    let (abbreviationStart, textStart) = (dataStart + dataCount, dataStart + dataCount + width * rows.count)
+    var bytes = [UInt8](repeating: 0xff, count: textStart + textCount)
+    bytes.withUnsafeMutableBufferPointer { buffer in
+      var (number, data, text) = (0, dataStart, textStart)
+      func put(_ value: Int) {
+        UnsafeMutableRawBufferPointer(buffer).storeBytes(
+          of: UInt32(clamping: value), toByteOffset: number, as: UInt32.self)
+        number += 4
+      }
+      for (index, row) in rows.enumerated() {
+        let shift = data - dataStart - row.keyStart
+        var abbreviation = abbreviationStart + index * width
+        row.bytes.copy(row.keyStart..<row.jsonEnd, to: buffer, at: &data)
+        row.bytes.copy(row.abbreviationRange, to: buffer, at: &abbreviation)
+        row.bytes.copy(row.textRange, to: buffer, at: &text)
+        put(row.valueStart + shift)
+        put(row.jsonStart + shift)
+        put(row.jsonEnd + shift)
+        put(text - textStart)
+        put(row.size)
+      }
+    }
+    (self.bytes, count, self.abbreviationStart, self.textStart) = (bytes, rows.count, abbreviationStart, textStart)
   }
 
   /// Fails if an offset is out of bounds: the file may have changed since it was verified.
@@ -104,18 +87,21 @@ struct Chunk {
     }
   }
 
-  func text(_ row: Int) -> ArraySlice<UInt8> { bytes[textStart + number(row - 1, 3)..<textStart + number(row, 3)] }
+  func text(_ row: Int) -> ArraySlice<UInt8> { bytes[textRange(row)] }
+  func abbreviations(_ row: Int) -> ArraySlice<UInt8> { bytes[abbreviationRange(row)] }
 
-  func abbreviations(_ row: Int) -> ArraySlice<UInt8> {
+  private func textRange(_ row: Int) -> Range<Int> { textStart + number(row - 1, 3)..<textStart + number(row, 3) }
+
+  private func abbreviationRange(_ row: Int) -> Range<Int> {
     let width = abbreviationCount / count
-    return bytes[abbreviationStart + row * width..<abbreviationStart + (row + 1) * width]
+    return abbreviationStart + row * width..<abbreviationStart + (row + 1) * width
   }
 
   subscript(row: Int) -> Row {
     let (value, json, end) = (dataStart + number(row, 0), dataStart + number(row, 1), dataStart + number(row, 2))
     return Row(
-      key: key(row), value: bytes[value..<json], json: bytes[json..<end], text: text(row),
-      abbreviations: json < end ? abbreviations(row) : [], size: number(row, 4))
+      bytes: bytes, keyStart: dataStart + number(row - 1, 2), valueStart: value, jsonStart: json, jsonEnd: end,
+      textRange: textRange(row), abbreviationRange: json < end ? abbreviationRange(row) : 0..<0, size: number(row, 4))
   }
 }
 

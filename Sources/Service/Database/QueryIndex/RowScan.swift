@@ -22,8 +22,9 @@ private struct Cursor {
   mutating func next() throws(Run.Damage) -> Row? {
     while true {
       while let row = reverse ? rows.popLast() : rows.popFirst() {
-        if prefilter?.hasTests == true, prefilter?.verdict(chunk.abbreviations(row)) == false { continue }
-        if prefilter?.search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
+        guard let prefilter else { return chunk[row] }
+        if prefilter.hasTests, prefilter.verdict(chunk.abbreviations(row)) == false { continue }
+        if prefilter.search?.occurs(in: chunk.text(row)) != false { return chunk[row] }
       }
       guard let index = reverse ? chunks.popLast() : chunks.popFirst() else { return nil }
       if let search = prefilter?.search {
@@ -81,8 +82,9 @@ struct RowScan {
   mutating func next(withDeleted: Bool = false) throws(Run.Damage) -> Row? {
     while true {
       var best = -1
-      for index in heads.indices where heads[index] != nil {
-        let order = best < 0 ? 0 : compare(heads[index]?.key ?? [], heads[best]?.key ?? [])
+      for index in heads.indices {
+        guard let head = heads[index] else { continue }
+        let order = best < 0 ? 0 : heads[best].map { compare(head, $0) } ?? 0
         if best < 0 || (reverse ? order > 0 : order < 0) {
           best = index
         } else if order == 0 {

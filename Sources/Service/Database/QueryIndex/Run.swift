@@ -49,7 +49,7 @@ final class Run: Sendable {
   /// - Parameter file: where to write; the run closes it. Nil for a run in memory.
   init(_ origin: Origin, in file: FileDescriptor?, rows next: () throws -> Row?) throws {
     var (places, chunks, rows, size) = ([Place](), [Chunk](), [Row](), 0)
-    var source: Source?
+    var (source, sums) = (Source?.none, [Checksums]())
     func endChunk() throws {
       guard let first = rows.first, case let chunk = Chunk(rows) else { return }
       places.append(
@@ -59,7 +59,12 @@ final class Run: Sendable {
           count: chunk.count,
           trigrams: Trigrams(of: chunk.bytes.suffix(chunk.textCount)),
           hash: file == nil ? Fixed32() : Blake2b.hash(chunk.bytes)))
-      if let file { try file.writeAll(chunk.bytes) } else { chunks.append(chunk) }
+      if let file {
+        try file.writeAll(chunk.bytes)
+        sums.append(Self.checksums(chunk.bytes, places[places.count - 1]))
+      } else {
+        chunks.append(chunk)
+      }
       rows.removeAll(keepingCapacity: true)
       size = 0
     }
@@ -71,8 +76,6 @@ final class Run: Sendable {
       }
       try endChunk()
       if let file {
-        // A file that was truncated meanwhile has its full size again, and a hole that would read as rows without text.
-        let sums = try Self.check(places, in: file)
         let directory = Self.directory(origin, places, sums)
         try file.writeAll(
           directory + Blake2b.hash(directory).bytes + Writer.bytes { $0.uint64(UInt64(directory.count)) })
@@ -111,12 +114,13 @@ final class Run: Sendable {
     try places.map { place in
       let bytes = try read(file, at: place.offset, count: place.byteCount)
       guard Blake2b.hash(bytes) == place.hash else { throw Damage() }
-      let abbreviations = bytes.dropLast(place.textCount).suffix(place.abbreviationCount)
-      return (
-        whole: ChunkChecksum(bytes[...]), abbreviations: ChunkChecksum(abbreviations),
-        text: ChunkChecksum(bytes.suffix(place.textCount))
-      )
+      return checksums(bytes, place)
     }
+  }
+
+  private static func checksums(_ bytes: [UInt8], _ place: Place) -> Checksums {
+    let abbreviations = bytes.dropLast(place.textCount).suffix(place.abbreviationCount)
+    return (ChunkChecksum(bytes[...]), ChunkChecksum(abbreviations), ChunkChecksum(bytes.suffix(place.textCount)))
   }
 
   private static func directory(_ origin: Origin, _ places: [Place], _ sums: [Checksums]) -> [UInt8] {
