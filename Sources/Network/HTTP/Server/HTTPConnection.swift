@@ -26,6 +26,8 @@ final class HTTPConnection: ChannelInboundHandler {
   private var phase = Phase.idle { didSet { phaseTime = .now() } }
   private var phaseTime = NIODeadline.now()
   private var body: RequestBody?
+  /// The response to the request that is arriving, if the service had it cached.
+  private var cached: CachedResponse?
   /// The last request, without its body.
   private var head: HTTPRequest?
   /// The parts of the budget for bodies that the request, and answers that are not sent yet, use.
@@ -97,7 +99,12 @@ final class HTTPConnection: ChannelInboundHandler {
     do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
     self.head = checked.request
     if checked.isLast { closesAfterAnswer = true }
-    if let work = (server.service as? any HTTPTransferService)?.work(for: checked.request) {
+    if checked.bodyByteCount == 0, let found = server.transferService?.cachedResponse(to: checked.request),
+      server.reserve(found.response.body.count)
+    {
+      return (cached, requestByteCount) = (found, found.response.body.count)
+    }
+    if let work = server.transferService?.work(for: checked.request) {
       let transfer = HTTPTransfer(checked, self, server)
       phase = .transferring(head, transfer)
       let reads = Self.safeMethods.contains(head.method.rawValue)
@@ -131,11 +138,12 @@ final class HTTPConnection: ChannelInboundHandler {
   }
 
   private func finish(_ head: HTTPRequestHead) {
-    guard let request = body?.request else { return }
+    let (request, cached) = (body.take()?.request, cached.take())
     phase = .answering(head)
-    body = nil
     // Not at once: each answer delivers the next request, and a client may have sent thousands of them.
-    context?.eventLoop.assumeIsolated().execute { [self] in deliver(request) }
+    context?.eventLoop.assumeIsolated().execute { [self] in
+      if let cached { answer(cached.response, length: cached.length) } else if let request { deliver(request) }
+    }
   }
 
   private static let safeMethods = ["GET", "HEAD", "OPTIONS"]
@@ -192,31 +200,31 @@ final class HTTPConnection: ChannelInboundHandler {
 
   // MARK: Output
 
-  func answer(_ response: HTTPResponse) {
+  /// - Parameter length: the `Content-Length`, if the body may not show it.
+  func answer(_ response: HTTPResponse, length: Int? = nil) {
     release()
     guard case .answering(let request) = phase, isOpen else { return }
-    var response = response
+    var (response, length) = (response, length)
     var reserved = response.body.count
     if !server.reserve(reserved) {
-      reserved = 0
+      (reserved, length) = (0, nil)
       let reason = "other clients must first read their answers; try again"
       response = server.service.refusal(.unavailable, code: "BUSY", reason)
     }
     answerByteCount += reserved
-    writeHead(response, to: request, length: response.body.count)
+    writeHead(response, to: request, length: length ?? response.body.count, isExact: length != nil)
     let hasBody = request.method != .HEAD && !response.status.hasNoBody
     send(hasBody ? response.body[...] : [], reserved)
   }
 
-  private func writeHead(_ response: HTTPResponse, to request: HTTPRequestHead, length: Int?) {
+  private func writeHead(_ response: HTTPResponse, to request: HTTPRequestHead, length: Int?, isExact: Bool = false) {
     if server.isDraining { closesAfterAnswer = true }
     var headers = HTTPHeaders(response.fields.all.map { ($0.name, $0.value) })
     headers.add(name: "Date", value: HTTPDate.now())
     let isOld = request.version == .http1_0
     if let length {
       // Without a body, an answer to `HEAD` stands for a stream, whose length is unknown.
-      var hasLength = length > 0 || request.method != .HEAD
-      if case .transferring = phase { hasLength = true }
+      let hasLength = isExact || length > 0 || request.method != .HEAD
       if hasLength, !response.status.hasNoBody { headers.add(name: "Content-Length", value: "\(length)") }
     } else if !isOld {
       headers.add(name: "Transfer-Encoding", value: "chunked")
@@ -306,7 +314,7 @@ final class HTTPConnection: ChannelInboundHandler {
   func beginAnswer(_ transfer: HTTPTransfer, _ response: HTTPResponse, length: Int, _ reply: @escaping (Int32) -> Void)
   {
     guard let head = prepareAnswer(of: transfer) else { return reply(-1) }
-    writeHead(response, to: head, length: length)
+    writeHead(response, to: head, length: length, isExact: true)
     flush(.body(.byteBuffer(ByteBuffer()))) { [self] in reply(channel.flatMap { SocketState($0) }?.duplicate() ?? -1) }
   }
 

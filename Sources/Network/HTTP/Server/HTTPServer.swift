@@ -53,6 +53,8 @@ extension HTTPServer {
   final class State: @unchecked Sendable {
     let eventLoop: any EventLoop
     let service: any HTTPService
+    /// The same service, if it is of that kind.
+    let transferService: (any HTTPTransferService)?
     let settings: HTTPServerSettings
     private let logger: Logger
     private var socket: ListeningSocket?
@@ -65,7 +67,7 @@ extension HTTPServer {
 
     init(eventLoop: any EventLoop, service: any HTTPService, settings: HTTPServerSettings, logger: Logger) {
       self.eventLoop = eventLoop
-      self.service = service
+      (self.service, transferService) = (service, service as? any HTTPTransferService)
       self.settings = settings
       self.logger = logger
       threads = TransferThreads(on: eventLoop)

@@ -6,6 +6,21 @@ import Pipelines
 package protocol HTTPTransferService: HTTPService {
   /// What that thread does for a request of which the head has arrived; nil to answer it like all others.
   func work(for head: HTTPRequest) -> (@Sendable (HTTPTransfer) -> Void)?
+  /// The response that the thread would give to a request without a body, if that is known.
+  func cachedResponse(to head: HTTPRequest) -> CachedResponse?
+}
+
+extension HTTPTransferService {
+  package func cachedResponse(to head: HTTPRequest) -> CachedResponse? { nil }
+}
+
+/// A whole response of a transfer.
+package struct CachedResponse: Sendable {
+  package let response: HTTPResponse
+  /// The `Content-Length`, which a response to `HEAD` has without a body.
+  package let length: Int
+
+  package init(_ response: HTTPResponse, length: Int) { (self.response, self.length) = (response, length) }
 }
 
 /// A request as a thread sees it. Every function may wait. A client may take as long as it likes, unless it is
@@ -122,7 +137,8 @@ package final class HTTPTransfer: @unchecked Sendable {
   /// After a ``Pause``: what a thread does next. It is also called when the client has gone.
   package func goOn(with rest: @escaping () -> Void) { work = { _ in rest() } }
 
-  private func completed(_ response: HTTPResponse) -> HTTPResponse {
+  /// A response with ``fields``.
+  package func completed(_ response: HTTPResponse) -> HTTPResponse {
     var response = response
     for field in fields.all { response.fields[field.name] = field.value }
     return response

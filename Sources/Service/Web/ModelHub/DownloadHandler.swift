@@ -81,8 +81,10 @@ struct DownloadHandler {
       )
     }
     // `Location` pins the version, so clients download and resume the same bytes even if the branch moves.
-    try send(
-      file, request.head.method == "HEAD" && revision != "\(file.commit)" ? ["Location": address(of: file, name)] : [:])
+    let isPinned = request.head.method == "HEAD" && revision != "\(file.commit)"
+    // A mirror also depends on the time and on its upstream, and each use of it counts.
+    let isOwn = if case .own = found { true } else { false }
+    try send(file, isPinned ? ["Location": address(of: file, name)] : [:], mayCache: isOwn)
   }
 
   func link(_ name: String, _ revision: String, _ path: String, _ presignedURLs: PresignedURLs) throws {
@@ -141,17 +143,18 @@ struct DownloadHandler {
     try send(find(file.path, in: .own(listing)), fields)
   }
 
-  private func send(_ file: Found, _ fields: HTTPFields) throws {
+  private func send(_ file: Found, _ fields: HTTPFields, mayCache: Bool = false) throws {
     var fields = fields
     let name = RequestTarget.encode(String(file.path.split(separator: "/").last ?? ""))
     fields["X-Repo-Commit"] = "\(file.commit)"
     fields["Content-Disposition"] = "attachment; filename*=UTF-8''\(name)"
-    try send(file.tag, file.byteCount, fields, resumes: !file.isDoubted, read: file.read)
+    try send(file.tag, file.byteCount, fields, resumes: !file.isDoubted, mayCache: mayCache, read: file.read)
   }
 
   /// - Parameter resumes: false if the client may hold corrupt bytes. It then gets the whole file, and starts over.
   private func send(
-    _ tag: String, _ size: UInt64, _ fields: HTTPFields, resumes: Bool = true, read: @escaping Read
+    _ tag: String, _ size: UInt64, _ fields: HTTPFields, resumes: Bool = true, mayCache: Bool = false,
+    read: @escaping Read
   ) throws {
     let (head, tag) = (request.head, "\"\(tag)\"")
     let takesRange = head.fields["If-Range"] ?? tag == tag && (resumes || head.fields["Range"]?.hasSuffix("-") != true)
@@ -174,6 +177,13 @@ struct DownloadHandler {
     case .part(let part):
       (response.status, range) = (.partial, part)
       response.fields["Content-Range"] = "bytes \(part.lowerBound)-\(part.upperBound - 1)/\(size)"
+    }
+    var read = read
+    if mayCache, let cache = request.cache, head.method == "HEAD" || size <= ResponseCache.fileByteCount {
+      var whole = request.transfer.completed(response)
+      if head.method == "GET" { try read(range) { whole.body += $0 } }
+      cache(CachedResponse(whole, length: Int(clamping: size)))
+      read = { [body = whole.body] in try $1(body[Int($0.lowerBound)..<Int($0.upperBound)]) }
     }
     var begin = Optional { try request.transfer.begin(response, byteCount: range.upperBound - range.lowerBound) }
     // Delay the headers until the first bytes are read, so that a failure can still get an error response.

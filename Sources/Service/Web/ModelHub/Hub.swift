@@ -1,3 +1,4 @@
+import ByteCoding
 package import HTTP
 package import HubProtocol
 import Hypercore
@@ -14,7 +15,7 @@ import RegistryNode
 /// Answers the clients of the Hugging Face Hub for the registry of a store (docs/reference/formats/hub.md,
 /// docs/internals/adr/0034).
 ///
-/// A request runs on a thread. It reads the signed view and the files from the store, and changes the registry by
+/// A request runs on a thread, unless the ``ResponseCache`` has its response. It reads the signed view and the files from the store, and changes the registry by
 /// calling the node, as `hc-drive` does. So the node's loop never waits for it, and the node may run in stages.
 package final class Hub: Sendable {
   package struct Settings: Sendable {
@@ -39,6 +40,7 @@ package final class Hub: Sendable {
   private let mirrors: Mirrors
   private let summaries: Summaries
   private let resumption: Resumption
+  private let responses = ResponseCache()
 
   package init(_ settings: Settings, access: Access) {
     (self.access, presignedURLs) = (access, PresignedURLs(access))
@@ -63,6 +65,22 @@ package final class Hub: Sendable {
         isVisit: head.fields["Accept"]?.hasPrefix("text/html") == true), !routes.isEmpty
     else { return nil }
     return (target, routes)
+  }
+
+  /// The response to a request that was answered before in the same state of the store, if its caller may read now.
+  ///
+  /// - Parameter stamp: brings the permissions up to date, and returns a number that changes with each commit to the store.
+  package func cachedResponse(to head: HTTPRequest, stamp: () throws -> UInt64) -> CachedResponse? {
+    guard ResponseCache.isPlain(head), let stamp = try? stamp(),
+      let key = try? cacheKey(head, access.caller(of: head, needing: .read))
+    else { return nil }
+    return responses.response(for: key, at: stamp)
+  }
+
+  private func cacheKey(_ head: HTTPRequest, _ caller: Access.Caller?) -> ResponseCache.Key {
+    .init(
+      target: ExactText(head.target), isHead: head.method == "HEAD", base: access.base(of: head),
+      owner: caller?.grant.owner)
   }
 
   /// The handler to run for a request; nil if the request is not for the hub.
@@ -122,6 +140,10 @@ package final class Hub: Sendable {
       route = admitted
     } else {
       request.caller = try access.caller(of: request.head, needing: routes.allSatisfy(\.writes) ? .write : .read)
+      if ResponseCache.isPlain(request.head) {
+        let (key, stamp) = (cacheKey(request.head, request.caller), responses.stamp)
+        request.cache = { [responses] in responses.insert($0, for: key, readAfter: stamp) }
+      }
       func exists(_ route: HubRoute) throws -> Bool {
         guard case .model(let name, _) = route else { return false }
         return try readerPool.read(name) {

@@ -22,6 +22,8 @@ struct HubRequest {
   let isPrivate: Bool
   /// The authenticated caller; nil if the request has no valid token.
   var caller: Access.Caller?
+  /// Puts a response into the ``ResponseCache``; nil if the request is not of a kind that is cached.
+  var cache: ((CachedResponse) -> Void)?
 
   init(_ transfer: HTTPTransfer, _ target: RequestTarget, _ subjects: Subjects, base: String, isPrivate: Bool) {
     (self.transfer, self.target, self.subjects) = (transfer, target, subjects)

@@ -1,5 +1,7 @@
 import ByteCoding
+import Corestore
 import HTTP
+import Hypercore
 import HypercoreCrypto
 import ModelHub
 import NodeServer
@@ -50,6 +52,15 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
     // Each request comes here first, so its token is judged by the present grants.
     host.followGrants()
     return hub.work(for: head).flatMap { (try? host.node.definition().isRegistry) == false ? nil : $0 }
+  }
+
+  func cachedResponse(to head: HTTPRequest) -> CachedResponse? {
+    loop.assertOnThread()
+    return hub.cachedResponse(to: head) {
+      host.followGrants()
+      let context = host.node.store.context
+      return try context.isCurrent ? context.changeStamp : context.read { context.changeStamp }
+    }
   }
 
   func refusal(_ status: HTTPStatus, code: String, _ reason: String) -> HTTPResponse {
