@@ -78,10 +78,17 @@ final class HTTPHandler: HTTPTransferService, @unchecked Sendable {
       call.isAbandoned = { exchange.checkAbandoned() }
       call.state = call.state ?? CallState()
       if call.writes { (call.caller, call.provenRight) = (key(of: exchange.request), nil) }
-      host.ask(call) { [self] result in
-        let step = next(result)
-        guard case .ask = step else { return perform(step, exchange) }
-        loop.turns.add { [self] in if !exchange.checkAbandoned() { perform(step, exchange) } }
+      host.ask(call) { [self, writes = call.writes] result in
+        nonisolated(unsafe) let proceed = { [self] in
+          let step = next(result)
+          // A wait for signatures begins at once, or it would also wait for the writes that come meanwhile.
+          guard case .ask(let call, _) = step, !RegistryMethod.waits(call.method) else {
+            return perform(step, exchange)
+          }
+          loop.turns.add { [self] in if !exchange.checkAbandoned() { perform(step, exchange) } }
+        }
+        // Let the new log entries leave first, if the writes of all other nodes wait for them.
+        if writes, host.driver.takesTurns { loop.execute { proceed() } } else { proceed() }
       }
     case .run(let method, let value):
       extra?.run(method, value, for: key(of: exchange.request), on: loop, isAbandoned: exchange.hasEnded) { [self] in

@@ -57,6 +57,8 @@ package final class NodeHost: @unchecked Sendable {
   private var callAlarm: Alarm?
   /// The requests that ``ask(_:_:)`` has collected for the next batch.
   private var nextBatch: [RequestScheduler.Request] = []
+  /// Submits again the calls whose writes have just been signed.
+  private var wokenWrites: [() -> Void] = []
   private var isTickScheduled = false
   private let isFollowScheduled = Atomic(false)
   private let wasLastCommitOwn = Atomic(false)
@@ -411,7 +413,13 @@ package final class NodeHost: @unchecked Sendable {
     if nextBatch.isEmpty { loop.execute { [self] in calls.answer(exchange(&nextBatch, with: [])) } }
     nextBatch.append(
       calls.request(call, reply: reply) { [self] in
-        loop.turns.add { [self] in call.isAbandoned() ? reply(.failure(.abandoned)) : ask(call, reply) }
+        let retry = { [self] in call.isAbandoned() ? reply(.failure(.abandoned)) : ask(call, reply) }
+        // Only a read may be long work. The writes that one signature wakes are answered together.
+        guard call.writes || RegistryMethod.waits(call.method) else { return loop.turns.add(retry) }
+        if wokenWrites.isEmpty {
+          loop.turns.add { [self] in for retry in exchange(&wokenWrites, with: []) { retry() } }
+        }
+        wokenWrites.append(retry)
       })
   }
 

@@ -216,6 +216,9 @@ public final class NodeDriver {
     return true
   }
 
+  /// Whether the other indexers wait for each append of this process.
+  package var takesTurns: Bool { order?.voter.permit != nil }
+
   /// Notes that the held writes are running, so that the next ones get the full delay.
   func releaseWrites() { holdTime = nil }
 
