@@ -29,6 +29,21 @@ import Testing
     }
   }
 
+  @Test func turnsOutlastAShortPauseButNotALoneWriter() throws {
+    cluster.latencyMilliseconds = 2
+    func write(at numbers: [Int], every pause: UInt64, count: Int) throws {
+      for _ in 0..<count {
+        for number in numbers { _ = try put(at: number) }
+        try cluster.run(pause)
+      }
+    }
+    try write(at: [0, 1, 2], every: 1, count: 40)
+    try cluster.run(30)
+    try #require(try put(at: 1) && cluster.members[1].driver.takesTurns)
+    try write(at: [1], every: 30, count: 5)
+    #expect(try put(at: 1) && !cluster.members[1].driver.takesTurns)
+  }
+
   @Test func nodeThatLosesItsMajorityWaitsOnlyOnce() throws {
     let end = cluster.now + 1_000
     while try put(at: 1) {

@@ -5,7 +5,7 @@ package import ByteCoding
 ///
 /// A node becomes final only if no indexer has written beside it, which never happens while they write more often than
 /// blocks travel. That shows in the graph: all indexers have seen a value, and it is still open. They then take turns
-/// until it is final, and while several of them have open values. The first of them *leads*:
+/// until it is final, and while several of them have open values or just had. The first of them *leads*:
 ///
 /// * Each other one appends once, when the leader's newest node has seen all of its log.
 /// * The leader appends when each other one has a node that the leader's newest has not seen, and so waits.
@@ -36,7 +36,12 @@ package struct Lockstep {
   /// When ``note(_:now:isStranger:)`` may come to another result even if no log grows.
   package private(set) var nextDeadline: UInt64?
 
+  /// How long the turns outlast the open values of several indexers. Beginning again would take the grace and several rounds.
+  private static let lingerMilliseconds: UInt64 = 80
+
   private let (grace, patience): (UInt64, UInt64)
+  /// Until when the turns go on, because several indexers have had open values during them.
+  private var contentionEnd: UInt64 = 0
   private var last: Sightings?
   /// Since when each indexer that takes part has written nothing although values were open.
   private var quietTimes: [Fixed32: UInt64] = [:]
@@ -65,10 +70,14 @@ package struct Lockstep {
     follow(new, wasOwn: before == .own, now: now)
     guard new.hasOpenValues else { return }
     // While several indexers have values, the next ones would cross again.
-    let goesOn = (before == .own || before == .others) && new.indexers.count { $0.oldestLoad != nil } >= 2
+    let isContended =
+      (before == .own || before == .others || now < contentionEnd) && new.indexers.count { $0.oldestLoad != nil } >= 2
+    if isContended { contentionEnd = now + Self.lingerMilliseconds }
+    let goesOn = isContended || now < contentionEnd
     guard goesOn || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
     quietTimes = quietTimes.filter { now < $0.value + patience }
     nextDeadline = quietTimes.values.min().map { $0 + patience }
+    if goesOn, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
     let (all, own) = (new.indexers, new.own)
     let present = all.indices.filter { $0 == own || quietTimes[all[$0].key] != nil }
     let strangers = all.indices.filter { $0 != own && isStranger(all[$0].key) }

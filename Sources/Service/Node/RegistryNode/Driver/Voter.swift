@@ -23,7 +23,7 @@ final class Voter {
   private let acknowledger: Acknowledger
   private var lockstep: Lockstep
   private var catchingUp = CatchingUp()
-  /// Until when the node's turn is reserved for the waiting writes. The reservation expires, since all may be refused.
+  /// Until when the node's next entry is reserved for the waiting writes. The reservation expires, since all may be refused.
   private var reservedTime: UInt64 = 0
   /// A cache of whether each indexer stays out of the lockstep, with expiry times. A stage reads cards from the store,
   /// which is slow.
@@ -46,8 +46,8 @@ final class Voter {
 
   private var voteTime: UInt64? {
     switch lockstep.turn {
-    case .free: acknowledger.nextDeadline
-    case .owed: lockstep.voteTime
+    case .free: acknowledger.nextDeadline.map { max($0, reservedTime) }
+    case .owed: max(lockstep.voteTime, reservedTime)
     case .own: max(lockstep.voteTime, reservedTime)
     case .others: nil
     }
@@ -70,6 +70,8 @@ final class Voter {
     case .free, .owed:
       permit = nil
       if before != nil { acknowledger.resume(now: now) }
+      // The writes that have waited are votes, too.
+      if !areWritesHeld() { reservedTime = 0 } else if before != nil { reservedTime = now + Self.reservedMilliseconds }
     case .own:
       permit = Permit(
         length: (base.local?.length ?? 0) + 1, delayMilliseconds: delayMilliseconds, followed: base.followed)
