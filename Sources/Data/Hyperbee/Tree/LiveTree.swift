@@ -129,6 +129,7 @@ final class LiveTree {
     var sizes = [Int](repeating: 0, count: 256)
     let step = (clock &- horizon) / UInt32(sizes.count) + 1
     root.lastUse = clock
+    spare.dropKeys()
     for node in [root] + spare.roots {
       visit(node) { [clock] in sizes[min(Int((clock &- $0.lastUse) / step), sizes.count - 1)] += $0.size }
     }

@@ -31,6 +31,9 @@ struct SpareNodes {
 
   var roots: [DraftNode] { subtrees.values.map(\.node) }
 
+  /// Frees the outdated nodes, which are kept only for their keys.
+  mutating func dropKeys() { keys = [:] }
+
   /// The key that a block holds, if it is among the spare ones.
   func key(at sequence: UInt64) -> [UInt8]? { keys[sequence].flatMap { $0.node.keys[$0.index].bytes } }
 

@@ -99,9 +99,12 @@ final class HTTPConnection: ChannelInboundHandler {
     do { checked = try RequestHead(head, settings) } catch { return refuse(error) }
     self.head = checked.request
     if checked.isLast { closesAfterAnswer = true }
-    if checked.bodyByteCount == 0, let found = server.transferService?.cachedResponse(to: checked.request),
+    // A transfer waits for a client that has not read its last answer, whereas cached responses would pile up.
+    if checked.bodyByteCount == 0, unsentCount == 0,
+      let found = server.transferService?.cachedResponse(to: checked.request),
       server.reserve(found.response.body.count)
     {
+      _ = server.slots.take(for: self)
       return (cached, requestByteCount) = (found, found.response.body.count)
     }
     if let work = server.transferService?.work(for: checked.request) {

@@ -33,7 +33,7 @@ struct Signatures {
   /// Replaces the signers.
   mutating func open(_ signers: [Fixed32]) {
     sources = signers.enumerated().map { CheckpointSource(key: $1, signer: $0) }
-    checked.removeAll()
+    (made, checked) = ([:], [:])
     ahead = nil
   }
 

@@ -18,8 +18,8 @@ final class Resumption: Sendable {
 
   init(_ readerPool: StoreReaderPool) { self.readerPool = readerPool }
 
-  /// Returns false for a resumed download whose file may have changed since it began. Call it for every file request: it
-  /// records `tag`, the `ETag`, to detect such changes.
+  /// Returns false for a resumed download whose file may have changed since it began. Call it for every response that is
+  /// not from the cache: it records `tag`, the `ETag`, to detect such changes.
   func allows(
     _ head: HTTPRequest, _ name: String, _ typed: String, _ path: String, in revision: Revision, tag: String
   ) throws -> Bool {

@@ -43,7 +43,10 @@ public struct EntryCount: Sendable, Hashable {
   }
 
   package static func count(_ collection: String, in database: HyperDB, from known: EntryCount?) throws -> Int {
-    guard let known, known.length <= database.version else { return try database.count(collection) }
+    // Counting from a known number takes memory for each tree node that has changed since.
+    guard let known, known.length <= database.version, database.version - known.length <= 1 << 20 else {
+      return try database.count(collection)
+    }
     return try database.count(collection, since: (known.length, known.count))
   }
 
