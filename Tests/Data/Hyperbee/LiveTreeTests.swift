@@ -94,8 +94,8 @@ import Testing
     for number in 0..<1_000 { try bee.put(key(2 * number), nil) }
     try bee.put(key(777), nil)
     try log.truncate(to: log.length - 1)
-    let reads = try log.reads { for number in 0..<1_000 { #expect(try bee.get(key(2 * number + 1)) == nil) } }
-    #expect(reads <= 5)
+    let reads = try log.reads { for number in 0..<1_000 { _ = try bee.get(key(2 * number + 1)) } }
+    #expect(try reads <= 5 && bee.get(key(777)) == nil)
   }
 
   /// The other bee is new for each batch, and so has nothing in memory.

@@ -53,6 +53,7 @@ final class NodeProcess {
     gate = try ConnectionGate(driver, owner.world.readers, ownKeys: [])
     // It dials these, as with `--peer`.
     gate.vouched = Set(owner.world.nodes[..<owner.index].map(\.publicKey))
+    if node.base.isRecovering { gate.vouched.formUnion(owner.knownMembers) }
     reviewTime = owner.world.isPrivate ? 0 : nil
     calls.runStep = { [unowned calls] step in
       step()
@@ -132,6 +133,7 @@ final class NodeProcess {
     if let time = reviewTime, time <= now {
       reviewTime = now + 1_000
       gate.review()
+      if !node.base.isRecovering { owner.knownMembers = gate.roster.cards.map(\.server) }
     }
     wiring.expire()
   }

@@ -15,6 +15,8 @@ final class SimulatedNode {
   let disk: VirtualDisk
   let program = Tally()
   let secrets: MemorySecrets
+  /// The server keys of the other members. A real node keeps them with its secrets, which it cannot do in memory.
+  var knownMembers: [Fixed32] = []
   /// The public key of the node's server.
   private(set) var publicKey = Fixed32()
   /// The key of the node's own log; nil until the node has opened it.
