@@ -27,8 +27,8 @@ package final class ConnectionGate {
   package var vouched: Set<Fixed32> = []
   /// What the node knew of its registry before it may have lost its database.
   private var remembered: ClusterIdentity
-  /// The privacy setting and member count for which ``followCards()`` last reviewed the connections.
-  private var heard = (privacy: Privacy(), memberCount: UInt64(0))
+  /// What ``followCards()`` has last acted on.
+  private var heard = (privacy: Privacy(), memberCount: UInt64(0), cardCount: 0)
   private let driver: NodeDriver
   private let rights: Rights
   private let ownKeys: Set<Fixed32>
@@ -86,13 +86,17 @@ package final class ConnectionGate {
   /// Calls ``review()`` if another process has changed whether the registry is private.
   package func followStore() { if (try? driver.node.privacy()) ?? privacy > privacy { review() } }
 
-  /// Calls ``review()`` if a card has a newer privacy setting, and may be a member's by now. A new node must turn
-  /// private before it has any data to serve.
+  /// Acts on a new member or card without waiting for the next review. A new node must turn private before it has any
+  /// data to serve. It must also save the members at once: if it lost its database without them, it would join a
+  /// restore drill.
   package func followCards() {
-    let highest = driver.cards.table.entries.values.lazy.compactMap(\.card.contact?.privacy).max() ?? privacy
-    guard highest > privacy, case let new = (highest, driver.node.base.info.members), exchange(&heard, with: new) != new
-    else { return }
-    review()
+    let cards = driver.cards.table.entries.values
+    let highest = cards.lazy.compactMap(\.card.contact?.privacy).max() ?? privacy
+    let new = (highest, driver.node.base.info.members, cards.count)
+    guard exchange(&heard, with: new) != new else { return }
+    if highest > privacy { return review() }
+    followStore()
+    update()
   }
 
   /// Updates the roster and the privacy setting, and saves them. While the store fails, the last values apply.
