@@ -125,6 +125,25 @@ import Testing
     #expect(try #require(cluster.members[0].driver.card(of: key)).sealed.sequence < before + 10)
   }
 
+  /// Commands do not ask for a majority that needs a silent node.
+  @Test func restartedNodeIsNotSilentOnceItHasConnected() throws {
+    let cluster = MemoryCluster(seed: 4)
+    try cluster.add()
+    try cluster.add()
+    cluster.connect(0, 1)
+    try cluster.run(20_000)
+    let (key, store) = (try #require(cluster.members[1].node.localKey), cluster.members[1].node.store)
+    func presence(after milliseconds: UInt64) throws -> NodePresence {
+      try cluster.run(milliseconds)
+      return cluster.members[0].driver.cards.presence(of: key, now: cluster.now)
+    }
+    try cluster.stop(1)
+    #expect(try presence(after: 6_000) == .silent)
+    try cluster.restart(1, store)
+    #expect(try presence(after: 200) == .checking)
+    #expect(try presence(after: 1_300) == .up)
+  }
+
   @Test func namesAreRestrictedToPlainCharacters() {
     for text in ["a", "db-1.example.com", "A_b", String(repeating: "x", count: 48)] { #expect(NodeName(text) != nil) }
     for text in ["", "-a", ".a", "a b", "ü", "a\u{1b}[2J", String(repeating: "x", count: 49)] {

@@ -365,6 +365,23 @@ public final class CardExchange {
   }
 
   public func presence(of writer: Fixed32, now: UInt64) -> NodePresence {
+    let presence = presenceByCards(of: writer, now: now)
+    guard presence == .silent, let server = table[writer]?.card.server else { return presence }
+    return awaitsFirstCard(from: server, now) ? .checking : .silent
+  }
+
+  /// Whether a server has just connected, and no card of it has counted since. The first card of a restarted node has an
+  /// old sequence, so the node may vote before it is heard of.
+  private func awaitsFirstCard(from server: Fixed32, _ now: UInt64) -> Bool {
+    peers.contains { peer in
+      peer.isOpen && peer.standing == .equal && peer.remotePublicKey == server
+        && now < peer.openTime + settings.lossMilliseconds
+        && !table.entries.values.contains { $0.card.server == server && $0.heardTime ?? 0 >= peer.openTime }
+    }
+  }
+
+  /// The presence of a writer without regard to new connections, which may come from a clone.
+  func presenceByCards(of writer: Fixed32, now: UInt64) -> NodePresence {
     if writer == author?.writer { return .up }
     return table.presence(of: writer, now: now, listeningSince: listeningSince, settings)
   }

@@ -24,6 +24,7 @@ public final class CardPeer {
   private(set) var restoreMark: RestoreMark?
   /// What the operator was told about an isolated peer.
   private(set) var finding: (wait: NodeWait, needsOperator: Bool)?
+  private(set) var openTime: UInt64 = 0
   private(set) var heardTime: UInt64 = 0
   /// Whether the other side takes this one for a possible clone.
   private(set) var isHoldingBack = false
@@ -106,7 +107,7 @@ public final class CardPeer {
       carrier.setNeedsFlush()
       return closed(now: now)
     }
-    (isOpen, heardTime) = (true, now)
+    (isOpen, openTime, heardTime) = (true, now, now)
     if standing == .stranger {
       try? carrier.mux.send(type: CardMessage.barred.rawValue, on: channel) { _ in }
       carrier.setNeedsFlush()

@@ -69,7 +69,7 @@ package final class CloneCheck {
       }
       // A node that has only just started has yet to hear who is up.
       let end = entry.heardTime.map { $0 + settings.silenceMilliseconds } ?? startTime + settings.renewalMilliseconds
-      let isGone = now >= end || entry.lossTime != nil && exchange.presence(of: writer, now: now) == .silent
+      let isGone = now >= end || entry.lossTime != nil && exchange.presenceByCards(of: writer, now: now) == .silent
       return (isConnected || !isGone) && exchange.members().contains(writer)
     }
   }
