@@ -50,15 +50,16 @@ static inline const volatile void *hypertools_wal_index(sqlite3 *database) {
 }
 
 /* The header of that index: 48 bytes that change with every commit of anybody (sqlite.org/walformat.html, 2.1). The
-   fence keeps it from being read before anything that the caller has read. */
+   fences keep its place among the caller's other reads, which an ARM processor may otherwise reorder. */
 static inline void hypertools_wal_header(const volatile void *memory, unsigned long long header[6]) {
   __atomic_thread_fence(__ATOMIC_ACQUIRE);
   for (int i = 0; i < 6; i++) header[i] = ((const volatile unsigned long long *)memory)[i];
+  __atomic_thread_fence(__ATOMIC_ACQUIRE);
 }
 
-/* Four bytes of that index. */
+/* Four bytes of that index, read before whatever the caller reads next. */
 static inline unsigned hypertools_wal_word(const volatile void *memory, int offset) {
-  return *(const volatile unsigned *)((const volatile char *)memory + offset);
+  return __atomic_load_n((const volatile unsigned *)((const volatile char *)memory + offset), __ATOMIC_ACQUIRE);
 }
 
 /* Takes, without waiting, or gives back the locks by which users of the write-ahead log take turns (2.1.3 there). */

@@ -48,7 +48,7 @@ package final class Rights: Sendable {
       $0.granted = lines
       $0.update()
     }
-    changes.add(1, ordering: .relaxed)
+    changes.add(1, ordering: .releasing)
   }
 
   /// The permissions after reloading changed sources, so that a change applies to the very next request.
@@ -56,7 +56,7 @@ package final class Rights: Sendable {
     state.withLock { state in
       guard state.sources.indices.count(where: { state.sources[$0].follow() }) > 0 else { return state.table }
       state.update()
-      changes.add(1, ordering: .relaxed)
+      changes.add(1, ordering: .releasing)
       return state.table
     }
   }
@@ -68,9 +68,9 @@ package final class Rights: Sendable {
   package var isPrivate: Bool { privacy.load(ordering: .relaxed) }
 
   package func setPrivate(_ isPrivate: Bool) {
-    if privacy.exchange(isPrivate, ordering: .relaxed) != isPrivate { changes.add(1, ordering: .relaxed) }
+    if privacy.exchange(isPrivate, ordering: .relaxed) != isPrivate { changes.add(1, ordering: .releasing) }
   }
 
-  /// A counter that increases whenever a caller may have lost a permission.
-  package var changeCount: Int { changes.load(ordering: .relaxed) }
+  /// A counter that increases whenever a caller may have lost a permission. Who sees it increase sees the loss, too.
+  package var changeCount: Int { changes.load(ordering: .acquiring) }
 }
