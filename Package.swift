@@ -232,7 +232,7 @@ let package = Package(
         "generate", "handlers", "member", "database/changes", "database/code", "database/definition", "database/index",
         "database/fields", "database/limits", "database/lookup", "database/patches", "database/models",
         "database/merges", "database/operations", "database/rule",
-        "database/seen", "database/view",
+        "database/seen", "database/view", "database/links", "reader",
       ].map { .embedInCode("../../../../examples/javascript/\($0).js") }, swiftSettings: settings),
     library(
       "Tools/Shared/TransportToolKit",
@@ -269,7 +269,7 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
-        "ModelToolKit",
+        "ModelToolKit", "NodeToolKit",
       ]),
     tool(
       "ab-linearize",

@@ -50,7 +50,8 @@ public enum TransportAddress: Hashable, Sendable {
   }
 
   /// Where a node listens by default: only on this machine, at a port below those that systems assign automatically.
-  package static var standard: Self { .tcp(host: "127.0.0.1", port: 9737) }
+  package static var standard: Self { .tcp(host: "127.0.0.1", port: standardPort) }
+  package static let standardPort = 9737
 }
 
 extension TransportAddress: CustomStringConvertible {

@@ -1,5 +1,7 @@
 import ArgumentParser
+import NodeToolKit
 import ToolKit
+import TransportToolKit
 
 struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -10,5 +12,12 @@ struct InitCommand: ParsableCommand {
   @OptionGroup var options: OutputOptions
   @OptionGroup var founding: FoundingOptions
 
-  func run() throws { try Setup(location: location, options: options, founding: founding).perform() }
+  @Option(help: ArgumentHelp("With --cluster: wait for the other nodes at this HOST:PORT.", valueName: "address"))
+  var listen: [ListenAddress] = []
+
+  func validate() throws {
+    if !listen.isEmpty, !founding.cluster.isGiven { throw ValidationError("--listen needs --cluster; `run` starts a node") }
+  }
+
+  func run() throws { try Setup(location: location, options: options, founding: founding, listen: listen).perform() }
 }

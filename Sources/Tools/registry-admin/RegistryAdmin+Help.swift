@@ -208,7 +208,7 @@ extension RegistryAdmin: ToolHelp {
     case "init", "run":
       [
         "Options": "--store --schema --private --sync",
-        "Joining a cluster": "--join --join-file --base --system",
+        "Joining a cluster": "--join --join-file --cluster --cluster-secret --base --system",
         "Output": "--json --hex",
       ]
     case "schema add":

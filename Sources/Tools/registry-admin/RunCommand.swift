@@ -1,6 +1,8 @@
 import ArgumentParser
 import Glibc
+import NodeToolKit
 import ToolKit
+import TransportToolKit
 
 struct RunCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -31,17 +33,23 @@ struct RunCommand: ParsableCommand {
     let program = System.sibling("rpc-serve")
     let arguments =
       ["rpc-serve", "--storage", path, "--sync", sync.rawValue] + (options.json ? ["--json"] : [])
-      + Messages.arguments + serverOptions
+      + Messages.arguments + founding.cluster.arguments + serverOptions
     // A mistyped --bootstrap must not found a registry, since the node could then join no other one.
     let plan =
       (founding.join ?? founding.joinFile) != nil ? ["--joins"] : founding.isPrivate ? ["--founds-private"] : []
     try Self.check(program ?? "rpc-serve", arguments + plan)
-    try Setup(location: location, options: options, founding: founding).perform()
+    try Setup(location: location, options: options, founding: founding, listen: listen).perform()
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }
     execvp(program ?? "rpc-serve", &words)
     throw ToolError.system(
       "cannot start rpc-serve", errno, hint: "it must be beside registry-admin or on the PATH")
+  }
+
+  /// The values of the server's `--listen`.
+  private var listen: [ListenAddress] {
+    let words = serverOptions.flatMap { $0.hasPrefix("--listen=") ? ["--listen", String($0.dropFirst(9))] : [$0] }
+    return zip(words, words.dropFirst()).compactMap { $0 == "--listen" ? ListenAddress(argument: $1) : nil }
   }
 
   /// Lets the server check its options, and report what is wrong with them.

@@ -34,6 +34,9 @@ struct StageOptionsCommand: ParsableCommand {
 
   private func takes(_ option: String) -> Bool {
     if Self.ofInit.contains(option) { return stage == "init" }
+    if stage == "init", option == "--listen" || option.hasPrefix("--cluster") {
+      return words.contains { $0.hasPrefix("--cluster") }
+    }
     return NodeStage(rawValue: stage)?.takes(option)
       ?? (stage == "check" || NodeStage.allCases.allSatisfy { $0.takes(option) })
   }

@@ -16,7 +16,7 @@ extension RPCServe: ToolHelp {
     [
       "Common options": "--store --listen --http --drives --rights --name",
       "Access": "--allow-write --admin --open-write --write-log",
-      "Cluster": "--peer --advertise --dht --dht-port --share",
+      "Cluster": "--cluster --cluster-secret --peer --advertise --dht --dht-port --share",
       "Model files": "--keep --trash --http-uploads",
       "Backups and history": "--backup --backup-secrets --keep-backups --keep-history",
       "HTTP": "--http-read --http-tokens --http-url --http-origin --http-connections --http-group --http-mode",

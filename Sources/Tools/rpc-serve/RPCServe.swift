@@ -121,7 +121,7 @@ struct RPCServe: ToolCommand {
     if keyFile != nil {
       let ofStore = [
         "--calls-only", "--http", "--peer", "--drives", "--share", "--name", "--advertise", "--store", "--backup",
-        "--keep-history",
+        "--keep-history", "--cluster",
       ]
       if let option = ofStore.first(where: given.contains) {
         throw ValidationError("only one of \(option) and --key-file can be given")
@@ -150,13 +150,14 @@ struct RPCServe: ToolCommand {
     if !joins { try Daemon.check(listen, peers: peers, nodes: nodes, at: keyFile == nil ? location : nil) }
     try http.check(hasRights: node.rightsFile != nil || leavesAccessToGrants)
     let upstream = try fetching.settings(hasHub: http.listen != nil && node.sharesDrives)
+    let clusterAddresses = callsOnly ? nil : try node.cluster.read()?.listenAddresses(listen)
     if checksOnly { return }
     SQLiteLibrary.countNoMemory()
     for address in addresses { try address.checkPlace() }
     var configuration = try node.configuration(stage: callsOnly ? .calls : nil, tokenFile: http.tokenFile)
     voting.apply(to: &configuration.driver)
     if let trashTime { configuration.driver.trashMilliseconds = UInt64(trashTime.milliseconds) }
-    configuration.addresses = usesStandardAddress ? nil : addresses
+    configuration.addresses = clusterAddresses ?? (usesStandardAddress ? nil : addresses)
     (configuration.peers, configuration.drainMilliseconds) = (peers.map(\.peer), timeout.milliseconds)
     let rights = configuration.rights
     let web = try http.setup(rights, hasRights: node.rightsFile != nil || leavesAccessToGrants)
@@ -211,10 +212,10 @@ struct RPCServe: ToolCommand {
     usesStandardAddress ? [ListenAddress.standard.address] : listen.map(\.address).filter { $0 != .dht }
   }
 
-  /// Whether the node needs no option about access: its database has grants or was made private, or it has joined a
+  /// Whether the node needs no option about access: its database has grants or was made private, or it is part of a
   /// cluster, whose grants it may not have yet. Other machines can then write only with a grant.
   private var leavesAccessToGrants: Bool {
-    if checksOnly, joins || foundsPrivate { return true }
+    if node.cluster.isGiven || checksOnly && (joins || foundsPrivate) { return true }
     guard keyFile == nil, let store = try? location.open(isReadOnly: true) else { return false }
     let isLeft = try? store.read {
       let node = try RegistryNode(store)

@@ -26,7 +26,7 @@ package enum NodeStage: String, CaseIterable, Sendable {
       self == .peers
     // The `peers` stage admits callers that have a permission, and the `calls` stage decides what they may do.
     case "--rights", "--allow-write", "--admin", "--open-write", "--drives", "--max-connections", "--timeout", "-v",
-      "--verbose":
+      "--verbose", "--cluster", "--cluster-secret":
       self != .order
     default: self == .calls
     }

@@ -1,7 +1,5 @@
-import Autobase
 import Basics
 import ByteCoding
-import Corestore
 import HypercoreCrypto
 import ProtomuxRPC
 import RegistryCalls
@@ -41,10 +39,7 @@ package struct Joining {
     defer { waiting { await loop.shutdown() } }
     try findDHT(loop)
     try call(local.bytes + invitation.secret, on: loop)
-    try node.store.write {
-      if node.base.info.members == 0 { try node.base.setCheckpoint(invitation.checkpoint) }
-      try node.remember(invitation)
-    }
+    try node.remember(invitation)
   }
 
   /// Sends the request to the inviting node. Dials all its addresses at once, since some are usually unreachable.

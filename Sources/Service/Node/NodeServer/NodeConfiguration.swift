@@ -24,6 +24,7 @@ package struct NodeConfiguration {
   /// The addresses to advertise to other members in place of ``addresses``.
   package var advertised: [String] = []
   package var peers: [PeerAddress] = []
+  package var cluster: NamedCluster?
   /// The `--dht` value to put into invitations; empty without a DHT. The node itself uses `TransportLoop.dht`.
   package var dht = ""
   package var maximumConnectionCount = 1_024

@@ -77,10 +77,11 @@ package final class NodeServer: @unchecked Sendable {
       reporter.peer($0)
     }
     let vouched = Set(configuration.peers.map(\.publicKey) + [host?.joined?.server].compactMap(\.self))
-    loop.execute { [keeper] in
+    loop.execute { [keeper, cluster = configuration.cluster] in
       host?.peers = keeper
       host?.gate.vouched = vouched
       host?.start(on: loop)
+      if let host, host.hasPeers { host.monitor = cluster.map { ClusterMonitor($0, host, reporter, on: loop) } }
     }
     do {
       side = try makeSide()
@@ -212,6 +213,7 @@ package final class NodeServer: @unchecked Sendable {
       let own = OwnAddresses(advertised: configuration.advertised, listening: server.addresses)
       loop.execute { [self, side, standard = standardAddress] in
         maintenance = MaintenanceTimer(host, keeper, own, on: loop) { side?.review() }
+        host.monitor?.start()
         guard looksForLocalPeer else { return }
         localDiscovery = LocalPeerDiscovery(
           at: standard, of: host.registryKey, for: keeper, on: loop, onMiss: reporter.foundNoPeers)

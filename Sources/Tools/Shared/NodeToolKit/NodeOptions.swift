@@ -60,6 +60,7 @@ package struct NodeOptions: ParsableArguments {
   )
   var keptSize: SizeArgument?
 
+  @OptionGroup package var cluster: ClusterOptions
   @OptionGroup var jobs: JobOptions
 
   @Option(
@@ -79,7 +80,7 @@ package struct NodeOptions: ParsableArguments {
       ("--name", name != nil), ("--allow-write", !writers.isEmpty), ("--admin", !administrators.isEmpty),
       ("--open-write", openWrite), ("--rights", rightsFile != nil), ("--advertise", !advertised.isEmpty),
       ("--share", !shared.isEmpty), ("--drives", sharesDrives), ("--keep", keptSize != nil),
-      ("--max-connections", maximumConnections != nil), ("--verbose", verbose),
+      ("--max-connections", maximumConnections != nil), ("--verbose", verbose), ("--cluster", cluster.isGiven),
     ].filter(\.1).map(\.0) + jobs.given
   }
 
@@ -97,6 +98,7 @@ package struct NodeOptions: ParsableArguments {
         unnamedWriters: openWrite ? .all : namesWriters ? .none : .onThisMachine, writers: Set(writers.map(\.key)),
         administrators: Set(administrators.map(\.key))), sources: files)
     (configuration.advertised, configuration.jobs) = (advertised, JobCommands(jobs))
+    configuration.cluster = try cluster.read()
     configuration.driver.sharesDrives = sharesDrives
     configuration.driver.copies.limit = keptSize.map { UInt64($0.bytes) }
     if let name { configuration.driver.name = name }

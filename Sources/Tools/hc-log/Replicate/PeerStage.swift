@@ -27,6 +27,7 @@ struct PeerStage: ParsableArguments {
     let reporter = Reporter(isVerbose: node.verbose, isJSON: command.options.json)
     var (daemon, configuration) = (try Daemon(reporter), try node.configuration(stage: .peers))
     configuration.addresses = command.listen.isEmpty ? nil : command.listen.map(\.address).filter { $0 != .dht }
+    if let cluster = configuration.cluster { configuration.addresses = try cluster.listenAddresses(command.listen) }
     configuration.peers = command.connect.map(\.peer)
     if let time = command.timeout { configuration.drainMilliseconds = time.milliseconds }
     // Each caller has a second connection, to the stage for calls.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import NodeToolKit
 import RegistryNode
 import ToolKit
 
@@ -16,6 +17,8 @@ struct FoundingOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Join with the invitation in this file.", valueName: "file"), completion: .file())
   var joinFile: String?
 
+  @OptionGroup var cluster: ClusterOptions
+
   @Flag(name: .customLong("private"), help: "Let only members and callers with a permission read the database.")
   var isPrivate = false
 
@@ -28,8 +31,9 @@ struct FoundingOptions: ParsableArguments {
   var schema: String?
 
   func validate() throws {
-    let given = [("--join", join != nil), ("--join-file", joinFile != nil)].filter(\.1)
-    let others = [("--base", bootstrap != nil), ("--schema", schema != nil)].filter(\.1)
+    let given = [("--join", join != nil), ("--join-file", joinFile != nil), ("--cluster", cluster.isGiven)].filter(\.1)
+    // All nodes of a cluster have the same options, and one of them creates the database.
+    let others = [("--base", bootstrap != nil), ("--schema", schema != nil && !cluster.isGiven)].filter(\.1)
     guard !given.isEmpty, case let all = given + others, all.count > 1 else { return }
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
   }

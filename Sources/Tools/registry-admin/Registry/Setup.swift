@@ -1,23 +1,27 @@
 import Autobase
+import Corestore
 import Glibc
 import JSON
 import NodeServer
+import NodeToolKit
 import Registry
 import RegistryNode
 import RegistryToolKit
 import StoreToolKit
 import ToolKit
+import TransportToolKit
 
 /// Creates the store and the registry or database if they are missing, and prints the node's keys.
 struct Setup {
   var location: StoreLocation
   var options: OutputOptions
   var founding: FoundingOptions
+  var listen: [ListenAddress]
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
     let invitation = try founding.invitation { (try? RegistryNode(location.open(isReadOnly: true)).joined()) != nil }
-    let bootstrap = founding.bootstrap?.key ?? invitation?.registry
+    var bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(
         .usage, "--schema creates a database, and --base joins one",
@@ -28,12 +32,20 @@ struct Setup {
       throw ToolError(.usage, "--system needs --base, or the store of a node")
     }
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
+    let cluster = try founding.cluster.read()
     let store = try location.open(create: true)
+    var found: Invitation?
+    if let cluster, try !RegistryNode.hasRegistry(store) {
+      found = try ClusterFormation(cluster)
+        .wait(listeningAt: cluster.listenAddresses(listen), Reporter(isVerbose: false, isJSON: options.json))
+      bootstrap = found?.registry
+    }
     // A new database has no second history of any log.
     if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
     let node = try RegistryNode.forTool(
       store, bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
     try invitation?.join(node)
+    try found.map(node.remember)
     let standing = try Standing(node)
     let schema = standing.schema
     let keys = try Keys(node)
@@ -47,7 +59,7 @@ struct Setup {
     let path = try Self.absolute(location.resolve().path)
     let isPlain = keys.local.flatMap { try? node.isPlainWriter($0) } ?? false
     let isPending = node.base.info.members == 0 || node.base.info.pendingIndexers.contains { $0 == keys.local }
-    let isInvited = try node.joined() != nil && isPending && !node.base.isRecovering
+    let isInvited = try (cluster != nil || node.joined() != nil) && isPending && !node.base.isRecovering
     let output = Output.standard()
     if options.json {
       try output.line(.object(Self.members(keys, standing, storage: path, options)))
@@ -57,7 +69,7 @@ struct Setup {
       if let own = schema.own { try output.line("Schema: \(own.title)") }
       try output.line(
         isInvited
-          ? "My invitation is accepted. I become a member once I run." : Self.role(of: node, isPlain: isPlain)
+          ? (cluster == nil ? "My invitation is accepted. " : "") + "I become a member once I run." : Self.role(of: node, isPlain: isPlain)
       )
       try keys.write(to: output, options)
     }
@@ -105,7 +117,7 @@ struct Setup {
   /// Says what the store holds, if that is something else than the description says.
   private func perform(_ setup: NodeSetup, on node: RegistryNode, holding found: Definition?) throws {
     let file = founding.schema ?? ""
-    if found == nil, setup.founding != nil {
+    if found == nil, setup.founding != nil, !founding.cluster.isGiven {
       Messages.warning("\(file) is not used: the store has a database, whose schema its peers must send")
     }
     do {

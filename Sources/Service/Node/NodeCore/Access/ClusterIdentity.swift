@@ -1,6 +1,6 @@
 import Autobase
 package import ByteCoding
-import Corestore
+package import Corestore
 import Hypercore
 
 /// Which registry a node belongs to, and whom it lets in. It is stored with the secrets, so that a node which has lost
@@ -38,6 +38,11 @@ extension ClusterIdentity: CompactCodable {
 }
 
 extension RegistryNode {
+  /// Whether a store holds a registry, or its secrets name the one that it has lost.
+  package static func hasRegistry(_ store: Corestore) throws -> Bool {
+    try baseKey(in: store) != nil || store.hasEarlierPrimaryKey() && ClusterIdentity.of(store) != nil
+  }
+
   package var identity: ClusterIdentity {
     if let noted = ClusterIdentity.of(store), noted.registry == base.key { return noted }
     let isLost = base.isRecovering && base.info.members == 0 && store.secrets is SecretDirectory

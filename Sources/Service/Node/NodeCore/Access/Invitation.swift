@@ -86,6 +86,7 @@ extension RegistryNode {
     var kept = invitation
     kept.secret = Blake2b.hash(invitation.secret).bytes
     try store.write {
+      if base.info.members == 0 { try base.setCheckpoint(invitation.checkpoint) }
       try keep(kept, as: Self.joinedKey)
       try adopt(invitation.privacy)
     }

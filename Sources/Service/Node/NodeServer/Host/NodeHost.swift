@@ -39,6 +39,7 @@ package final class NodeHost: @unchecked Sendable {
   let rights: Rights
   let gate: ConnectionGate
   var peers: PeerKeeper?
+  var monitor: ClusterMonitor?
   private let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
   private var grants = GrantFollower()
@@ -211,6 +212,7 @@ package final class NodeHost: @unchecked Sendable {
   /// Stops background work, and fails the requests that still wait. Call it after the connections have drained.
   func stop() {
     assertOnThread()
+    monitor = nil
     scrubber.take()?.stop()
     jobs.take()?.save(at: TransportLoop.now)
     index.stop()
@@ -237,7 +239,7 @@ package final class NodeHost: @unchecked Sendable {
   private static let lockTimeoutMilliseconds = 50
 
   /// Runs `body`, a step of the driver. Then wakes all that depends on the node's state, and sets the next alarm.
-  private func tick(_ body: () -> Void) {
+  func tick(_ body: () -> Void) {
     assertOnThread()
     if driver.problem != nil { node.store.tendReserve() }
     node.store.context.turn {
@@ -297,6 +299,7 @@ package final class NodeHost: @unchecked Sendable {
   /// The protocols to run on a new connection: replication and heartbeats, if the peer is admitted.
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
     assertOnThread()
+    guard monitor?.cluster.isCaller(peer) != true else { return [] }
     followGrants()
     let pass = gate.open(to: peer.publicKey) { [weak connection] in connection?.close() }
     let passHolder = PassHolder(pass)
@@ -427,7 +430,8 @@ package final class NodeHost: @unchecked Sendable {
   func followSoon(on loop: TransportLoop) {
     guard !isFollowScheduled.exchange(true, ordering: .sequentiallyConsistent) else { return }
     loop.execute { [self] in
-      isFollowScheduled.store(false, ordering: .sequentiallyConsistent)
+      // On ARM, the reads below could overtake a plain store, and miss the commit of a caller that has just returned.
+      _ = isFollowScheduled.exchange(false, ordering: .sequentiallyConsistent)
       let generation = node.store.context.generation
       tick { driver.follow(at: loop.now) }
       wasLastCommitOwn.store(generation == node.store.context.generation, ordering: .relaxed)

@@ -40,6 +40,7 @@ final class CallRouter: RPCService, @unchecked Sendable {
 
   private func answer(_ call: RPCCall) -> RPCOutcome? {
     guard let host else { return extra?.answer(call) ?? .failure(.unknownMethod(call.request.method)) }
+    if let monitor = host.monitor, monitor.cluster.isProbe(call) { return monitor.answer(call) }
     let method = NodeMethod(rawValue: call.request.method)
     guard isOfStore || call.isRelayed || host.gate.admits(call.peer.publicKey, calling: method) else {
       if RegistryService.Call(call).writes {

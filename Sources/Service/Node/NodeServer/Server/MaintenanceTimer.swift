@@ -12,7 +12,7 @@ final class MaintenanceTimer: @unchecked Sendable {
 
   private let host: NodeHost
   private let keeper: PeerKeeper
-  private let own: OwnAddresses
+  private var own: OwnAddresses
   private let hasDHT: Bool
   private let onPermissionChange: () -> Void
   private var alarm: Alarm?
@@ -38,7 +38,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
-    if now >= addressTime {
+    if exchange(&own.inCluster, with: host.monitor?.advertised) != own.inCluster || now >= addressTime {
       (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
     }
     let cards = host.gate.roster.cards

@@ -1,0 +1,109 @@
+import Basics
+import ByteCoding
+import Glibc
+import HypercoreCrypto
+import ProtomuxRPC
+import RegistryCalls
+import RegistryClient
+package import RegistryNode
+package import Transport
+
+/// Decides whether a node with an empty store creates the database of its ``NamedCluster``, or joins it.
+///
+/// Only the node at the first address creates one, and only when all nodes have the same list and no database. A
+/// majority is not enough: the node that is down may be the only one that still has the data.
+package final class ClusterFormation: RPCService {
+  private enum Step {
+    case create
+    case join(Invitation)
+    case wait([String])
+  }
+
+  private static let reminderMilliseconds: UInt64 = 60_000
+
+  private let cluster: NamedCluster
+  private let keyPair = KeyPair.random()
+
+  package init(_ cluster: NamedCluster) { self.cluster = cluster }
+
+  /// Answers probes, and probes all addresses until it can decide.
+  ///
+  /// - Returns: the database to join; nil if this node must create it.
+  package func wait(listeningAt addresses: [TransportAddress], _ reporter: Reporter) throws -> Invitation? {
+    let loop = try TransportLoop.start()
+    defer { waiting { await loop.shutdown() } }
+    let started: Result<RPCServer, any Error> = waiting { [self] in
+      do {
+        return .success(
+          try await .start(on: loop, addresses: addresses, keyPair: keyPair, service: self, logger: reporter.logger))
+      } catch { return .failure(error) }
+    }
+    let (server, pool) = (try started.get(), cluster.connections(on: loop))
+    defer {
+      pool.close()
+      waiting { await server.drain(timeoutMilliseconds: 0) }
+    }
+    var reportTimes: [String: UInt64] = [:]
+    var (backoff, generator) = (Backoff(firstMilliseconds: 200, limitMilliseconds: 2_000), SystemRandomNumberGenerator())
+    while true {
+      let probes = pool.perform { [cluster] in cluster.addresses.map { cluster.probe($0, from: nil, pool) } }
+      let findings = pool.wait { () -> [NamedCluster.Finding]? in
+        let found = probes.compactMap { $0() }
+        return found.count == probes.count ? found : nil
+      }
+      switch step(Array(zip(cluster.addresses, findings))) {
+      case .create: return nil
+      case .join(let invitation): return invitation
+      case .wait(let reasons):
+        for reason in reasons where reportTimes[reason, default: 0] <= loop.now {
+          reportTimes[reason] = loop.now + Self.reminderMilliseconds
+          reporter.notice("waiting for the cluster: \(reason)", event: "cluster")
+        }
+      }
+      usleep(UInt32(TimeScale.scaled(backoff.fail(using: &generator))) * 1_000)
+    }
+  }
+
+  package func respond(to calls: [RPCCall]) -> [RPCOutcome] {
+    calls.map { call in
+      if cluster.isProbe(call) { return cluster.answer(as: keyPair.publicKey, database: nil) }
+      if call.request.method == NamedCluster.method { return .failure(.unknownMethod(NamedCluster.method)) }
+      return .failure(RPCError(RegistryFailure.refused("The node is waiting for its cluster", .catchingUp)))
+    }
+  }
+
+  private func step(_ findings: [(address: TransportAddress, finding: NamedCluster.Finding)]) -> Step {
+    let replies = findings.compactMap { item in item.finding.reply.map { (address: item.address, reply: $0) } }
+    let absent = findings.compactMap { address, finding in
+      switch finding {
+      case .node: nil as String?
+      case .otherSecret: "\(address) has another --cluster-secret, or none"
+      case .unreachable(let reason): "\(address) does not answer: \(reason)"
+      }
+    }
+    guard let own = replies.first(where: { $0.reply.process == cluster.process })?.address else {
+      return .wait(absent + ["no address of --cluster leads to this node"])
+    }
+    for (address, reply) in replies {
+      if let twin = replies.first(where: { $0.reply.process == reply.process && $0.address != address }) {
+        return .wait(["\(address) and \(twin.address) lead to the same node"])
+      }
+    }
+    let members = replies.compactMap { item in item.reply.database.map { (address: item.address, database: $0) } }
+      .filter { $0.database.role == .member }
+    if let first = members.first {
+      guard let other = members.first(where: { $0.database.isForeign(to: first.database) }) else {
+        return .join(first.database.invitation)
+      }
+      return .wait(["\(first.address) and \(other.address) belong to different clusters; stop the wrong one"])
+    }
+    let reasons =
+      absent
+      + replies.compactMap { address, reply in
+        if reply.database != nil { return "\(address) has a database, but is not a member of it" }
+        return reply.list == cluster.list ? nil : "\(address) has another --cluster: \(reply.list)"
+      }
+    guard reasons.isEmpty else { return .wait(reasons) }
+    return own == cluster.addresses[0] ? .create : .wait(["\(cluster.addresses[0]) is to create the database"])
+  }
+}

@@ -1,0 +1,157 @@
+import Autobase
+import Basics
+import ByteCoding
+import Corestore
+import Hypercore
+import HypercoreCrypto
+import ProtomuxRPC
+import RegistryClient
+import RegistryNode
+import Transport
+
+/// Probes the addresses of a ``NamedCluster`` while a node runs: finds the node's own address, connects to the other
+/// nodes, and adds the new ones. No step depends on an earlier one, so any node can stop at any time.
+final class ClusterMonitor: @unchecked Sendable {
+  private struct Target {
+    var reply: ProbeReply?
+    var probe: (() -> NamedCluster.Finding?)?
+    var probeTime: UInt64 = 0
+    var backoff = Backoff(firstMilliseconds: TimeScale.scaled(500), limitMilliseconds: TimeScale.scaled(10_000))
+    /// Whether the node at this address has probed this one since the last probe began.
+    var hasCalled = false
+    /// Since when the new node at this address could have been added.
+    var readySince: UInt64?
+    var refusal = ""
+    /// The problem that was reported last.
+    var problem = ""
+  }
+
+  private static let addressKey = "hypertools/cluster-address"
+  private static let tickMilliseconds: (busy: UInt64, idle: UInt64) = (50, TimeScale.scaled(1_000))
+  /// How long each indexer leaves a new node to the one before it, so that usually only one appends the change.
+  private static let turnMilliseconds: UInt64 = TimeScale.scaled(2_000)
+
+  let cluster: NamedCluster
+  /// The address of the cluster that leads to this node, once a probe has shown it.
+  private var own: TransportAddress?
+  /// That address as the node last knew it. Its cards must keep it while the name does not resolve after a restart.
+  private(set) var advertised: String?
+  private unowned let host: NodeHost
+  private let reporter: Reporter
+  private let pool: ConnectionPool
+  private var targets: [TransportAddress: Target]
+  private var alarm: Alarm?
+
+  init(_ cluster: NamedCluster, _ host: NodeHost, _ reporter: Reporter, on loop: TransportLoop) {
+    (self.cluster, self.host, self.reporter, pool) = (cluster, host, reporter, cluster.connections(on: loop))
+    targets = Dictionary(uniqueKeysWithValues: cluster.addresses.map { ($0, Target()) })
+    let stored = try? host.node.base.local?.userData(Self.addressKey)
+    advertised = cluster.addresses.map { "\($0)" }.first { Array($0.utf8) == stored }
+    alarm = Alarm(on: loop) { [weak self] in self?.tick(at: $0) }
+  }
+
+  /// Call it once the node listens.
+  func start() { tick(at: pool.loop.now) }
+
+  func answer(_ call: RPCCall) -> RPCOutcome {
+    do {
+      var database = try ownDatabase()
+      // The caller may be missing from this node's list: the cluster grows before its nodes restart with a longer one.
+      if case let text = String(decoding: call.request.value, as: UTF8.self), Contact.carries(text),
+        let address = TransportAddress(text), targets.count < 256
+      {
+        targets[address, default: Target()].hasCalled = true
+        database.refusal = targets[address]?.refusal ?? ""
+      }
+      return cluster.answer(as: host.keyPair.publicKey, database: database)
+    } catch { return .failure(RPCError(RegistryFailure(error))) }
+  }
+
+  private func ownDatabase() throws -> ProbeReply.Database {
+    try ProbeReply.Database(of: host.node, server: host.keyPair.publicKey, dht: host.driver.dht)
+  }
+
+  private func tick(at now: UInt64) {
+    defer {
+      let isBusy = targets.values.contains { $0.probe != nil }
+      alarm?.set(now + (isBusy ? Self.tickMilliseconds.busy : Self.tickMilliseconds.idle))
+    }
+    guard let mine = try? ownDatabase() else { return }
+    for (address, var target) in targets {
+      if let finding = target.probe?() {
+        var generator = SystemRandomNumberGenerator()
+        if finding.reply != target.reply { target.backoff.reset() }
+        (target.probe, target.reply) = (nil, finding.reply)
+        target.probeTime = now + target.backoff.fail(using: &generator)
+        let problem = follow(finding, at: address, mine)
+        if exchange(&target.problem, with: problem) != problem, !problem.isEmpty {
+          reporter.notice("\(address) \(problem)", event: "cluster")
+        }
+      }
+      add(&target, at: address, mine, now: now)
+      if target.probe == nil, target.hasCalled || now >= target.probeTime && !isSettled(target, mine, now: now) {
+        // Only a new node asks to be probed in turn, and never in answer to such a request, so the exchange ends.
+        let asks = !exchange(&target.hasCalled, with: false) && mine.role == .new
+        target.probe = cluster.probe(address, from: asks ? own : nil, pool)
+      }
+      let isGone = target.probe == nil && target.reply == nil && !cluster.addresses.contains(address)
+      targets[address] = isGone ? nil : target
+    }
+  }
+
+  /// Whether another probe would tell nothing: the address leads to this node, or to one whose heartbeats arrive.
+  private func isSettled(_ target: Target, _ mine: ProbeReply.Database, now: UInt64) -> Bool {
+    guard let reply = target.reply, let theirs = reply.database else { return false }
+    return reply.process == cluster.process
+      || own != nil && mine.role != .new && theirs.role != .new
+        && host.driver.cards.presence(of: theirs.writer, now: now) == .up
+  }
+
+  /// Acts on the result of a probe.
+  ///
+  /// - Returns: what to tell the operator about the address; empty if nothing.
+  private func follow(_ finding: NamedCluster.Finding, at address: TransportAddress, _ mine: ProbeReply.Database)
+    -> String
+  {
+    if finding == .otherSecret { return "has another --cluster-secret, or none" }
+    guard let reply = finding.reply, let theirs = reply.database else { return "" }
+    if reply.process == cluster.process {
+      if let own, own != address { return "leads to this node, and so does \(own)" }
+      own = address
+      guard exchange(&advertised, with: "\(address)") != advertised else { return "" }
+      try? host.node.store.write { try host.node.base.local?.setUserData(Self.addressKey, Array("\(address)".utf8)) }
+      return ""
+    }
+    if theirs.isForeign(to: mine) { return "belongs to another cluster; with an empty store, it would join this one" }
+    let server = theirs.invitation.server
+    guard server != host.keyPair.publicKey, !host.gate.roster.removed.contains(server) else { return "" }
+    if host.gate.vouched.insert(server).inserted { host.gate.review() }
+    host.peers?.found(server, at: [address])
+    return theirs.refusal.isEmpty ? "" : "cannot add this node yet: \(theirs.refusal)"
+  }
+
+  /// Adds the node at an address, if it is new and its heartbeats name that address.
+  private func add(_ target: inout Target, at address: TransportAddress, _ mine: ProbeReply.Database, now: UInt64) {
+    let (driver, since) = (host.driver, target.readySince.take() ?? now)
+    guard mine.role == .member, let theirs = target.reply?.database, theirs.role == .new, !theirs.isForeign(to: mine),
+      driver.cards.presence(of: theirs.writer, now: now) == .up,
+      driver.card(of: theirs.writer)?.contact?.addresses.first == "\(address)"
+    else { return target.refusal = "" }
+    let admission = ClusterAdmission(of: theirs.writer, at: "\(address)", driver, now: now)
+    do {
+      // A node that is behind may not know the member that had the address.
+      guard try host.status().obstacles.isEmpty, try driver.node.base.reading(admission.plan) != nil else { return }
+      (target.readySince, target.refusal) = (since, "")
+      guard now >= since + UInt64(admission.rank) * Self.turnMilliseconds, driver.isWriteLockFree,
+        let plan = try admission.append()
+      else { return }
+      host.tick { driver.committed(at: now) }
+      let replaced = plan.replaced.map { " in place of \(KeyIdentifier.encode($0))" }.joined(separator: " and")
+      reporter.notice("I have added \(KeyIdentifier.encode(theirs.writer)) at \(address)\(replaced)", event: "cluster")
+    } catch {
+      let text = (error as? ClusterAdmission.Refusal)?.text ?? "\(RegistryFailure(error))"
+      guard exchange(&target.refusal, with: text) != text else { return }
+      reporter.notice("I cannot add the new node at \(address) yet: \(text)", event: "not-added")
+    }
+  }
+}
