@@ -55,7 +55,7 @@ struct MakeTokenCommand: ParsableCommand {
     guard fstat(input.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_size < 16 << 20 else {
       throw ToolError(.usage, "\(file) is not a file of tokens")
     }
-    guard status.st_mode & 0o077 == 0 else {
+    guard SecretFile.exposure(status) == 0 else {
       throw ToolError(
         .refused, "other users can read or change \(file)",
         hint: "chmod 600 \(file), and replace its tokens if another user may have read them")

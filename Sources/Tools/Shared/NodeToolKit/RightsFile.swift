@@ -49,7 +49,8 @@ struct RightsFile: RightsSource {
 
   private static func stamp(_ path: String) -> [Int]? {
     var status = stat()
-    return stat(path, &status) == 0 ? [status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size] : nil
+    guard stat(path, &status) == 0 else { return nil }
+    return [status.st_ctim.tv_sec, status.st_ctim.tv_nsec, status.st_size, Int(truncatingIfNeeded: status.st_ino)]
   }
 
   private func read() throws(ToolError) -> Reading {
@@ -75,11 +76,11 @@ struct RightsFile: RightsSource {
       reading.problem = ToolError(.usage, "\(path): there is no token", hint: hint)
     }
     // Every user who can read a token can use it.
-    if status.st_mode & 0o077 != 0, !hasKeys || reading.lines.contains(where: \.grant.isOfToken) {
+    if SecretFile.exposure(status) != 0, !hasKeys || reading.lines.contains(where: \.grant.isOfToken) {
       reading.problem = ToolError(
         .refused, "other users can read or change the tokens in \(path)",
         hint: "chmod 600 \(path), and replace the tokens if another user may have read them")
-    } else if status.st_mode & 0o022 != 0 {
+    } else if SecretFile.exposure(status) & 0o022 != 0 {
       reading.problem = ToolError(
         .refused, "other users can change the permissions in \(path)", hint: "chmod go-w \(path)")
     }

@@ -48,6 +48,8 @@ extension Checkup {
       ]
     }
     var findings: [Finding] = []
+    // The top of a volume belongs to root, whoever uses it.
+    if info.st_uid == 0 { stat(directory + "/secrets", &info) }
     if info.st_uid != geteuid() {
       findings.append(
         .warn(
@@ -113,7 +115,7 @@ extension Checkup {
     var info = stat()
     guard stat(path, &info) == 0 else { return .warn("secrets", "\(path) cannot be examined") }
     let mode = info.st_mode & 0o777
-    guard mode & 0o077 != 0 else { return nil }
+    guard SecretFile.exposure(info) != 0 else { return nil }
     return .warn(
       "secrets", "\(path) has mode \(String(mode, radix: 8)): others can read it",
       hint: "chmod \(String(wanted, radix: 8)) \(path)")

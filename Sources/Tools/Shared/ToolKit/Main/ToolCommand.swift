@@ -5,6 +5,7 @@ extension ToolCommand {
   /// Runs the tool with the arguments of the process.
   public static func main() {
     do {
+      try FirstProcess.stepAside()
       let arguments = try MessageOptions.current.get().rest
       ProcessArguments.warn()
       var command = try parse(arguments)

@@ -3,7 +3,7 @@ import Glibc
 public import HypercoreCrypto
 
 /// A file with the 64 bytes of an Ed25519 secret key, raw or as 128 hex digits and a line feed. A user who can read the
-/// file can sign as its owner, so only the owner may have access.
+/// file can sign as its owner, so no other user may have access.
 public enum KeyFile {
   /// Reads the key pair from a file.
   ///
@@ -44,7 +44,7 @@ public enum KeyFile {
     var status = stat()
     if fstat(descriptor, &status) != 0 { throw .system("cannot read \(path)", errno) }
     guard status.st_mode & S_IFMT == S_IFREG else { throw ToolError(.usage, "\(path) is not a file") }
-    guard status.st_mode & 0o077 == 0 else {
+    guard SecretFile.exposure(status) == 0 else {
       throw ToolError(
         .refused, "other users can read or change the secret key in \(path)",
         hint: "chmod 600 \(path), and make a new key if another user may have read it")
