@@ -4,6 +4,7 @@ const Definition = require('./database/definition')
 const mendLookups = require('./database/lookup')
 const apply = require('./database/rule')
 const View = require('./database/view')
+require('./database/links')
 
 const registry = new Definition(JSON.stringify({
   format: 1,

@@ -11,7 +11,7 @@ const keys = require('hypercore-id-encoding')
 const { Database, Definition } = require('./database')
 
 const usage = `Usage: node member.js [--storage DIR] [--bootstrap KEY] [--listen HOST:PORT] [--peer KEY@HOST:PORT]…
-                      [--add-writer KEY]… [--programs FILE]`
+                      [--add-writer KEY]… [--programs FILE] [--system KEY]`
 
 /** @param {string} text */
 function address (text) {
@@ -27,15 +27,27 @@ function fail (reason) {
 }
 
 /**
+ * Autobase skips a short jump, and gives up on any after five seconds. Both would leave the node behind without a word.
+ *
+ * @param {any} jump the fast-forward to the key of --system
+ */
+async function insistOn (jump) {
+  Object.assign(jump, { minimum: 1, timeout: 30000 })
+  await jump.upgrade()
+  if (jump.failed || jump.length === 0) fail('no peer sent the state of --system; see `registry-admin key system`')
+}
+
+/**
  * Starts a node by the options of a command line, and prints its keys and the signed state.
  *
  * @param {string[]} args
+ * @param {(line: string) => void} [say]
  * @returns {Promise<Database>}
  */
-async function start (args) {
+async function start (args, say = console.log) {
   const [one, many] = [{ type: 'string' }, { type: 'string', multiple: true }]
-  const options = { storage: one, bootstrap: one, listen: one, programs: one, peer: many, 'add-writer': many }
-  const { values } = parseArgs({ args, options: { ...options, help: { type: 'boolean' } } })
+  const options = { storage: one, bootstrap: one, listen: one, programs: one, system: one, peer: many }
+  const { values } = parseArgs({ args, options: { ...options, 'add-writer': many, help: { type: 'boolean' } } })
   if (values.help) {
     console.log(usage)
     process.exit(0)
@@ -47,14 +59,16 @@ async function start (args) {
   const store = new Corestore(storage)
   const database = new Database(store, values.bootstrap ?? null, {
     definition: new Definition(fs.readFileSync(path.join(__dirname, 'definition.json'))),
-    programs: values.programs && require(path.resolve(values.programs))
+    programs: values.programs && require(path.resolve(values.programs)),
+    fastForward: values.system ? { key: keys.decode(values.system) } : true
   })
   const { base } = database
   base.on('interrupt', fail)
   base.on('error', fail)
+  if (values.system) insistOn(base.fastForwarding).catch(fail)
   await database.ready()
   const keyPair = await store.createKeyPair('member')
-  console.log(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
+  say(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
 
   /** @type {(isInitiator: boolean, socket: any, key?: Uint8Array) => void} */
   const replicate = (isInitiator, socket, key) => {
@@ -77,7 +91,7 @@ async function start (args) {
     const { host, port } = address(values.listen)
     const server = net.createServer((/** @type {any} */ socket) => replicate(false, socket)).on('error', fail)
     server.listen(port, host, () => {
-      console.log(`listening ${keys.encode(keyPair.publicKey)}@${values.listen.replace(/\d+$/, server.address().port)}`)
+      say(`listening ${keys.encode(keyPair.publicKey)}@${values.listen.replace(/\d+$/, server.address().port)}`)
     })
   }
 
@@ -86,7 +100,7 @@ async function start (args) {
   setInterval(() => {
     const { key, signedLength } = database.view.core
     const line = `signed ${keys.encode(key)} ${signedLength}`
-    if (line !== last) console.log(last = line)
+    if (line !== last) say(last = line)
   }, 500)
   for (const key of values['add-writer'] ?? []) await database.append('add-writer', keys.decode(key))
   return database

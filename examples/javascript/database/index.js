@@ -6,6 +6,7 @@ const Definition = require('./definition')
 const patches = require('./patches')
 const apply = require('./rule')
 const View = require('./view')
+require('./links')
 
 /** A member of a database. It takes the definition from the log, so it follows every change of the schema. */
 class Database {
@@ -15,6 +16,7 @@ class Database {
    * @param {object} options any others go to Autobase
    * @param {Definition} options.definition for founding, and for a registry that is not extended
    * @param {Record<string, import('./rule').Program>} [options.programs] by NAME@VERSION
+   * @param {boolean | { key: Uint8Array }} [options.fastForward] with the system key, after a restore
    */
   constructor (store, key, { definition, programs, ...options }) {
     this.founding = definition

@@ -11,6 +11,7 @@ package enum JavaScriptFiles {
     ("database/fields.js", PackageResources.fields_js),
     ("database/index.js", PackageResources.index_js),
     ("database/limits.js", PackageResources.limits_js),
+    ("database/links.js", PackageResources.links_js),
     ("database/lookup.js", PackageResources.lookup_js),
     ("database/merges.js", PackageResources.merges_js),
     ("database/models.js", PackageResources.models_js),
@@ -25,5 +26,6 @@ package enum JavaScriptFiles {
   /// Programs to begin with.
   package static let programs: [File] = [
     ("generate.js", PackageResources.generate_js), ("member.js", PackageResources.member_js),
+    ("reader.js", PackageResources.reader_js),
   ]
 }

@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import JSON
 import Registry
+import StoreToolKit
 import ToolKit
 
 /// Reports what it means to continue without a quorum, before and after the change.
@@ -30,20 +31,37 @@ extension RecoverQuorumCommand {
     if let result {
       try output.line("The \(plan.noun) continues without \(lost).")
       if !result.verdict.isFinal { try output.line(plan.evidence.nodes.beside("It \(result.verdict.wait).")) }
-      try output.line("The database view key is now \(options.text(result.viewKey)). Readers follow by themselves.")
+      try output.line(
+        "The database view key is now \(options.text(result.viewKey)). "
+          + "Readers with --base follow; JavaScript readers of the old view key get nothing new.")
     } else if !lost.isEmpty {
       try output.line("would continue without \(lost):")
       try tell(plan, to: output)
     }
     try output.flush()
     guard result != nil else { return }
-    Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the \(plan.noun) can lose one again")
-    let decider =
-      replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
-    let (returning, them) = plan.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
-    Messages.hint(
-      "if \(returning) back, you need do nothing: the \(plan.noun) takes in what was written there, and `add-writer` makes "
-        + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then \(decider) decides alone"))
+    if replacement.indexers.count < 3 {
+      Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the \(plan.noun) can lose one again")
+    }
+    let store = location.isNamed ? " --store \(SafeText.word(try location.resolve().path))" : ""
+    if plan.outdated.isEmpty {
+      let decider =
+        replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
+      let (returning, them) = plan.lost.count == 1 ? ("it comes", "it an indexer") : ("they come", "them indexers")
+      Messages.hint(
+        "if \(returning) back, you need do nothing: the \(plan.noun) takes in what was written there, and `add-writer` makes "
+          + "\(them) again" + (replacement.indexers.count > 1 ? "" : "; until then \(decider) decides alone"))
+    } else {
+      Messages.hint(
+        "nodes that do not know this operation stop if they come back; before you remove any, run "
+          + "`registry-admin confirm\(store) \(plan.outdated.map { options.text($0) }.joined(separator: " "))`")
+    }
+    // By key, since a successor often takes the name.
+    for key in plan.lost {
+      Messages.hint(
+        "\(plan.evidence.nodes.name(key) ?? "a lost node") is still a member; if it is gone for good, run "
+          + "`registry-admin remove-writer\(store) \(options.text(key))`")
+    }
   }
 
   private func tell(_ plan: Plan, to output: Output) throws {

@@ -27,6 +27,8 @@ extension RecoverQuorumCommand {
     var entryCount: Int?
     var refusal: ToolError?
     var hasGrants = false
+    /// The lost indexers that may not know the operation. They cannot follow, and hold up their own removal.
+    var outdated: [Fixed32] = []
   }
 
   func perform() throws {
@@ -109,6 +111,7 @@ extension RecoverQuorumCommand {
         .replaceIndexers(
           replacement.indexers, systemKey: replacement.system.key, systemLength: replacement.system.length))
     ]
+    plan.outdated = try FeatureGate(node).doubt(about: plan.operations[0].operation)?.members.map(\.key) ?? []
     plan.replacement = replacement
     plan.stages = [
       Quorum(phase: .before, indexers: status.indexers, up: status.indexers.filter(evidence.isUp)),
