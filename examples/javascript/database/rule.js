@@ -135,7 +135,10 @@ const handlers = {
   },
 
   async 'replace-indexers' ({ indexers, key, length }, { host }) {
-    if (indexers.length > 0) await host.fork(indexers, { key, length })
+    if (indexers.length === 0 || !await host.fork(indexers, { key, length })) return
+    // A fork rewrites the last final blocks in a draft of the system core. If nothing has become final since the
+    // indexers changed, these are in its prologue, which Hypercore would guard even in the draft: "Fork failed".
+    host.system.core.state.prologue = null
   },
 
   write: writing(false),
