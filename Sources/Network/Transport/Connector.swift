@@ -113,7 +113,7 @@ public enum Connector {
     switch address {
     case .tcp(let host, _) where HostName.isMistypedAddress(host):
       socket = eventLoop.makeFailedFuture(HostName.Unknown())
-    case .tcp(let host, let port): 
+    case .tcp(let host, let port):
       socket = bootstrap.resolver(HostLookup(host, port: port, on: eventLoop)).connect(host: host, port: port)
     case .unix(let path): socket = bootstrap.connect(unixDomainSocketPath: path)
     }

@@ -2,19 +2,29 @@ internal import Dispatch
 internal import Glibc
 internal import NIOCore
 internal import NIOPosix
+internal import Synchronization
 
 /// Resolves the host of one dial, on a thread of its own. NIO's resolver has one queue, in which a name that gets no
 /// answer, such as that of a stopped container, delays the dials to all other peers beyond their time limit.
-struct HostLookup: Resolver, Sendable {
+final class HostLookup: Resolver, Sendable {
   private let addresses: EventLoopFuture<[SocketAddress]>
+  private let pending = Mutex<EventLoopPromise<[SocketAddress]>?>(nil)
 
   init(_ host: String, port: Int, on eventLoop: any EventLoop) {
     let promise = eventLoop.makePromise(of: [SocketAddress].self)
     addresses = promise.futureResult
     if let literal = try? Self.resolve(host, port, flags: AI_NUMERICHOST) {
       promise.succeed(literal)
-    } else {
-      DispatchQueue(label: "lookup").async { promise.completeWith(Result { try Self.resolve(host, port, flags: 0) }) }
+      return
+    }
+    pending.withLock { $0 = promise }
+    // A loop that shuts down fails its scheduled tasks, and must get no result after that.
+    let limit = eventLoop.scheduleTask(in: .minutes(10)) {}
+    limit.futureResult.whenComplete { [self] _ in pending.withLock { $0.take() }?.fail(HostName.Unknown()) }
+    addresses.whenComplete { _ in limit.cancel() }
+    DispatchQueue(label: "lookup").async { [self] in
+      let result = Result { try Self.resolve(host, port, flags: 0) }
+      pending.withLock { $0.take()?.completeWith(result) }
     }
   }
 

@@ -16,7 +16,9 @@ struct InitCommand: ParsableCommand {
   var listen: [ListenAddress] = []
 
   func validate() throws {
-    if !listen.isEmpty, !founding.cluster.isGiven { throw ValidationError("--listen needs --cluster; `run` starts a node") }
+    if !listen.isEmpty, !founding.cluster.isGiven {
+      throw ValidationError("--listen needs --cluster; `run` starts a node")
+    }
   }
 
   func run() throws { try Setup(location: location, options: options, founding: founding, listen: listen).perform() }

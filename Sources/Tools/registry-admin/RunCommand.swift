@@ -38,6 +38,7 @@ struct RunCommand: ParsableCommand {
     let plan =
       (founding.join ?? founding.joinFile) != nil ? ["--joins"] : founding.isPrivate ? ["--founds-private"] : []
     try Self.check(program ?? "rpc-serve", arguments + plan)
+    if founding.cluster.isGiven { Signals.outliveTerminal() }
     try Setup(location: location, options: options, founding: founding, listen: listen).perform()
     var words = arguments.map { strdup($0) } + [nil]
     defer { for word in words { free(word) } }

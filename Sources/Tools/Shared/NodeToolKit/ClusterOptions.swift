@@ -1,4 +1,4 @@
-package import ArgumentParser
+import ArgumentParser
 import Glibc
 package import NodeServer
 import RegistryNode
@@ -74,7 +74,8 @@ package struct ClusterOptions: ParsableArguments {
     let secret = status.st_size > 4 * secretCounts.upperBound ? [] : (try reader.next() ?? []).filter { $0 > 0x20 }
     guard secretCounts ~= secret.count else {
       throw ToolError(
-        .usage, "the cluster secret \(path) must have \(secretCounts.lowerBound) to \(secretCounts.upperBound) characters",
+        .usage,
+        "the cluster secret \(path) must have \(secretCounts.lowerBound) to \(secretCounts.upperBound) characters",
         hint: hint)
     }
     return secret
@@ -86,7 +87,8 @@ extension NamedCluster {
   package func listenAddresses(_ listen: [ListenAddress]) throws(ToolError) -> [TransportAddress] {
     let all = listen.isEmpty ? [listenAddress].compactMap(\.self) : listen.map(\.address).filter { $0 != .dht }
     guard all.contains(where: { if case .tcp(_, 1...) = $0 { true } else { false } }) else {
-      throw ToolError(.usage, "--cluster needs --listen HOST:PORT here, with the port at which the others reach this node")
+      throw ToolError(
+        .usage, "--cluster needs --listen HOST:PORT here, with the port at which the others reach this node")
     }
     return all
   }

@@ -34,12 +34,8 @@ struct Setup {
     let setup = try NodeSetup(founding.schema.map(DescriptionFile.read), isPrivate: founding.isPrivate)
     let cluster = try founding.cluster.read()
     let store = try location.open(create: true)
-    var found: Invitation?
-    if let cluster, try !RegistryNode.hasRegistry(store) {
-      found = try ClusterFormation(cluster)
-        .wait(listeningAt: cluster.listenAddresses(listen), Reporter(isVerbose: false, isJSON: options.json))
-      bootstrap = found?.registry
-    }
+    let found = try database(of: cluster, for: store)
+    bootstrap = found?.registry ?? bootstrap
     // A new database has no second history of any log.
     if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
     let node = try RegistryNode.forTool(
@@ -69,7 +65,8 @@ struct Setup {
       if let own = schema.own { try output.line("Schema: \(own.title)") }
       try output.line(
         isInvited
-          ? (cluster == nil ? "My invitation is accepted. " : "") + "I become a member once I run." : Self.role(of: node, isPlain: isPlain)
+          ? (cluster == nil ? "My invitation is accepted. " : "") + "I become a member once I run."
+          : Self.role(of: node, isPlain: isPlain)
       )
       try keys.write(to: output, options)
     }
@@ -102,6 +99,25 @@ struct Setup {
       let command = try node.admission(options.text)
     {
       Messages.hint("run this on an indexer: `\(command)`")
+    }
+  }
+
+  /// With an empty store, waits for the cluster.
+  ///
+  /// - Returns: the database to join, if any.
+  private func database(of cluster: NamedCluster?, for store: Corestore) throws -> Invitation? {
+    let directory = try location.resolve().path
+    let holder = NodeLock.holder(directory: directory)
+    guard try !RegistryNode.hasRegistry(store) else { return nil }
+    if let holder {
+      throw ToolError(
+        .refused, "process \(holder) is waiting for its cluster with this store", hint: "its log says what it waits for"
+      )
+    }
+    guard let cluster else { return nil }
+    return try withExtendedLifetime(NodeLock(directory: directory)) {
+      try ClusterFormation(cluster)
+        .wait(listeningAt: cluster.listenAddresses(listen), Reporter(isVerbose: false, isJSON: options.json))
     }
   }
 

@@ -76,9 +76,7 @@ public final class CardExchange {
   /// The ``NodeCard/parting`` for the next card of this node.
   var parting: Checkout?
   /// The settings that this node enforces. A command may be waiting to hear of a change, so the next card is due soon.
-  package var settingStamps: SettingStamps? {
-    didSet { renewalTime = renewalTime.map { min($0, earliestRenewalTime) } }
-  }
+  package var settingStamps: SettingStamps? { didSet { renewSoon() } }
   var makeCapabilities: () -> NodeCapabilities? = { nil }
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]
@@ -90,6 +88,8 @@ public final class CardExchange {
     self.author = author
     self.settings = settings
   }
+
+  package func renewSoon() { renewalTime = renewalTime.map { min($0, earliestRenewalTime) } }
 
   func remember(_ card: NodeCard) {
     table.put(card, isNews: false, now: 0)

@@ -116,6 +116,8 @@ public struct LiveStatus: Sendable {
   package var isStarting = false
   /// Why the node cannot apply the next operation.
   package var programProblem: String?
+  /// What a node with `--cluster` waits for while it is not a full member.
+  package var joining: String?
   /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.
   package var copies: ReplicaStatus?
   package var scrub: ScrubReport?

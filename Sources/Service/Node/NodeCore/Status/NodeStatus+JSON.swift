@@ -27,6 +27,7 @@ extension NodeStatus {
         object["storeProblem"] = problem.json
       }
       if let problem = live.programProblem { object["programProblem"] = .string(problem) }
+      if let text = live.joining { object["joining"] = .string(text) }
       object["listening"] = .array(live.listening.map { .string($0) })
       object["addresses"] = .array(live.addresses.map { .string($0) })
       object["dht"] = live.dht.isEmpty ? .null : .string(live.dht)
@@ -72,7 +73,7 @@ extension LiveStatus {
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
     standstill = json["standstill"]?.unsigned
-    programProblem = json["programProblem"]?.string
+    (programProblem, joining) = (json["programProblem"]?.string, json["joining"]?.string)
     listening = list("listening") { $0.string } ?? []
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
     closedDoors = list("closedDoors") { Fixed32($0) } ?? []

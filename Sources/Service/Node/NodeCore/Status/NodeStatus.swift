@@ -45,8 +45,14 @@ public struct NodeStatus: Sendable {
     waits = (live?.obstacles ?? []) + others + (live?.isolations ?? [])
     let admission = try node.admission(name)
     waits += programWaits(node, name)
-    waits += (divergence?.waits(otherMembers, name) ?? []) + admissionWaits(admission, name)
-    if divergence?.isFitToVote != false { waits += membershipWaits(admission, name) }
+    waits += divergence?.waits(otherMembers, name) ?? []
+    if let text = live?.joining {
+      // The usual advice, `add-writer`, would keep the member that this node replaces.
+      waits.append(NodeWait(.joining, text))
+    } else {
+      waits += admissionWaits(admission, name)
+      if divergence?.isFitToVote != false { waits += membershipWaits(admission, name) }
+    }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }

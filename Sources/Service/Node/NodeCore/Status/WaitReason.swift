@@ -1,7 +1,7 @@
 extension NodeStatus {
   /// Why a node waits, or what is wrong with it. Programs rely on the raw values; `registry-admin(1)` explains them.
   package enum Reason: String, CaseIterable, Sendable {
-    case bootstrap, membership, recovery, interrupted, store, program, node, stage
+    case bootstrap, membership, joining, recovery, interrupted, store, program, node, stage
     case diskFull = "disk-full"
     case diskLow = "disk-low"
     case firstNode = "first-node"
@@ -41,7 +41,8 @@ extension NodeStatus {
     /// What other nodes do never stops the service: it would take all nodes from a load balancer at once.
     package var severity: Severity {
       switch self {
-      case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged: .stopsService
+      case .bootstrap, .recovery, .interrupted, .store, .program, .node, .stage, .diskFull, .diverged, .joining:
+        .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
         .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged, .otherCluster, .clone,
         .backup, .compaction, .clock:

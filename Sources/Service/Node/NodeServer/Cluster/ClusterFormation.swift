@@ -44,7 +44,9 @@ package final class ClusterFormation: RPCService {
       waiting { await server.drain(timeoutMilliseconds: 0) }
     }
     var reportTimes: [String: UInt64] = [:]
-    var (backoff, generator) = (Backoff(firstMilliseconds: 200, limitMilliseconds: 2_000), SystemRandomNumberGenerator())
+    var (backoff, generator) = (
+      Backoff(firstMilliseconds: 200, limitMilliseconds: 2_000), SystemRandomNumberGenerator()
+    )
     while true {
       let probes = pool.perform { [cluster] in cluster.addresses.map { cluster.probe($0, from: nil, pool) } }
       let findings = pool.wait { () -> [NamedCluster.Finding]? in
@@ -82,7 +84,7 @@ package final class ClusterFormation: RPCService {
       }
     }
     guard let own = replies.first(where: { $0.reply.process == cluster.process })?.address else {
-      return .wait(absent + ["no address of --cluster leads to this node"])
+      return .wait(absent + [NamedCluster.notListedText])
     }
     for (address, reply) in replies {
       if let twin = replies.first(where: { $0.reply.process == reply.process && $0.address != address }) {
@@ -100,7 +102,10 @@ package final class ClusterFormation: RPCService {
     let reasons =
       absent
       + replies.compactMap { address, reply in
-        if reply.database != nil { return "\(address) has a database, but is not a member of it" }
+        if reply.database != nil {
+          return
+            "\(address) has a database, but is not a member of it; if no member is left, back its store up and empty it"
+        }
         return reply.list == cluster.list ? nil : "\(address) has another --cluster: \(reply.list)"
       }
     guard reasons.isEmpty else { return .wait(reasons) }

@@ -19,8 +19,11 @@ final class ClusterMonitor: @unchecked Sendable {
     var backoff = Backoff(firstMilliseconds: TimeScale.scaled(500), limitMilliseconds: TimeScale.scaled(10_000))
     /// Whether the node at this address has probed this one since the last probe began.
     var hasCalled = false
+    /// Until when to keep an address that is not in the list, and does not answer.
+    var expiry: UInt64 = 0
     /// Since when the new node at this address could have been added.
     var readySince: UInt64?
+    /// Why this node does not add the one at this address.
     var refusal = ""
     /// The problem that was reported last.
     var problem = ""
@@ -30,12 +33,19 @@ final class ClusterMonitor: @unchecked Sendable {
   private static let tickMilliseconds: (busy: UInt64, idle: UInt64) = (50, TimeScale.scaled(1_000))
   /// How long each indexer leaves a new node to the one before it, so that usually only one appends the change.
   private static let turnMilliseconds: UInt64 = TimeScale.scaled(2_000)
+  /// Longer than name servers usually keep an outdated answer.
+  private static let patienceMilliseconds: UInt64 = TimeScale.scaled(60_000)
+  private static let foreignText =
+    "belongs to another cluster; empty the stores of the wrong one, and its nodes join the other"
 
   let cluster: NamedCluster
   /// The address of the cluster that leads to this node, once a probe has shown it.
   private var own: TransportAddress?
   /// That address as the node last knew it. Its cards must keep it while the name does not resolve after a restart.
   private(set) var advertised: String?
+  var onAdvertise: (String) -> Void = { _ in }
+  /// When to report that no address leads to this node.
+  private var searchDeadline: UInt64?
   private unowned let host: NodeHost
   private let reporter: Reporter
   private let pool: ConnectionPool
@@ -51,7 +61,35 @@ final class ClusterMonitor: @unchecked Sendable {
   }
 
   /// Call it once the node listens.
-  func start() { tick(at: pool.loop.now) }
+  func start() {
+    searchDeadline = pool.loop.now + Self.patienceMilliseconds
+    tick(at: pool.loop.now)
+  }
+
+  /// What the node waits for until it is a full member. It is not ready meanwhile, so that a rollout stops at it.
+  var joining: String? {
+    guard let mine = try? ownDatabase(), case let base = host.node.base else { return nil }
+    switch mine.role {
+    case .member:
+      let isToVote = (base.info.pendingIndexers + base.info.indexers.map(\.key)).contains(mine.writer)
+      return isToVote && !base.activeIndexers.contains(mine.writer) ? "its vote in the cluster to take effect" : nil
+    case .other:
+      return (try? base.reading { try base.member(mine.writer) })?.isRemoved == true
+        ? "an operator: this node was removed or replaced; with an empty store, it would join as a new one" : nil
+    case .new:
+      let members = cluster.addresses.compactMap { targets[$0]?.reply?.database }
+        .filter { $0.role == .member && !$0.isForeign(to: mine) }
+      let reason: String? =
+        own == nil
+        ? NamedCluster.notListedText : members.isEmpty ? "none answers" : members.map(\.refusal).first { !$0.isEmpty }
+      return "a member of --cluster to add it" + (reason.map { ": \($0)" } ?? ", which needs no command")
+    }
+  }
+
+  var foreignNodes: [NodeWait] {
+    targets.filter { $1.problem == Self.foreignText }.map { "an operator: \($0) \($1.problem)" }.sorted()
+      .map { NodeWait(.otherCluster, $0) }
+  }
 
   func answer(_ call: RPCCall) -> RPCOutcome {
     do {
@@ -60,7 +98,11 @@ final class ClusterMonitor: @unchecked Sendable {
       if case let text = String(decoding: call.request.value, as: UTF8.self), Contact.carries(text),
         let address = TransportAddress(text), targets.count < 256
       {
+        // What a probe found before this caller started says nothing about it.
+        if targets[address]?.expiry ?? 0 <= pool.loop.now { targets[address]?.refusal = "" }
         targets[address, default: Target()].hasCalled = true
+        targets[address]?.expiry = pool.loop.now + Self.patienceMilliseconds
+        alarm?.set(pool.loop.now)
         database.refusal = targets[address]?.refusal ?? ""
       }
       return cluster.answer(as: host.keyPair.publicKey, database: database)
@@ -77,24 +119,31 @@ final class ClusterMonitor: @unchecked Sendable {
       alarm?.set(now + (isBusy ? Self.tickMilliseconds.busy : Self.tickMilliseconds.idle))
     }
     guard let mine = try? ownDatabase() else { return }
+    if own == nil, now >= searchDeadline ?? .max {
+      searchDeadline = nil
+      reporter.notice(NamedCluster.notListedText, event: "cluster")
+    }
     for (address, var target) in targets {
       if let finding = target.probe?() {
         var generator = SystemRandomNumberGenerator()
         if finding.reply != target.reply { target.backoff.reset() }
         (target.probe, target.reply) = (nil, finding.reply)
         target.probeTime = now + target.backoff.fail(using: &generator)
+        if case .unreachable(let reason) = finding { target.refusal = "a member cannot reach \(address): \(reason)" }
         let problem = follow(finding, at: address, mine)
         if exchange(&target.problem, with: problem) != problem, !problem.isEmpty {
           reporter.notice("\(address) \(problem)", event: "cluster")
         }
       }
-      add(&target, at: address, mine, now: now)
+      if target.reply != nil { add(&target, at: address, mine, now: now) }
       if target.probe == nil, target.hasCalled || now >= target.probeTime && !isSettled(target, mine, now: now) {
-        // Only a new node asks to be probed in turn, and never in answer to such a request, so the exchange ends.
-        let asks = !exchange(&target.hasCalled, with: false) && mine.role == .new
+        // The other node may lack this one in its list. Its probe in turn asks for no further one, so the exchange ends.
+        let asks =
+          !exchange(&target.hasCalled, with: false) && (mine.role == .new || target.problem == Self.foreignText)
         target.probe = cluster.probe(address, from: asks ? own : nil, pool)
       }
-      let isGone = target.probe == nil && target.reply == nil && !cluster.addresses.contains(address)
+      let isGone =
+        target.probe == nil && target.reply == nil && now >= target.expiry && !cluster.addresses.contains(address)
       targets[address] = isGone ? nil : target
     }
   }
@@ -110,7 +159,9 @@ final class ClusterMonitor: @unchecked Sendable {
   /// Acts on the result of a probe.
   ///
   /// - Returns: what to tell the operator about the address; empty if nothing.
-  private func follow(_ finding: NamedCluster.Finding, at address: TransportAddress, _ mine: ProbeReply.Database)
+  private func follow(
+    _ finding: NamedCluster.Finding, at address: TransportAddress, _ mine: ProbeReply.Database
+  )
     -> String
   {
     if finding == .otherSecret { return "has another --cluster-secret, or none" }
@@ -119,12 +170,15 @@ final class ClusterMonitor: @unchecked Sendable {
       if let own, own != address { return "leads to this node, and so does \(own)" }
       own = address
       guard exchange(&advertised, with: "\(address)") != advertised else { return "" }
+      onAdvertise("\(address)")
       try? host.node.store.write { try host.node.base.local?.setUserData(Self.addressKey, Array("\(address)".utf8)) }
       return ""
     }
-    if theirs.isForeign(to: mine) { return "belongs to another cluster; with an empty store, it would join this one" }
+    if theirs.isForeign(to: mine) { return Self.foreignText }
     let server = theirs.invitation.server
-    guard server != host.keyPair.publicKey, !host.gate.roster.removed.contains(server) else { return "" }
+    guard theirs.role != .other, server != host.keyPair.publicKey, !host.gate.roster.removed.contains(server) else {
+      return ""
+    }
     if host.gate.vouched.insert(server).inserted { host.gate.review() }
     host.peers?.found(server, at: [address])
     return theirs.refusal.isEmpty ? "" : "cannot add this node yet: \(theirs.refusal)"
@@ -148,6 +202,7 @@ final class ClusterMonitor: @unchecked Sendable {
       host.tick { driver.committed(at: now) }
       let replaced = plan.replaced.map { " in place of \(KeyIdentifier.encode($0))" }.joined(separator: " and")
       reporter.notice("I have added \(KeyIdentifier.encode(theirs.writer)) at \(address)\(replaced)", event: "cluster")
+      if !cluster.addresses.contains(address) { reporter.notice("add \(address) to my --cluster", event: "cluster") }
     } catch {
       let text = (error as? ClusterAdmission.Refusal)?.text ?? "\(RegistryFailure(error))"
       guard exchange(&target.refusal, with: text) != text else { return }

@@ -392,6 +392,7 @@ package final class NodeHost: @unchecked Sendable {
       return live
     }
     driver.jobs = (jobs?.backupStatus, jobs?.compactionStatus(at: now))
+    if let monitor { driver.clusterWaits = (monitor.joining, monitor.foreignNodes) }
     driver.reach = loop?.dht?.reach.map {
       ReachStatus(kind: $0.kind.rawValue, port: Int($0.port), text: $0.text, nextStep: $0.nextStep)
     }

@@ -27,7 +27,16 @@ final class MaintenanceTimer: @unchecked Sendable {
     (self.host, self.keeper, self.own, self.onPermissionChange) = (host, keeper, own, onPermissionChange)
     (hasDHT, changeCount) = (loop.dht != nil, host.rights.changeCount)
     alarm = Alarm(on: loop) { [weak self] in self?.tick(at: $0) }
+    self.own.inCluster = host.monitor?.advertised
+    host.monitor?.onAdvertise = { [weak self] in self?.advertise($0) }
     tick(at: loop.now)
+  }
+
+  /// The members add a new node only once its card has its address in the cluster.
+  private func advertise(_ address: String) {
+    own.inCluster = address
+    host.driver.cards.contact.addresses = own.current
+    host.tick { host.driver.cards.renewSoon() }
   }
 
   private func tick(at now: UInt64) {
@@ -38,7 +47,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
-    if exchange(&own.inCluster, with: host.monitor?.advertised) != own.inCluster || now >= addressTime {
+    if now >= addressTime {
       (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
     }
     let cards = host.gate.roster.cards

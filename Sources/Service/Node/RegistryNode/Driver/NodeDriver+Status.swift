@@ -19,6 +19,8 @@ extension NodeDriver {
     live.peers = peers
     (live.backup, live.compaction) = jobs
     (live.listening, live.dht, live.reach) = (listening, dht, reach)
+    live.joining = clusterWaits.joining
+    live.isolations += clusterWaits.foreign
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)

@@ -58,6 +58,8 @@ public final class NodeDriver {
   /// The addresses for ``LiveStatus/listening``, which only the owner of the sockets knows.
   package var listening: [String] = []
   package var dht = ""
+  /// What `--cluster` adds to the status: ``LiveStatus/joining``, and the addresses that lead to other clusters.
+  package var clusterWaits: (joining: String?, foreign: [NodeWait]) = (nil, [])
   /// The value for ``LiveStatus/reach``, which the owner of the sockets sets.
   package var reach: ReachStatus?
   /// The state of the scheduled jobs, for the status.
