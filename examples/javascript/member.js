@@ -69,6 +69,7 @@ async function start (args, say = console.log) {
   await database.ready()
   const keyPair = await store.createKeyPair('member')
   say(`database ${keys.encode(base.key)}\nlocal ${keys.encode(base.local.key)}`)
+  say(`server ${keys.encode(keyPair.publicKey)}`)
 
   /** @type {(isInitiator: boolean, socket: any, key?: Uint8Array) => void} */
   const replicate = (isInitiator, socket, key) => {
