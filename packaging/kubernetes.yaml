@@ -1,6 +1,6 @@
 # Three nodes, at http://hypertools:8080 within their namespace. See docs/reference/containers.md.
 #   openssl rand -hex 32 | kubectl create secret generic hypertools --from-file=cluster=/dev/stdin
-#   sed 's,localhost/hypertools,YOUR-IMAGE,' packaging/kubernetes.yaml | kubectl apply -f -
+#   sed 's,localhost/hypertools,YOUR-IMAGE:VERSION,' packaging/kubernetes.yaml | kubectl apply -f -
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

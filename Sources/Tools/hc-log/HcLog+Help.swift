@@ -88,7 +88,8 @@ extension HcLog: ToolHelp {
         "Options": "--listen --connect --live --download --allow --timeout",
         "Connections": "--dht --dht-port --identity --ephemeral --stdio --initiator",
         "Store and output": "--store --sync --json --hex --ready-fd",
-        "As a stage of a node": "--base --name --drives --keep --share --advertise --cluster --cluster-secret --max-connections --verbose",
+        "As a stage of a node":
+          "--base --name --drives --keep --share --advertise --cluster --cluster-secret --max-connections --verbose",
         "Backups and history of a node": "--backup --backup-secrets --keep-backups --keep-history",
         "Access to that stage": "--rights --allow-write --admin --open-write",
       ]

@@ -95,6 +95,8 @@ struct NewCluster {
     Messages.warning(
       "if a majority of the old indexers still runs, readers that reach them stay with the old cluster")
     Messages.hint("if the indexers have changed since the backup, give readers --system \(options.text(keys.system))")
-    Messages.hint("start member.js and reader.js with empty storage, and always with that --system")
+    Messages.hint(
+      "start member.js and reader.js with empty storage, and give their --system what `registry-admin key system` prints then"
+    )
   }
 }

@@ -56,8 +56,18 @@ extension NodeReport {
     for node in status.indirectMembers where !status.memberProblems.contains(where: { $0.keys == [node.key] }) {
       table.add("member", nodes.beside("\(options.text(node.key)) is reached only through another node"))
     }
-    for key in status.candidates.map({ options.text($0.key) }) {
-      table.add("waits to join", nodes.beside("\(key): `registry-admin add-writer \(key)` adds it"))
+    for node in status.candidates {
+      // A successor often has the name of a lost member, which `add-writer` would keep.
+      let lost = status.members.first {
+        !$0.member.isRemoved && nodes.presence($0.key) == .silent && nodes.name($0.key) == node.name
+      }
+      let key = options.text(node.key)
+      let advice =
+        lost.map {
+          "`registry-admin rotate \(options.text($0.key)) \(key)` puts it in place of the silent member of that name"
+        }
+        ?? "`registry-admin add-writer \(key)` adds it"
+      table.add("waits to join", nodes.beside("\(key): \(advice)"))
     }
     for problem in status.memberProblems { table.add("problem", nodes.beside(problem.text)) }
     if status.waits.isEmpty { table.add("waits for", status.waitsText) }

@@ -25,7 +25,8 @@ extension RecoverQuorumCommand {
     let lost = plan.lost.map { text($0, plan) }.joined(separator: ", ")
     guard let replacement = plan.replacement else {
       try output.line("The \(plan.noun) already decides without \(lost).")
-      return try output.flush()
+      try output.flush()
+      return try hintAtRemoval(plan)
     }
     try Quorum.write(plan.stages, plan.evidence, options, to: output)
     if let result {
@@ -43,7 +44,6 @@ extension RecoverQuorumCommand {
     if replacement.indexers.count < 3 {
       Messages.hint("add nodes with `registry-admin add-writer NEW`, so that the \(plan.noun) can lose one again")
     }
-    let store = location.isNamed ? " --store \(SafeText.word(try location.resolve().path))" : ""
     if plan.outdated.isEmpty {
       let decider =
         replacement.indexers.first.flatMap { $0 == plan.evidence.localKey ? nil : text($0, plan) } ?? "this node"
@@ -54,13 +54,22 @@ extension RecoverQuorumCommand {
     } else {
       Messages.hint(
         "nodes that do not know this operation stop if they come back; before you remove any, run "
-          + "`registry-admin confirm\(store) \(plan.outdated.map { options.text($0) }.joined(separator: " "))`")
+          + "`registry-admin confirm\(try storeOption()) \(plan.outdated.map { options.text($0) }.joined(separator: " "))`"
+      )
     }
+    try hintAtRemoval(plan)
+  }
+
+  private func storeOption() throws -> String {
+    location.isNamed ? " --store \(SafeText.word(try location.resolve().path))" : ""
+  }
+
+  private func hintAtRemoval(_ plan: Plan) throws {
     // By key, since a successor often takes the name.
-    for key in plan.lost {
+    for key in plan.lost where !plan.removed.contains(key) {
       Messages.hint(
         "\(plan.evidence.nodes.name(key) ?? "a lost node") is still a member; if it is gone for good, run "
-          + "`registry-admin remove-writer\(store) \(options.text(key))`")
+          + "`registry-admin remove-writer\(try storeOption()) \(options.text(key))`")
     }
   }
 

@@ -29,6 +29,7 @@ extension RecoverQuorumCommand {
     var hasGrants = false
     /// The lost indexers that may not know the operation. They cannot follow, and hold up their own removal.
     var outdated: [Fixed32] = []
+    var removed: [Fixed32] = []
   }
 
   func perform() throws {
@@ -95,6 +96,7 @@ extension RecoverQuorumCommand {
     var plan = Plan(
       evidence: evidence, lost: lost.sorted(by: <), stages: [], status: status, viewKey: try node.status().viewKey,
       noun: schema.noun, entryCount: schema.hasEntries ? try? node.entryCount() : nil)
+    plan.removed = members.filter(\.member.isRemoved).map(\.key)
     let strangers = lost.filter { !status.indexers.contains($0) }
     // These members are not indexers any more: the change was made before.
     if !lost.isEmpty, strangers == lost, lost.isSubset(of: members.map(\.key)) { return plan }

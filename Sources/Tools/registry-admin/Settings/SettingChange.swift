@@ -134,8 +134,14 @@ struct SettingChange: ParsableArguments {
       if awaited.contains(where: \.mayConfirm) || answer.silence(processID: nil) != nil, patience.wait() { continue }
       if !others.isEmpty { Messages.warning("\(warning): \(names(others))") }
       if !outsiders.isEmpty {
+        // A successor often has the same name, and must not be stopped.
+        let all = answer.status?.nodes ?? []
+        let list = outsiders.map { node in
+          (all.count { $0.name == node.name } > 1 ? "the former " : "") + names([node])
+        }
         Messages.warning(
-          "stop these nodes, which are shut out of the private cluster and keep its old grants: \(names(outsiders))")
+          "stop these nodes, which are shut out of the private cluster and keep its old grants: "
+            + list.sorted().joined(separator: ", "))
       }
       return Unconfirmed(
         names: names(behind),

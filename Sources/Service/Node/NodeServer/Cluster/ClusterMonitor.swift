@@ -70,6 +70,8 @@ final class ClusterMonitor: @unchecked Sendable {
   var joining: String? {
     guard let mine = try? ownDatabase(), case let base = host.node.base else { return nil }
     switch mine.role {
+    case .member where host.driver.cards.isShutOut:
+      return "the members to admit it; if their `status` lists it as removed, it can join again with an empty store"
     case .member:
       let isToVote = (base.info.pendingIndexers + base.info.indexers.map(\.key)).contains(mine.writer)
       return isToVote && !base.activeIndexers.contains(mine.writer) ? "its vote in the cluster to take effect" : nil

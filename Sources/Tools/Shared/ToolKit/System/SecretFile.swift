@@ -21,6 +21,11 @@ package enum SecretFile {
     var (entry, text) = (group(), [CChar](repeating: 0, count: 1 << 16))
     var found: UnsafeMutablePointer<group>?
     // Any other error, as from a directory service that is down, leaves the question open.
-    return [0, ENOENT].contains(getgrgid_r(id, &entry, &text, text.count, &found)) && found == nil
+    return text.withUnsafeMutableBufferPointer { text in
+      guard let start = text.baseAddress, [0, ENOENT].contains(getgrgid_r(id, &entry, start, text.count, &found))
+      else { return false }
+      // Podman names such a group after its number.
+      return found == nil || String(cString: entry.gr_name) == "\(id)"
+    }
   }
 }
