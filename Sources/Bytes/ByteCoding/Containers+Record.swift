@@ -3,6 +3,7 @@ extension Reader {
   ///
   /// - Parameter minimumSize: the fewest bytes a pair can take, at least 1. It bounds the memory a hostile count can
   ///   claim.
+  @_lifetime(self: copy self)
   public mutating func record<Key: CompactDecodable, Content: CompactDecodable>(
     _: Key.Type = Key.self, _: Content.Type = Content.self, minimumSize: Int = 1
   ) throws(DecodingError) -> [(key: Key, value: Content)] {

@@ -1,5 +1,6 @@
 extension Reader {
   /// A signed integer in zig-zag form over `width` bytes (1 to 8).
+  @_lifetime(self: copy self)
   public mutating func int(width: Int) throws(DecodingError) -> Int64 { zigzagDecode(try uint(width: width)) }
 
   /// Four bytes, big endian.
@@ -45,6 +46,7 @@ extension Reader {
   public mutating func bitfield() throws(DecodingError) -> UInt64 { try uintUnchecked() }
 
   /// Fixed-width integers after their `uint` count (`uint16array`, `int32array` …), little endian, in two's complement.
+  @_lifetime(self: copy self)
   public mutating func integers<T: FixedWidthInteger & BitwiseCopyable>(
     of _: T.Type = T.self
   )

@@ -21,6 +21,7 @@ public struct Reader: ~Escapable {
 
   /// Skips `count` bytes and returns the offset at which they start.
   @inlinable
+  @_lifetime(self: copy self)
   mutating func take(_ count: UInt64) throws(DecodingError) -> Int {
     guard count <= UInt64(remaining) else { throw .outOfBounds(needed: count, remaining: remaining) }
     let start = offset
@@ -29,6 +30,7 @@ public struct Reader: ~Escapable {
   }
 
   @inlinable
+  @_lifetime(self: copy self)
   mutating func load<T: FixedWidthInteger & BitwiseCopyable>(_: T.Type) throws(DecodingError) -> T {
     let start = try take(UInt64(MemoryLayout<T>.size))
     return T(littleEndian: bytes.unsafeLoadUnaligned(fromUncheckedByteOffset: start, as: T.self))
@@ -70,6 +72,7 @@ public struct Reader: ~Escapable {
   @inlinable public mutating func uint64() throws(DecodingError) -> UInt64 { try load(UInt64.self) }
 
   /// An unsigned little-endian integer of `width` bytes (1 to 8).
+  @_lifetime(self: copy self)
   public mutating func uint(width: Int) throws(DecodingError) -> UInt64 {
     precondition((1...8).contains(width), "an integer is 1 to 8 bytes wide")
     let start = try take(UInt64(width))
@@ -90,6 +93,7 @@ public struct Reader: ~Escapable {
 
   /// `count` bytes as they are.
   @inlinable
+  @_lifetime(self: copy self)
   public mutating func raw(count: Int) throws(DecodingError) -> [UInt8] {
     precondition(count >= 0, "a byte count is not negative")
     let start = try take(UInt64(count))
@@ -143,6 +147,7 @@ public struct Reader: ~Escapable {
   ///
   /// - Parameter minimumSize: the fewest bytes an item can take. It bounds the memory a hostile count can claim.
   @inlinable
+  @_lifetime(self: copy self)
   public mutating func count(minimumSize: Int = 1) throws(DecodingError) -> Int {
     let count = try uint()
     guard count <= maximumArrayCount else { throw .arrayTooBig(count) }
@@ -173,6 +178,7 @@ public struct Reader: ~Escapable {
   ///
   /// - Parameter minimumSize: the fewest bytes an item can take, at least 1.
   @inlinable
+  @_lifetime(self: copy self)
   public mutating func array<T: CompactDecodable>(
     of type: T.Type = T.self, minimumSize: Int = 1
   )
@@ -187,6 +193,7 @@ public struct Reader: ~Escapable {
 
   /// Reads one value of type `T`.
   @inlinable
+  @_lifetime(self: copy self)
   public mutating func value<T: CompactDecodable>(_ type: T.Type = T.self) throws(DecodingError) -> T {
     try T(from: &self)
   }
@@ -196,6 +203,7 @@ public struct Reader: ~Escapable {
   ///
   /// - Throws: `outOfBounds` when the value is longer than its frame.
   @inlinable
+  @_lifetime(self: copy self)
   public mutating func frame<T: CompactDecodable>(_ type: T.Type = T.self) throws(DecodingError) -> T {
     var inner = try frameReader()
     return try T(from: &inner)

@@ -85,6 +85,7 @@ enum AnyCoding {
 
 extension Reader {
   /// A count of items, bounded only by the remaining bytes.
+  @_lifetime(self: copy self)
   mutating func unboundedCount(minimumSize: Int) throws(DecodingError) -> Int {
     let count = try uint()
     guard count <= UInt64(remaining / minimumSize) else { throw .outOfBounds(needed: count, remaining: remaining) }

@@ -50,6 +50,6 @@ struct DecimalNumber: Equatable {
     }
     let power = exponent - 1
     let tail = (power < 0 ? "e-" : "e+") + String(power.magnitude)
-    return sign + digits.prefix(1) + (count > 1 ? "." + digits.dropFirst() : "") + tail
+    return "\(sign)\(digits.prefix(1))\(count > 1 ? "." : "")\(digits.dropFirst())\(tail)"
   }
 }

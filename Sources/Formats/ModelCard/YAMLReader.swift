@@ -87,7 +87,9 @@ struct YAMLReader {
     let pairs = stride(from: 1, to: items.count, by: 2).map { (items[$0 - 1], items[$0].value) }
     var object = JSONObject()
     for (key, value) in pairs where key.isMergeKey {
-      for (name, value) in (value.array ?? [value]).reversed().compactMap(\.object).joined() { object[name] = value }
+      for case .object(let merged) in (value.array ?? [value]).reversed() {
+        for (name, value) in merged { object[name] = value }
+      }
     }
     // As text, a key that is a list or a mapping would double its escapes with each level.
     for (key, value) in pairs where !key.isMergeKey && key.depth == 0 {

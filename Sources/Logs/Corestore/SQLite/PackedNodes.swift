@@ -48,14 +48,14 @@ enum PackedNodes {
   static func withPacked(
     _ nodes: ArraySlice<TreeNode>, _ body: (UnsafeRawBufferPointer) throws(StoreError) -> Void
   ) throws(StoreError) {
-    try withUnsafeTemporaryAllocation(byteCount: nodes.count * nodeSize, alignment: 8) { buffer throws(StoreError) in
+    try withUnsafeTemporaryAllocation(byteCount: nodes.count * nodeSize, alignment: 8) { buffer in
       var offset = 0
       for node in nodes {
         write(node, into: buffer, at: offset)
         offset += nodeSize
       }
-      try body(UnsafeRawBufferPointer(buffer))
-    }
+      return Result { () throws(StoreError) in try body(UnsafeRawBufferPointer(buffer)) }
+    }.get()
   }
 
   private static func write(_ node: TreeNode, into buffer: UnsafeMutableRawBufferPointer, at offset: Int) {

@@ -10,8 +10,9 @@ struct Statement: ~Copyable {
   unowned let database: Database
 
   init(_ sql: String, in database: Database) throws(StoreError) {
-    self.database = database
+    // First, since Swift 6.2 would release the other fields twice after an error.
     handle = try database.prepare(sql)
+    self.database = database
   }
 
   deinit { sqlite3_finalize(handle) }

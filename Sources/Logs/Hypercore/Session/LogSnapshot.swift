@@ -18,7 +18,7 @@ final class LogSnapshot: NodeReader {
     tree = state.tree
     signature = try state.signature()
     compatibleLength = state.length
-    base = try state.area.dependency.map { (try state.context.state($0.area).tree, $0.length) }
+    base = try state.area.dependency.map { try (state.context.state($0.area).tree, $0.length) }
     state.snapshots.removeAll { $0.value == nil }
     state.snapshots.append(WeakBox(value: self))
   }

@@ -17,12 +17,14 @@ struct LargeMessage: ~Copyable {
   private let cipher: OpaquePointer?
   private let authenticator: OpaquePointer?
   /// The second 64 bytes of the key stream.
-  private var head = [UInt8](repeating: 0, count: 64)
+  private var head: [UInt8]
 
   /// Nil when libsodium has to do it.
   init?(_ state: State, byteCount: Int) {
     guard Self.leastByteCount...Int(Int32.max) ~= byteCount, let library = OpenSSL.shared else { return nil }
     self.library = library
+    // Swift 6.2 would release a default value twice at the return above.
+    head = []
     (cipher, authenticator) = (library.newCipher(), library.newTag(library.poly1305))
     OpenSSL.require(cipher != nil && authenticator != nil ? 1 : 0)
     var stream = [UInt8](repeating: 0, count: 128)

@@ -26,7 +26,8 @@ struct RequestMembers {
     else { return }
     var renamed = JSONObject()
     for name in coding.furtherMembers { renamed[name] = object[name].take() }
-    for (var name, (_, value)) in zip(match(object.keys, fields), object) {
+    // Without the array, Swift 6.2 fails to compile this.
+    for (var name, (_, value)) in zip(match(object.keys, fields), Array(object)) {
       // A list of owners is not the owner.
       if case .slip(let field) = name.meaning, value.string == nil { name.meaning = .unknown(near: field.name) }
       if let field = name.field { renamed[field.name] = value }

@@ -18,7 +18,7 @@ package final class CloneCheck {
     fileprivate var signable: [UInt8] {
       Writer.bytes { writer in
         writer.fixed32(namespace("hypertools/objection", 0))
-        for number in [run, objection?.run ?? 0, objection?.seniority ?? 0] { writer.uint64(number) }
+        for number in [run, objection?.run ?? 0, objection?.seniority ?? 0] as [UInt64] { writer.uint64(number) }
       }
     }
   }

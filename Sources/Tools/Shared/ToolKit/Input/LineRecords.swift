@@ -10,9 +10,10 @@ public struct LineRecords: ~Copyable {
 
   /// Records of the file at `path`; `-` is standard input.
   public init(path: String, framing: RecordFraming, limit: Int) throws(ToolError) {
+    // First, since Swift 6.2 would release the other fields twice after an error.
+    reader = try RecordReader(path: path, framing: framing, limit: limit)
     name = path == "-" ? "standard input" : path
     self.framing = framing
-    reader = try RecordReader(path: path, framing: framing, limit: limit)
   }
 
   public mutating func nextBatch(maximum: Int, bytes: Int) throws(ToolError) -> [[UInt8]] {
