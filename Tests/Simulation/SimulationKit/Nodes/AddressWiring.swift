@@ -26,7 +26,13 @@ final class AddressWiring: Wiring {
     for (connection, frames) in output { network.send(frames, from: connection, at: owner.disk.time) }
   }
 
-  func stop(isPowerCut: Bool) { for end in process.connections { network.ended(end, isSilent: isPowerCut) } }
+  func stop(isPowerCut: Bool) {
+    for end in process.connections { network.ended(end, isSilent: isPowerCut) }
+    // The system also ends the connections that a paused or busy process has not taken up yet.
+    for end in network.links.flatMap({ [$0.clientEnd, $0.serverEnd] }) where end.isOpen && end.owner === process.owner {
+      network.ended(end, isSilent: isPowerCut)
+    }
+  }
 
   func opened(_ connection: SimulatedConnection) throws {
     guard connection.isOpen else { return }
