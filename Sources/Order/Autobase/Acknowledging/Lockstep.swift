@@ -15,6 +15,7 @@ package import ByteCoding
 ///
 /// A *stranger* is an indexer that takes no turns. If the others are a majority, they keep its nodes out of theirs for a
 /// while, as a slower link would: see ``followed``. If they need it, it leads, since following asks nothing of the leader.
+/// ``SlowIndexers`` count as strangers if the others are a majority.
 package struct Lockstep {
   package enum Turn: Equatable {
     /// The local writer may append at any time.
@@ -49,12 +50,14 @@ package struct Lockstep {
   private var progressTime: UInt64 = 0
   /// The local writer's turns since then, and when the last one ended.
   private var taken: (count: UInt64, time: UInt64) = (0, 0)
+  private var slow: SlowIndexers
 
   /// - Parameters:
   ///   - graceMilliseconds: how long ordinary votes get to make something final.
   ///   - patienceMilliseconds: how long to wait for an indexer. It takes part again with its next node.
   package init(graceMilliseconds: UInt64, patienceMilliseconds: UInt64) {
     (grace, patience) = (graceMilliseconds, patienceMilliseconds)
+    slow = SlowIndexers(patienceMilliseconds: patienceMilliseconds)
   }
 
   /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
@@ -80,7 +83,9 @@ package struct Lockstep {
     if goesOn, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
     let (all, own) = (new.indexers, new.own)
     let present = all.indices.filter { $0 == own || quietTimes[all[$0].key] != nil }
-    let strangers = all.indices.filter { $0 != own && isStranger(all[$0].key) }
+    var strangers = all.indices.filter { $0 != own && isStranger(all[$0].key) }
+    let unfit = strangers + all.indices.filter { slow.contains(all[$0].key, now: now) }
+    if present.count(where: { !unfit.contains($0) }) > all.count / 2 { strangers = unfit }
     let known = present.filter { !strangers.contains($0) }
     guard known.count > all.count / 2 else {
       // Several strangers may be nodes that have not heard of each other yet, and must come to the same leader.
@@ -98,13 +103,23 @@ package struct Lockstep {
     let old = exchange(&last, with: new)
     var hasProgress = old?.hasOpenValues != true
     if hasProgress { quietTimes = quietTimes.mapValues { _ in now } }
+    var grown: [Sightings.Indexer] = []
     for (place, indexer) in new.indexers.enumerated() {
       guard let before = old?.indexers.first(where: { $0.key == indexer.key }) else { continue }
       if indexer.finalLength != before.finalLength { hasProgress = true }
       guard indexer.length > before.length else { continue }
-      if place != new.own { quietTimes[indexer.key] = now } else if wasOwn { taken = (taken.count + 1, now) }
+      if place == new.own {
+        slow.noteOwnAppend(length: indexer.length, now: now)
+        if wasOwn { taken = (taken.count + 1, now) }
+      } else {
+        grown.append(indexer)
+      }
     }
     if hasProgress { (progressTime, taken.count) = (now, 0) }
+    for indexer in grown {
+      quietTimes[indexer.key] = now
+      slow.judge(indexer.key, seen: indexer.seen[new.own], progressTime: progressTime, now: now)
+    }
   }
 
   private static func turn(_ sightings: Sightings, among present: [Int], goesOn: Bool) -> Turn {

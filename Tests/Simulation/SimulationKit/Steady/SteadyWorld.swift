@@ -102,7 +102,8 @@ package final class SteadyWorld {
       excuses[node.index] = .max
       if plan.trouble == .outage { node.stop(isPowerCut: true) } else { node.program.error = Int64(node.index + 1) }
     }
-    try world.scheduler.run(until: end)
+    try slowDown()
+    try world.scheduler.run(until: max(end, now))
     func expected(_ node: SimulatedNode) -> [String]? {
       switch plan.trouble {
       case .none, .outage: nil
@@ -123,6 +124,17 @@ package final class SteadyWorld {
       (node.program.error, excuses[node.index]) = (0, now + reconnection + 10 * Self.second)
       try node.start()
     }
+  }
+
+  /// Makes the links of one indexer slow for longer than any write may take.
+  private func slowDown() throws {
+    guard let (index, trip) = plan.slow else { return }
+    let distances = world.network.distances
+    for link in distances.keys where link.contains(index) { world.network.distances[link]? += trip * 500 }
+    let end = now + signingLimit + 2 * Self.second
+    excuses[index] = max(excuses[index] ?? 0, end + 10 * Self.second)
+    try world.scheduler.run(until: end)
+    world.network.distances = distances
   }
 
   private func problems(_ node: SimulatedNode) throws -> [NodeWait] {
@@ -199,11 +211,15 @@ package final class SteadyWorld {
 
   // MARK: What must hold
 
-  private func watch() {
-    // The indexers wait a second for one that has fallen silent.
+  private var signingLimit: UInt64 {
+    // The indexers wait a second for one that has fallen silent, and may need two attempts to agree on a slow one.
     // The entries of an indexer that takes no turns are linked only in every second one.
-    let trips: UInt64 = plan.stranger == nil ? 10 : 14
-    let limit = trips * 1_000 * plan.trip + (plan.trouble == .none ? Self.second / 2 : 3 * Self.second)
+    let trips: UInt64 = plan.stranger == nil && plan.slow == nil ? 10 : 14
+    let pause = plan.slow != nil ? 6 * Self.second : plan.trouble == .none ? Self.second / 2 : 3 * Self.second
+    return trips * 1_000 * plan.trip + pause
+  }
+
+  private func watch() {
     world.scheduler.after(10_000) { [unowned self] in
       for node in world.nodes {
         guard let base = node.process?.node.base, let all = open[node.index] else { continue }
@@ -216,7 +232,7 @@ package final class SteadyWorld {
           }
         }
         open[node.index] = Array(left)
-        guard let time = left.first?.time, now > max(time + limit, excuses[node.index] ?? 0) else { continue }
+        guard let time = left.first?.time, now > max(time + signingLimit, excuses[node.index] ?? 0) else { continue }
         throw Violation(
           "a write at \(node.name) is not signed after \((now - time) / 1_000) ms\n" + (try Agreement(world).standing())
         )
