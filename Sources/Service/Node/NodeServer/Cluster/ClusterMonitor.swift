@@ -23,6 +23,8 @@ final class ClusterMonitor: @unchecked Sendable {
     var expiry: UInt64 = 0
     /// Since when the new node at this address could have been added.
     var readySince: UInt64?
+    /// How many probes in a row have not reached the address.
+    var failureCount = 0
     /// Why this node does not add the one at this address.
     var refusal = ""
     /// The problem that was reported last.
@@ -101,7 +103,10 @@ final class ClusterMonitor: @unchecked Sendable {
         let address = TransportAddress(text), targets.count < 256
       {
         // What a probe found before this caller started says nothing about it.
-        if targets[address]?.expiry ?? 0 <= pool.loop.now { targets[address]?.refusal = "" }
+        if targets[address]?.expiry ?? 0 <= pool.loop.now {
+          targets[address]?.refusal = ""
+          targets[address]?.failureCount = 0
+        }
         targets[address, default: Target()].hasCalled = true
         targets[address]?.expiry = pool.loop.now + Self.patienceMilliseconds
         alarm?.set(pool.loop.now)
@@ -131,7 +136,13 @@ final class ClusterMonitor: @unchecked Sendable {
         if finding.reply != target.reply { target.backoff.reset() }
         (target.probe, target.reply) = (nil, finding.reply)
         target.probeTime = now + target.backoff.fail(using: &generator)
-        if case .unreachable(let reason) = finding { target.refusal = "a member cannot reach \(address): \(reason)" }
+        if case .unreachable(let reason) = finding {
+          // One probe often fails when a node has got its database, and closes the listener with which it has waited.
+          target.failureCount += 1
+          if target.failureCount > 1 { target.refusal = "a member cannot reach \(address): \(reason)" }
+        } else if exchange(&target.failureCount, with: 0) > 1 {
+          target.refusal = ""
+        }
         let problem = follow(finding, at: address, mine)
         if exchange(&target.problem, with: problem) != problem, !problem.isEmpty {
           reporter.notice("\(address) \(problem)", event: "cluster")
@@ -183,7 +194,7 @@ final class ClusterMonitor: @unchecked Sendable {
     }
     if host.gate.vouched.insert(server).inserted { host.gate.review() }
     host.peers?.found(server, at: [address])
-    return theirs.refusal.isEmpty ? "" : "cannot add this node yet: \(theirs.refusal)"
+    return theirs.refusal.isEmpty || mine.role != .new ? "" : "cannot add this node yet: \(theirs.refusal)"
   }
 
   /// Adds the node at an address, if it is new and its heartbeats name that address.
