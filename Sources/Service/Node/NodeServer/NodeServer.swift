@@ -3,6 +3,7 @@ import Corestore
 import Glibc
 package import HypercoreCrypto
 import JSON
+import Pipelines
 import RegistryNode
 package import Transport
 
@@ -182,21 +183,37 @@ package final class NodeServer: @unchecked Sendable {
     ending()
     if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
     side?.finish()
-    loop.execute { [host] in host?.calls.beginShutdown() }
     let time = configuration.drainMilliseconds
     let deadline = ContinuousClock.now + .milliseconds(time)
-    waiting { [keeper, side] in
+    let requests = side.map(beginDrain)
+    loop.execute { [host] in host?.calls.beginShutdown() }
+    waiting { [keeper] in
       async let outgoing: Void = keeper.drain(timeoutMilliseconds: UInt64(time))
-      async let requests: Void? = side?.drain(time)
       await server.drain(timeoutMilliseconds: UInt64(time))
       await tools?.drain(timeoutMilliseconds: UInt64(time))
       await outgoing
-      _ = await requests
+      await requests?.value
     }
     // Commands also finish the calls that they have begun for callers that have disconnected since.
     while extra?.unfinishedCount ?? 0 > 0, ContinuousClock.now < deadline { usleep(5_000) }
     defer { end() }
     return extra?.unfinishedCount ?? 0
+  }
+
+  /// Gives open HTTP requests a moment in which the node still gets votes. Unlike callers, their clients would not
+  /// ask another node for the outcome of a write.
+  private func beginDrain(of side: AuxiliaryServer) -> Task<Void, Never> {
+    let (time, isDrained) = (configuration.drainMilliseconds, Monitor(false))
+    let task = Task.detached {
+      await side.drain(time)
+      isDrained.change { $0 = true }
+    }
+    let end = TransportLoop.now + min(UInt64(time), TimeScale.scaled(2_000))
+    while host?.refusal == nil, TransportLoop.now < end, !isDrained.wait(milliseconds: 10, until: { $0 }) {
+      // Another stage may do the signing, and nothing else watches the store any more.
+      host?.followSoon(on: loop)
+    }
+    return task
   }
 
   private func end() {
