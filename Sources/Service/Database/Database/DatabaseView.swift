@@ -60,9 +60,12 @@ package final class DatabaseView {
 
   // MARK: The definition
 
+  /// Whether ``definition()`` answers without reading the log.
+  package var knowsDefinition: Bool { knowledge == .forGood || knowledge == present }
+
   /// - Throws: ``CannotApply`` for a definition of a later format, and errors of the log.
   package func definition() throws -> Definition {
-    guard knowledge != .forGood, knowledge != present else { return current.definition }
+    if knowsDefinition { return current.definition }
     try bee.log.reading {
       let note = try bee.get(Self.definitionKey)
       let definition = try note.map { try load($0.value ?? []) } ?? initial

@@ -126,7 +126,14 @@ public final class RegistryNode {
 
   /// The newest definition that is signed. Writes that use a later one could lose their meaning in another order.
   package func definition() throws -> Definition {
-    try records.definition(at: base.view(RegistryView.name).signedLength)
+    _ = try newestDefinition()
+    return try records.definition(at: base.view(RegistryView.name).signedLength)
+  }
+
+  /// The definition at the end of the view. Another stage may have reordered the blocks there since this one last
+  /// looked, and a search from the old root would then miss the definition.
+  package func newestDefinition() throws -> Definition {
+    try records.knowsDefinition ? records.definition() : base.reading(records.definition)
   }
 
   /// The namespace of the store that holds the base.

@@ -55,7 +55,7 @@ struct SignedModels {
     return try bee.log.reading {
       let length = min(view.signedLength, bee.log.length)
       guard try catalog.advance(in: bee, to: length, work: &work) else { return (false, true) }
-      guard sharing.sharesDrives, try node.records.definition().isRegistry else {
+      guard sharing.sharesDrives, try node.newestDefinition().isRegistry else {
         plain = PlainDrives()
         return (true, true)
       }

@@ -69,7 +69,7 @@ package final class IndexUpdater: @unchecked Sendable {
   func follow() {
     loop?.assertOnThread()
     guard isWanted, let view = try? node?.base.view(RegistryView.name), view.signedLength >= Self.minimumLength,
-      let definition = try? node?.records.definition(),
+      let definition = try? node?.newestDefinition(),
       case let new = Goal(
         key: view.key, length: min(view.signedLength, view.length), definition: definition, cut: view.cut),
       new != lastGoal
