@@ -247,7 +247,7 @@ package final class ReplicaManager {
     // Hold back operations that some member may not support. The next plan retries them.
     let all = operations.map(DatabaseOperation.model) + surplus
     guard !all.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
-      case let known = try all.filter({ try gate.doubt(about: $0) == nil }), !known.isEmpty
+      case let known = try node.base.reading({ try all.filter { try gate.doubt(about: $0) == nil } }), !known.isEmpty
     else { return false }
     try node.store.write {
       try node.base.advance()

@@ -183,19 +183,19 @@ package final class NodeServer: @unchecked Sendable {
     ending()
     if let host, host.refusal != nil { loop.execute { host.node.isRefusedClone = true } }
     side?.finish()
-    let time = configuration.drainMilliseconds
-    let deadline = ContinuousClock.now + .milliseconds(time)
+    let deadline = TransportLoop.now + UInt64(configuration.drainMilliseconds)
     let requests = side.map(beginDrain)
+    let time = deadline - min(deadline, TransportLoop.now)
     loop.execute { [host] in host?.calls.beginShutdown() }
     waiting { [keeper] in
-      async let outgoing: Void = keeper.drain(timeoutMilliseconds: UInt64(time))
-      await server.drain(timeoutMilliseconds: UInt64(time))
-      await tools?.drain(timeoutMilliseconds: UInt64(time))
+      async let outgoing: Void = keeper.drain(timeoutMilliseconds: time)
+      await server.drain(timeoutMilliseconds: time)
+      await tools?.drain(timeoutMilliseconds: time)
       await outgoing
       await requests?.value
     }
     // Commands also finish the calls that they have begun for callers that have disconnected since.
-    while extra?.unfinishedCount ?? 0 > 0, ContinuousClock.now < deadline { usleep(5_000) }
+    while extra?.unfinishedCount ?? 0 > 0, TransportLoop.now < deadline { usleep(5_000) }
     defer { end() }
     return extra?.unfinishedCount ?? 0
   }

@@ -79,7 +79,7 @@ package final class FeatureGate {
     try doubt(about: isRegistry ? .model(.noteCopies([])) : .reindex)
   }
 
-  private var isRegistry: Bool { (try? node.records.definition().isRegistry) != false }
+  private var isRegistry: Bool { (try? node.newestDefinition().isRegistry) != false }
 
   /// The id that members must know; nil for what the JavaScript workshop knows, and for what a definition declares.
   private static func requirement(of operation: DatabaseOperation) -> (id: UInt64, name: String)? {

@@ -311,7 +311,7 @@ package struct WriteBatch {
       try claim(change.value, of: change.collection)
       // The registry's own methods know nothing of further indexes.
       let collection =
-        (change.collection.isEntries ? try? records.definition().collections[0] : nil) ?? change.collection
+        (change.collection.isEntries ? try? node.newestDefinition().collections[0] : nil) ?? change.collection
       guard change.kind != .delete, let flaw = collection.flaw(of: change.value) else { continue }
       throw .refused("The \(flaw.text)", flaw.isTooLarge ? .tooLarge : .badEntry)
     }
