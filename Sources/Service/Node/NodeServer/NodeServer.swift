@@ -208,7 +208,7 @@ package final class NodeServer: @unchecked Sendable {
       await side.drain(time)
       isDrained.change { $0 = true }
     }
-    let end = TransportLoop.now + min(UInt64(time), TimeScale.scaled(2_000))
+    let end = TransportLoop.now + min(UInt64(time) / 2, TimeScale.scaled(2_000))
     while host?.refusal == nil, TransportLoop.now < end, !isDrained.wait(milliseconds: 10, until: { $0 }) {
       // Another stage may do the signing, and nothing else watches the store any more.
       host?.followSoon(on: loop)
