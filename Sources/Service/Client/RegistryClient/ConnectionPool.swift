@@ -63,6 +63,12 @@ package final class ConnectionPool: @unchecked Sendable {
     return line
   }
 
+  /// Closes a connection after the current event. The next use dials again, even before that.
+  package func discard(_ line: NodeConnection) {
+    lines.removeAll { $0 === line }
+    loop.execute { line.close() }
+  }
+
   /// Closes the channels of `owner` on all connections.
   package func leave(_ owner: AnyObject) { for line in lines { line.leave(owner) } }
 

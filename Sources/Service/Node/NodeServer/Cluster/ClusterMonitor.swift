@@ -137,7 +137,7 @@ final class ClusterMonitor: @unchecked Sendable {
         (target.probe, target.reply) = (nil, finding.reply)
         target.probeTime = now + target.backoff.fail(using: &generator)
         if case .unreachable(let reason) = finding {
-          // One probe often fails when a node has got its database, and closes the listener with which it has waited.
+          // One probe can fail when a node has got its database, and closes the listener with which it has waited.
           target.failureCount += 1
           if target.failureCount > 1 { target.refusal = "a member cannot reach \(address): \(reason)" }
         } else if exchange(&target.failureCount, with: 0) > 1 {

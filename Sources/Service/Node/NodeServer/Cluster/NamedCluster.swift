@@ -77,7 +77,7 @@ package struct NamedCluster: Sendable {
     return {
       guard finding == nil, let result = result() else { return finding }
       finding = self.finding(in: result, on: line)
-      pool.loop.execute { line.close() }
+      pool.discard(line)
       return finding
     }
   }
