@@ -58,6 +58,11 @@ public struct Script: Sendable {
     if cases.isEmpty || cases.contains(where: \.steps.isEmpty) {
       throw CommandError("\(path): a case is missing or empty")
     }
+    // The scripts of releases are frozen.
+    for step in setUp + cases.flatMap(\.steps) where !path.contains("Tests/Released/") {
+      guard let list = step.unjudgedList else { continue }
+      throw CommandError("\(path):\(step.line): `\(list)` can fail unnoticed; end the step there, or use `;` or `if`")
+    }
   }
 
   /// Whether a line that stands among the results of a step is always read as standard output.

@@ -3,6 +3,9 @@
 /// All commands run in one shell, one after the other, in one folder, so that a command can use the files and variables
 /// of an earlier one. After a command in the background, the shell waits until all expected lines have appeared, as a reader
 /// would. The run ends at once when a tool crashes or an `await` gives up.
+///
+/// A step also fails when a command within it fails and the next one does not read its status. `Tests/Tools/strict` sees to
+/// that in bash. Another shell has only `set -e`, for the steps that must succeed and read no status.
 public struct Transcript: Sendable {
   /// A step that did not do what is written.
   public struct Failure: Sendable, CustomStringConvertible {
@@ -11,7 +14,7 @@ public struct Transcript: Sendable {
     public var folder: String?
     /// The line of the step.
     var line: Int
-    /// The lines with which the step would pass; nil if it did not come to its end.
+    /// The lines with which the step would pass; nil if there are none.
     var correction: [String]?
   }
 
@@ -26,20 +29,20 @@ public struct Transcript: Sendable {
     let folder = TemporaryDirectory()
     let abandon = folder.file("abandon")
     let variables = [
-      "PATH": "\(Command.toolFolder):/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": work.path,
-      "TMPDIR": folder.path, "XDG_DATA_HOME": "", "XDG_CONFIG_HOME": "", "NO_COLOR": "1",
+      "PATH": "\(Command.toolFolder):\(checkout)/Tests/Tools/path:/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin",
+      "HOME": work.path, "TMPDIR": folder.path, "XDG_DATA_HOME": "", "XDG_CONFIG_HOME": "", "NO_COLOR": "1",
       "HYPERTOOLS_BIN": Command.toolFolder, "ABANDON": abandon,
       // So a crash is seen wherever it happens, also below a supervisor or in the middle of a pipe.
       "SWIFT_BACKTRACE": "enable=yes,swift-backtrace=\(abandon)",
     ]
     let end = Result {
       try Command(
-        shell, [folder.write("script", Array(script(in: folder).utf8))],
+        shell, [folder.write("script", Array(script(in: folder, isBash: shell.hasSuffix("bash")).utf8))],
         environment: variables.merging(environment) { $1 }, folder: work.path, timeoutMilliseconds: 300_000
       ).run()
     }
 
-    var failures = judge(folder, shellSaid: try? end.get().messages)
+    var failures = judge(folder, shellSaid: try? end.map { "status \($0.status) \($0.messages)" }.get())
     if !failures.isEmpty {
       work.keep()
       failures[failures.count - 1].folder = work.path
@@ -50,17 +53,21 @@ public struct Transcript: Sendable {
   }
 
   /// The program of the shell. It leaves the results of each step in `folder`.
-  private func script(in folder: TemporaryDirectory) -> String {
+  private func script(in folder: TemporaryDirectory, isBash: Bool) -> String {
     var script = """
       echo $$ >'\(folder.path)/shell'
       ln -s '\(checkout)/Tests/Tools/abandon' "$ABANDON"
       . '\(checkout)/Tests/Tools/functions'
+      \(isBash ? ". '\(checkout)/Tests/Tools/strict'" : "")
       _last=0
 
       """
     for (number, step) in steps.enumerated() {
       let file = folder.file("\(number)")
-      script += "(exit $_last)\n{ \(step.command)\n} >'\(file).out' 2>\(step.errors == nil ? "&1" : "'\(file).err'")"
+      if !isBash { script += step.status == 0 && !step.command.contains("$?") ? "set -e\n" : "set +e\n" }
+      // Before `&&`, the status of the step before is no new failure.
+      script += "_unexpected='\(file).unexpected'\n(exit $_last) && :\n"
+      script += "{ \(step.command)\n} >'\(file).out' 2>\(step.errors == nil ? "&1" : "'\(file).err'")"
       script += " </dev/null\n_last=$?\n"
       for (kind, lines) in [("out", step.output), ("err", step.errors ?? [])]
       where step.command.hasSuffix("&") && !lines.isEmpty {
@@ -73,7 +80,8 @@ public struct Transcript: Sendable {
       }
       script += "echo $_last >'\(file).status'\n"
     }
-    // Stop the servers that the steps leave running.
+    // Stop the servers that the steps leave running. What fails in the background from now on is no fault.
+    script += "set +e; : >'\(folder.path)/ended'\n"
     return script + "jobs -p >'\(folder.path)/jobs'; command kill $(cat '\(folder.path)/jobs') 2>/dev/null; wait\n"
   }
 
@@ -90,6 +98,9 @@ public struct Transcript: Sendable {
       var found = step
       (found.output, found.errors) = (lines("\(number).out"), lines("\(number).err"))
       found.status = lines("\(number).status").first.flatMap { Int($0) }
+      var seen: Set<String> = []
+      let unexpected = lines("\(number).unexpected").filter { seen.insert($0).inserted }
+      if !unexpected.isEmpty { fail(step, unexpected.map { $0 + "\n" }.joined()) }
       if found.status == nil {
         fail(step, "the shell did not get past it: \(abandoned ?? shellSaid ?? "it ran too long")\n\(found.text)")
         return failures

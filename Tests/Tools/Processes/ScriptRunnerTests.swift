@@ -40,6 +40,66 @@ import Testing
     #expect(try script(text).failures().map(\.description) == [])
   }
 
+  /// All that a run reports. Removes the folders that it has kept.
+  private func text(of failures: [Transcript.Failure]) throws -> String {
+    _ = try Command("rm", ["-rf"] + failures.compactMap(\.folder)).run()
+    return failures.map(\.description).joined()
+  }
+
+  @Test(arguments: [
+    "test a = b; true", "test a = b\n> true", "true && test a = b; true", "true | test a = b; true",
+    "for word in a b; do test a = b; done; echo $? >status", "f() { test a = b; true; }; f",
+    "f() { test a = b; }; f; true", "f() { test a = b && true; }; f; true", "test a = b; f() { true; }",
+    "(test a = b; true)", "(test a = b); true", "x=$(test a = b); true", ": $(test a = b; true)",
+    "{ test a = b; true; } 2>/dev/null | cat", "{ test a = b; true; } & wait", "test a = b; test a = b\n[1]",
+  ])
+  func aFailureWithinAStepIsNamed(step: String) throws {
+    let report = try text(of: script("== case\n$ \(step)").failures())
+    #expect(report.contains(#/unexpected status 1 of `[^`]*test a = b/#))
+  }
+
+  @Test func aFailureWhoseStatusIsReadIsExpected() throws {
+    let steps = """
+      == case
+      $ f() { false; }; g() { f; return; }; g; echo $?; (f); echo $?; f | f; echo ${PIPESTATUS[@]}; g
+      1
+      1
+      1 1
+      [1]
+      $ echo $?; f || :; if f && f; then :; fi; exits 1 f; f && f || :; echo 'a && b; c' >text
+      1
+      $ await eval 'false; true'; yes | grep -q y; ! f
+      $ exits 2 f
+      [1]
+      """
+    #expect(try text(of: script(steps).failures()) == "")
+  }
+
+  @Test(arguments: ["a && b; c", "! a; b", "a &&\n> b\n> c", "for x in 1 2; do ! a; done", "f() { ! a; b; }"])
+  func listsThatBashDoesNotWatchAreRefused(step: String) {
+    #expect(throws: CommandError.self) { try script("== case\n$ \(step)") }
+  }
+
+  @Test func emptyInputSatisfiesNoTestOfJq() throws {
+    let steps = """
+      == case
+      $ exits 4 jq -e .; exits 4 sh -c 'jq -er .'; exits 4 jq . --exit-status; jq .
+      $ echo 1 | jq -e .; echo null | exits 1 jq -e .
+      1
+      null
+      """
+    #expect(try text(of: script(steps).failures()) == "")
+  }
+
+  @Test(arguments: [("page.md", "```console", "```"), ("page.1", ".Bd -literal", ".Ed")])
+  func examplesOfPagesAreAsStrict(name: String, start: String, end: String) throws {
+    func report(_ steps: String) throws -> String {
+      try text(of: PageExamples.failures(of: folder.write(name, Array("\(start)\n\(steps)\n\(end)\n".utf8))))
+    }
+    #expect(try report("$ false; true").contains("status 1"))
+    #expect(try report("$ false\n$ echo $?\n1\n$ false; echo $?\n1\n$ true") == "")
+  }
+
   @Test func casesAreChosenByTheirTitles() throws {
     let script = try script("== the first\n$ false\n== the second\n$ true")
     #expect(try script.failures(ofCases: "second").isEmpty)

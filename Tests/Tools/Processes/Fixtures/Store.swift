@@ -32,7 +32,7 @@ struct Store {
     var command = try command("hc-log", [])
     command.program = "/bin/bash"
     command.arguments = ["-c", script]
-    command.environment["PATH"] = "\(Command.toolFolder):/usr/sbin:/usr/bin:/sbin:/bin"
+    command.environment["PATH"] = "\(Command.toolFolder):\(checkout)/Tests/Tools/path:/usr/sbin:/usr/bin:/sbin:/bin"
     return try command.run()
   }
 

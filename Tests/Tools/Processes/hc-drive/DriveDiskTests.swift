@@ -78,7 +78,7 @@ import Testing
         entries $n $n | jq -c --rawfile text text '.description = $text' | rpc-call --server $(at b) --wait-signed put-entry || break
       done
       await has 2; await sh -c "registry-admin status --store b | grep 'the disk lacks'"; files
-      cmp m/w b/files/$(sha256sum <m/w | cut -c 1-64); kill $(jobs -p); wait
+      cmp m/w b/files/$(sha256sum <m/w | cut -c 1-64) 2>&1; kill $(jobs -p); wait
       """)
     #expect(result.lines == ["2"], "\(result.messages)")
   }
@@ -90,7 +90,7 @@ import Testing
       key=$(hc-drive create -s origin drive); hc-drive import -q -s origin m drive >/dev/null
       serve hc-drive serve -s origin
       hc-drive get $key --peer $peer -o disk/out; echo $? $(($(room) >= 28))
-      hc-drive get $key -s copy --peer $peer -o disk/out && cmp m/w disk/out/w
+      hc-drive get $key -s copy --peer $peer -o disk/out && cmp m/w disk/out/w || echo failed
       stop
       """)
     #expect(result.text == "7 1\n+ /w\n", "\(result.messages)")
