@@ -35,7 +35,7 @@ import Testing
       == case
       $ rpc-serve --listen 127.0.0.1:0 2>log & await grep error log; wait $!
       [7]
-      $ registry; { kill -KILL $server; wait $server; } 2>/dev/null; { sleep 0.3; touch done; } & await test -e done
+      $ registry; kill_and_wait -9 $server; { sleep 0.3; touch done; } & await test -e done
       """
     #expect(try script(text).failures().map(\.description) == [])
   }
