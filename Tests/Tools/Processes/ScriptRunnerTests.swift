@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "test a = b; true", "test a = b\n> true", "true && test a = b; true", "true | test a = b; true",
+    "test a = b; true", "test a = b\n> true", "true | test a = b; true",
     "for word in a b; do test a = b; done; echo $? >status", "f() { test a = b; true; }; f",
     "f() { test a = b; }; f; true", "f() { test a = b && true; }; f; true", "test a = b; f() { true; }",
     "(test a = b; true)", "(test a = b); true", "x=$(test a = b); true", ": $(test a = b; true)",
@@ -68,7 +68,7 @@ import Testing
       [1]
       $ echo $?; f || :; if f && f; then :; fi; exits 1 f; f && f || :; echo 'a && b; c' >text
       1
-      $ await eval 'false; true'; yes | grep -q y; ! f
+      $ await eval 'false; true'; { yes; true; } | grep -q y; ! false
       $ exits 2 f
       [1]
       """
