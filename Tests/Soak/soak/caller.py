@@ -4,7 +4,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from random import Random
-from typing import Any
+from typing import Any, NamedTuple
 
 from .cluster import Cluster
 from .history import Entry, Outcome
@@ -76,8 +76,7 @@ class Caller:
         return ["--identity", "caller.key", *(word for node in nodes or [self.node] for word in ("--server", node.server))]
 
 
-@dataclass(frozen=True)
-class Operation:
+class Operation(NamedTuple):
     name: str
     weight: float
     run: Callable[[Caller], Entry | None]  # None if there was nothing to do

@@ -4,9 +4,9 @@ import json
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass
 from itertools import combinations
 from pathlib import Path
+from typing import NamedTuple
 
 from . import mistakes, models, rot
 from .cluster import Cluster
@@ -245,8 +245,7 @@ def compact(episode: Episode) -> Iterator[None]:
         cluster.wait("recovery", node, "other nodes have its changes", lambda: episode.changes.collect(start))
 
 
-@dataclass(frozen=True)
-class Event:
+class Event(NamedTuple):
     name: str
     weight: float
     run: Callable[[Episode], Iterator[None]]

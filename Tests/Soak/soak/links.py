@@ -26,7 +26,7 @@ class Links:
         self._delay = delay
         self._owners = owners
         self._loop = asyncio.new_event_loop()
-        self._servers: list[asyncio.Server] = []
+        self._servers: list[asyncio.base_events.Server] = []
         self._tasks: set[object] = set()  # The loop does not keep a waiting task alive.
         self._thread = Thread(target=self._loop.run_forever, daemon=True)
         self._thread.start()
