@@ -208,6 +208,22 @@ import Testing
     #expect(try late.log.audit().faults.isEmpty)
   }
 
+  /// The hashes of an invented history fit each other, so only the signature tells it from the writer's.
+  @Test(arguments: [3, 8, 20]) func headOfAnotherSignerIsRefused(length: Int) throws {
+    func head(of node: TestNode) throws -> Proof {
+      try node.log.proof(for: ProofRequest(upgrade: .init(start: 0, length: node.log.length), manifest: true))
+    }
+    let (writer, stranger) = (try TestNode(testKeyPair(7)), try TestNode(testKeyPair(8)))
+    try writer.log.append(testBlocks(0..<8))
+    try stranger.log.append(testBlocks(0..<length, "other"))
+    let (reader, forged) = (try TestNode(nil, key: writer.log.key), try head(of: stranger))
+    _ = try reader.log.apply(head(of: writer))
+    #expect(throws: MerkleError.invalidSignature) {
+      try length > 8 ? reader.log.applyLater(forged) : reader.log.applyEarlier(forged)
+    }
+    #expect(reader.log.length == 8 && !reader.log.isFrozen)
+  }
+
   /// Whatever arrives instead, only blocks that the writer signed are stored.
   @Test(arguments: liveSeeds) func mangledAnswersAreNeverStored(seed: UInt64) throws {
     let world = try World(seed: seed)

@@ -249,6 +249,21 @@ import Testing
     try story.expectAgreement("bob", "cat")
   }
 
+  /// Anybody can attach a signed excerpt of the system core to a link. It must also show that the writer is a member.
+  @Test func linkOfARemovedWriterProvesNoMembership() throws {
+    let story = try Story("ann", writes: 1)
+    try story.joins("bob", "ann")
+    let writer = try #require(story["bob"].local).key
+    func hasLink() throws -> Bool {
+      var logs = WriterLogs(story.store("ann"))
+      let system = try #require(story.store("ann").get(key: story["ann"].systemKey).manifest)
+      return try logs.link(of: writer, asMemberOf: system) != nil
+    }
+    #expect(try hasLink())
+    try story.remove("bob", "ann", "bob")
+    #expect(try !hasLink())
+  }
+
   @Test func changedLinksProveNothingElse() throws {
     let story = try Story("ann", writes: 1)
     var offer = try story["ann"].offer()

@@ -40,6 +40,14 @@ import Testing
     #expect(try setting.value.isEmpty)
   }
 
+  /// Nor may a wider rule step in, which could keep fewer versions.
+  @Test func suspendedRuleCoversNoModel() {
+    var rules = ["", "team/"].map { RetentionRule(prefix: $0, keptCount: 1, trashMilliseconds: 0) }
+    #expect(rules.rule(for: "team/model") == rules[1])
+    rules[1].isSuspended = true
+    #expect(rules.rule(for: "team/model") == nil && rules.rule(for: "other/model") == rules[0])
+  }
+
   @Test func idempotentWriteCannotCarryASetting() throws {
     let id = WriteID(series: [UInt8](repeating: 0, count: 16), number: 0)
     try apply(.once(OnceOperation(id, messages: [setting.operation(.set, [1]).encoded()])))
