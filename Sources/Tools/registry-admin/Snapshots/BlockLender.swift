@@ -5,6 +5,7 @@ import Models
 import Registry
 import RegistryClient
 import RegistryNode
+import ToolKit
 
 /// Has the running node fetch blocks into its store for a moment. The node has the connections to its peers, and the
 /// permission to read from them.
@@ -17,6 +18,8 @@ final class BlockLender {
   private let client: NodeClient?
   /// The store of a node without `--drives`, which never deletes what it has fetched.
   private var unswept: Corestore?
+  /// The fetched blocks that are still to be deleted from that store, by the key of their log.
+  private var fetched: [Fixed32: [Range<UInt64>]] = [:]
 
   init(directory: String) throws {
     let member = try StoreMember(directory: directory)
@@ -27,7 +30,22 @@ final class BlockLender {
     }
   }
 
-  deinit { _ = try? client?.call(NodeMethod.lendBlocks.rawValue) }
+  /// Ends the lease, and warns of fetched blocks that stay in the node's store. The snapshot is sound all the same.
+  func finish() {
+    _ = try? client?.call(NodeMethod.lendBlocks.rawValue)
+    do { try freeFetched() } catch {
+      let count = fetched.values.joined().reduce(0) { $0 + $1.count }
+      Messages.warning("up to \(counted(count, "block")) that the node has fetched may stay in its store: \(error)")
+    }
+  }
+
+  private func freeFetched() throws {
+    guard let unswept else { return }
+    for (key, blocks) in fetched {
+      try unswept.free(blocks, of: unswept.get(key: key))
+      fetched[key] = nil
+    }
+  }
 
   /// Calls `take` until it finds what it needs in the node's store, and returns whether it has.
   ///
@@ -39,7 +57,9 @@ final class BlockLender {
     guard let client else { return false }
     let log = try contents.flatMap { try unswept?.get(key: $0) }
     let absent = try blocks.joined().filter { try log?.has($0) == false }.sorted().map { $0..<$0 + 1 }
-    defer { if let log { _ = try? unswept?.free(absent.joiningNeighbours(), of: log) } }
+    if let log { fetched[log.key, default: []] += absent.joiningNeighbours() }
+    // After a failure, the next call tries again, and at last ``finish()``.
+    defer { try? freeFetched() }
     let watcher = StoreWatcher(directory: directory)
     // The node gives up after two silent seconds, which a busy peer can exceed.
     var failures = 0

@@ -99,6 +99,7 @@ extension BackupCommand {
       try draft.amend { copy in
         let backfill = Backfill(
           draft: draft, copy: copy, previous: saved, live: store, lender: try BlockLender(directory: directory))
+        defer { backfill.lender.finish() }
         for version in versions { try backfill.add(version.drive, version) }
         for drive in drives { try backfill.add(drive.key, nil) }
       }

@@ -72,11 +72,13 @@ final class ReadThroughLease {
     var isReady = try drive.log.length > 0 && drive.log.has(0..<drive.log.length)
     if try drive.log.has(0) {
       let log = try drive.contents()
-      let core = logs.want(log, of: drive.key, blocks: answer == .ready ? [] : request.blocks)
+      let core = logs.want(log, of: drive.key, blocks: [])
       cores.append(core)
       start = start ?? core.traffic.bytesDownloaded
       let isFull = !isWhole && core.traffic.bytesDownloaded >= (start ?? 0) + Self.byteCount
       if !request.blocks.isEmpty { isReady = try isFull || request.blocks.allSatisfy { try log.has($0) } }
+      // The reader may delete the blocks as soon as it has the answer, and they must not be fetched again then.
+      if answer != .ready, !isReady { logs.want(log, of: drive.key, blocks: request.blocks) }
     }
     let count = cores.movedByteCount
     if count != moved.count || cores.haveRequestsInFlight {
