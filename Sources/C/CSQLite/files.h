@@ -6,11 +6,16 @@
       newer pages to the database file. Both need a commit, and the lock for writing is ours.
    3. The frames of a commit are written together: SQLite writes each in two parts.
 
+   They also let the connection refuse a commit, and keep its lock for writing through a checkpoint.
+
    Locks are numbered as in sqlite.org/walformat.html, 2.3: 0 is for writing, 3 and up are for reading. */
 
 #include <string.h>
 
 enum { hypertools_writer = 0, hypertools_first_reader = 3, hypertools_frame_header = 24, hypertools_buffer = 65536 };
+
+/* Asking costs system calls, so `mayCommit` is asked only about commits that cross a multiple of this many bytes. */
+enum { hypertools_unasked = 131072 };
 
 typedef struct hypertools_files hypertools_files;
 
@@ -21,7 +26,8 @@ typedef struct hypertools_log_methods {
   hypertools_files *files;
   sqlite3_int64 offset; /* where the frames belong */
   int count;            /* how many bytes they have; the last frame may lack its page */
-  sqlite3_int64 end;    /* where the frames of the open transaction end */
+  sqlite3_int64 start;  /* where the frames of the open transaction begin */
+  sqlite3_int64 end;    /* where they end */
   int needsPage;
   int isCommit; /* whether the last frame ends a commit */
   unsigned char bytes[]; /* without a size, for which Swift would compile code byte by byte */
@@ -35,12 +41,17 @@ struct hypertools_files {
   int lock;     /* the lock for reading of the open transaction; 0 without one */
   int isBack;   /* whether the system does not know of that lock: it was given back, or never taken */
   int attempts; /* while a write transaction begins: how often SQLite may still try to do without */
+  int isWriter; /* whether the connection has taken the lock for writing itself, so that SQLite leaves it alone */
+  /* Gets the offset of a commit's last frame, and the pages of the database. If it returns 0, the disk counts as full. */
+  int (*mayCommit)(void *connection, sqlite3_int64 offset, unsigned pageCount);
+  void *connection;
 };
 
 /* MARK: Locks */
 
 static int hypertools_lock(sqlite3_file *file, int first, int count, int flags) {
   hypertools_files *own = (hypertools_files *)file->pMethods;
+  if (first == hypertools_writer && own->isWriter) return SQLITE_OK;
   int isReader = first >= hypertools_first_reader && (flags & SQLITE_SHM_SHARED);
   if (isReader && (flags & SQLITE_SHM_UNLOCK) && own->isBack && first == own->lock) {
     own->lock = own->isBack = 0;
@@ -81,9 +92,25 @@ static int hypertools_flush(sqlite3_file *file, hypertools_log_methods *own) {
   return count == 0 ? SQLITE_OK : own->system->xWrite(file, own->bytes, count, own->offset);
 }
 
+/* The last frame of a commit has the size of the database in its second word; the others have 0. */
+static unsigned hypertools_page_count(const unsigned char *header) {
+  return (unsigned)header[4] << 24 | (unsigned)header[5] << 16 | (unsigned)header[6] << 8 | header[7];
+}
+
+static int hypertools_may_write_frame(hypertools_log_methods *own, const unsigned char *header, sqlite3_int64 offset) {
+  unsigned pageCount = hypertools_page_count(header);
+  if (pageCount == 0 || !own->files || !own->files->mayCommit) return 1;
+  /* The previous commit was judged by the start of its last frame. */
+  sqlite3_int64 before = own->start - hypertools_frame_header - 4096;
+  if (before / hypertools_unasked == offset / hypertools_unasked) return 1;
+  return own->files->mayCommit(own->files->connection, offset, pageCount);
+}
+
 static int hypertools_log_write(sqlite3_file *file, const void *bytes, int count, sqlite3_int64 offset) {
   hypertools_log_methods *own = (hypertools_log_methods *)file->pMethods;
   const unsigned char *header = (const unsigned char *)bytes;
+  if (own->end == 0) own->start = offset;
+  if (count == hypertools_frame_header && !hypertools_may_write_frame(own, header, offset)) return SQLITE_FULL;
   int isNext = own->count == 0 || offset == own->offset + own->count;
   int fits = own->count + count <= hypertools_buffer;
   int isPage = own->needsPage && isNext && fits;
@@ -99,8 +126,7 @@ static int hypertools_log_write(sqlite3_file *file, const void *bytes, int count
   memcpy(own->bytes + own->count, bytes, (size_t)count);
   own->count += count;
   own->needsPage = isHeader;
-  /* The last frame of a commit has the size of the database in its second word. */
-  if (isHeader) own->isCommit = (header[4] | header[5] | header[6] | header[7]) != 0;
+  if (isHeader) own->isCommit = hypertools_page_count(header) != 0;
   return isPage && own->isCommit ? hypertools_flush(file, own) : SQLITE_OK;
 }
 

@@ -38,9 +38,11 @@ static inline int hypertools_set_attribute(const char *path, const char *name, c
 }
 
 /* fallocate(2), which unlike posix_fallocate never writes zeros instead. Keeps the size of the file. */
-static inline int hypertools_allocate(int file, long long size) {
-  return syscall(SYS_fallocate, file, FALLOC_FL_KEEP_SIZE, 0LL, size);
+static inline int hypertools_allocate_part(int file, long long offset, long long size) {
+  return syscall(SYS_fallocate, file, FALLOC_FL_KEEP_SIZE, offset, size);
 }
+
+static inline int hypertools_allocate(int file, long long size) { return hypertools_allocate_part(file, 0, size); }
 
 /* Gives the space of a part of a file back to the system. The part then reads as zeros. */
 static inline int hypertools_punch(int file, long long offset, long long size) {

@@ -199,6 +199,9 @@ public final class Corestore {
   /// - Throws: ``StoreUnavailable``.
   public func checkFiles() throws(StoreUnavailable) { try (context.storage as? SQLiteStorage)?.checkFiles() }
 
+  /// Closes the store now instead of when its last user is released, which a process that exits does not wait for.
+  package func close() throws(StoreError) { try (context.storage as? SQLiteStorage)?.close() }
+
   // MARK: Names and key pairs
 
   /// The namespace with a name below this one.

@@ -35,6 +35,7 @@ struct CompactCommand: AuditedCommand {
 
   /// The bytes of the keys in one operation.
   private static let keyByteCount = 32 << 10
+  private static let lackOfRoom = "run this again when the disk has more room"
 
   func validate() throws {
     if keptCount == nil, firstState == nil { throw ValidationError("Missing expected argument '--keep-changes <n>'") }
@@ -56,9 +57,15 @@ struct CompactCommand: AuditedCommand {
     } catch is Compaction.Overtaken {
       throw ToolError(
         .temporary, "the indexers have changed meanwhile, or another compaction was first", hint: "run it again")
+    } catch StoreError.diskFull {
+      // The log's checkpoint may need as much again, if an earlier release has written it or the file system keeps no space.
+      let need = Room.taken(by: directory + "/store.db-wal") + 2 << 20
+      throw ToolError(
+        .localIO, "no space left to compact \(directory); no record is lost",
+        hint: "run it again when long reads such as backups have ended, or when \(sizeText(need)) are free")
     } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
       throw ToolError(
-        .temporary, "the node lacks blocks that must stay, so nothing is deleted",
+        .temporary, "the node lacks blocks that must stay, so nothing more is deleted",
         hint: "`registry-admin status --wait-synced` waits for them; a smaller --keep-changes needs fewer")
     }
   }
@@ -82,17 +89,28 @@ struct CompactCommand: AuditedCommand {
     if keptCount == 0, (try? look(node, node.hasUnsignedChanges)) == true {
       Messages.warning("some changes are not signed yet, so what they overwrite may stay: run this again later")
     }
-    guard var plan = try look(node, { try Compaction(node, keeping: keptCount ?? 0, statesFrom: firstState) }) else {
+    func makePlan() throws -> Compaction? {
+      try look(node) { try Compaction(node, keeping: keptCount ?? 0, statesFrom: firstState) }
+    }
+    guard var plan = try makePlan() else {
       return try report(
         try look(node) { try node.base.view(RegistryView.name).cut }, blockCount: 0, freed: 0, staleCount: 0)
     }
     if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
     try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
-    var obstacle = store.tendReserve() ? "run this again, now that the disk has room" : nil
+    var count = 0
+    // The operations below need space, so first delete what can go without them.
+    if erases, Room.isTight(directory) {
+      try plan.announce()
+      count = try plan.carryOut()
+      _ = try store.releaseSpace(mayTakeLong: false)
+      plan = try makePlan() ?? plan
+    }
+    var obstacle = store.tendReserve() ? Self.lackOfRoom : nil
     var replies = try erases ? look(node, plan.outdatedReplies) : []
     if obstacle == nil, keptCount == 0, !replies.isEmpty {
       obstacle = try append(DatabaseOperation.eraseReplies, replies, node, directory)
-      plan = try look(node) { try Compaction(node, keeping: 0) } ?? plan
+      plan = try makePlan() ?? plan
       replies = try look(node, plan.outdatedReplies)
     }
     try look(node) { try plan.review() }
@@ -107,7 +125,7 @@ struct CompactCommand: AuditedCommand {
     where erases && name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
       unlink("\(directory)/index/\(name)")
     }
-    var count = try plan.carryOut()
+    count += try plan.carryOut()
     // A node that was still downloading its history may have stored more before it saw the cut.
     if count > 0, NodeLock.holder(directory: directory) != nil {
       usleep(500_000)
@@ -158,7 +176,10 @@ struct CompactCommand: AuditedCommand {
       var size = 0
       let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.keyByteCount }
       rest = rest.dropFirst(part.count)
-      try WriteBatch.commit([operation(Array(part))], at: node, gate: gate)
+      if node.store.tendReserve() { return Self.lackOfRoom }
+      do { try WriteBatch.commit([operation(Array(part))], at: node, gate: gate) } catch StoreError.diskFull {
+        return Self.lackOfRoom
+      }
     } while !rest.isEmpty
     var patience = WaitDeadline(
       directory: directory, milliseconds: try Settings.timeoutMilliseconds(timeout, default: 60_000))

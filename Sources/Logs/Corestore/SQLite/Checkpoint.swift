@@ -56,24 +56,25 @@ struct Checkpoint {
 
   /// Copies as many pages as possible, and waits for readers that use the log. No transaction may be open.
   ///
-  /// - Returns: whether the next commit restarts the log.
-  @discardableResult
-  func run(patience: Duration) throws(StoreError) -> Bool {
+  /// - Parameter whenCopied: runs if all pages were copied, before anybody can write again. The database file alone is then
+  ///   the newest state, on disk, and no reader has an earlier one.
+  func run(patience: Duration, whenCopied: () -> Void = {}) throws(StoreError) {
     let start = ContinuousClock.now
     let end = start + patience
     // Do not wait longer for other writers than any write transaction does.
     let own = start + .milliseconds(database.busyTimeoutMilliseconds)
-    guard database.lock(.writer, until: min(end, own)) else { return false }
+    guard database.lock(.writer, until: min(end, own)) else { return }
     defer { database.unlock(.writer) }
     while true {
-      try database.copyLog()
+      try CheckpointRoom(database: database, index: index).copyLog()
       // Once everything is copied, new readers no longer use the log. So only wait for those that began before.
       if index.isCopied, database.lock(.readers) {
         database.unlock(.readers)
-        return true
+        break
       }
-      guard ContinuousClock.now < end else { return false }
+      guard ContinuousClock.now < end else { break }
       usleep(500)
     }
+    if index.isCopied { whenCopied() }
   }
 }

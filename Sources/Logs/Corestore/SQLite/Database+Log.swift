@@ -54,6 +54,22 @@ extension Database {
     guard code == SQLITE_OK || code & 0xff == SQLITE_BUSY else { throw failure(code, "write") }
   }
 
+  /// Truncates a log that was copied, unless readers still use it. The caller must hold the writer's lock.
+  ///
+  /// - Returns: whether the file is empty.
+  func truncateLog() -> Bool {
+    guard let files = ownFiles else { return false }
+    let patience = busyTimeoutMilliseconds
+    // The caller has waited for readers already. This is for those that began while the log was copied.
+    wait(milliseconds: min(patience, 50))
+    files.pointee.isWriter = 1
+    defer {
+      files.pointee.isWriter = 0
+      wait(milliseconds: patience)
+    }
+    return sqlite3_wal_checkpoint_v2(handle, "main", SQLITE_CHECKPOINT_TRUNCATE, nil, nil) == SQLITE_OK
+  }
+
   /// Waits until all pages in the log are on disk. Pages that are no longer in the log were synced to the database file
   /// before their removal.
   func syncLog() throws(StoreError) {

@@ -43,6 +43,8 @@ final class Database {
   private var canWrite: Bool { mode == .write || mode == .create }
   /// Whether a sync has failed since all pages were last known to be on disk; see ``LostPages``.
   var hasLostPages = false
+  /// Whether a write has failed for lack of space since the last write transaction began.
+  var wasDiskFull = false
 
   func noteLostPages() {
     hasLostPages = true
@@ -84,15 +86,15 @@ final class Database {
 
   deinit {
     endIdleRead()
-    if canWrite, knownIndex != nil { finishLog() }
+    if canWrite, let knownIndex { finishLog(knownIndex) }
     sqlite3_close_v2(handle)
   }
 
   /// Copies the log to the database file if no other connection is open. SQLite would do so itself, but would not
   /// report a failed sync.
-  private func finishLog() {
+  private func finishLog(_ index: LogIndex) {
     if LostPages.areNoted(fullPath) { hasLostPages = true }
-    if !hasLostPages, file?.lockAlone() == SQLITE_OK { try? copyLog() }
+    if !hasLostPages, file?.lockAlone() == SQLITE_OK { try? CheckpointRoom(database: self, index: index).copyLog() }
     // The log may contain lost pages, so do not let SQLite copy it.
     if hasLostPages { hypertools_keep_log(handle) }
   }
@@ -180,7 +182,16 @@ final class Database {
   /// this is first read.
   var ownFiles: UnsafeMutablePointer<hypertools_files>? {
     guard walIndex != nil else { return nil }
-    if files == nil { files = hypertools_own_files(handle) }
+    if let files { return files }
+    files = hypertools_own_files(handle)
+    files?.pointee.connection = Unmanaged.passUnretained(self).toOpaque()
+    files?.pointee.mayCommit = { connection, offset, pageCount in
+      guard let database = connection.map({ Unmanaged<Database>.fromOpaque($0).takeUnretainedValue() }),
+        let index = database.knownIndex
+      else { return 1 }
+      let end = offset + Int64(LogFrame.headerSize) + index.pageSize
+      return CheckpointRoom(database: database, index: index).keep(end: end, pageCount: pageCount) ? 1 : 0
+    }
     return files
   }
 
@@ -206,14 +217,16 @@ final class Database {
       handle.flatMap { String(validatingCString: sqlite3_errmsg($0)) } ?? String(cString: sqlite3_errstr(code))
     let system = handle.map { sqlite3_system_errno($0) } ?? 0
     if code == Self.failedSync, canWrite { noteLostPages() }
+    if code & 0xff == SQLITE_FULL || code & 0xff == SQLITE_IOERR && (system == ENOSPC || system == EDQUOT) {
+      wasDiskFull = true
+      return .diskFull(path: path)
+    }
     switch code & 0xff {
     case SQLITE_CORRUPT, SQLITE_NOTADB: return .corrupt(path: path, detail: detail)
-    case SQLITE_FULL: return .diskFull(path: path)
     case SQLITE_BUSY, SQLITE_LOCKED: return .busy(path: path, timeoutMilliseconds: busyTimeoutMilliseconds)
     case SQLITE_READONLY where code == 1032:
       return .readOnly(path: path, detail: "it was moved, replaced or removed after it had been opened")
     case SQLITE_READONLY, SQLITE_PERM: return .readOnly(path: path, detail: detail)
-    case SQLITE_IOERR where system == ENOSPC || system == EDQUOT: return .diskFull(path: path)
     case SQLITE_IOERR where system == EROFS || system == EACCES: return .readOnly(path: path, detail: detail)
     case SQLITE_IOERR where [522, 8202, 8458].contains(code):  // short read, bad data, damaged file system
       return .corrupt(path: path, detail: detail)

@@ -18,6 +18,13 @@ struct OpenFile {
     methods.xWrite(file, bytes.baseAddress, Int32(bytes.count), offset)
   }
 
+  var size: Int64? {
+    var size: Int64 = 0
+    return methods.xFileSize(file, &size) == SQLITE_OK ? size : nil
+  }
+
+  func truncate(to size: Int64) -> Int32 { methods.xTruncate(file, size) }
+
   /// Waits until all written bytes are on disk.
   func sync() -> Int32 { methods.xSync(file, SQLITE_SYNC_NORMAL) }
 

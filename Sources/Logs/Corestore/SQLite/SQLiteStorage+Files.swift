@@ -7,7 +7,7 @@ extension SQLiteStorage {
   }
 
   public func makeDurable() throws {
-    precondition(transaction == nil, "a transaction is open")
+    try checkBeginning()
     try restoreLostPages()
     // Read before the sync: later commits may be on disk too, but need not be.
     guard let stamp = database.walIndex?.stamp, stamp != durable else { return }
@@ -36,13 +36,21 @@ extension SQLiteStorage {
 
   /// Copies the log to the database file as far as possible now. Errors are ignored, because they affect no commit: the
   /// next call tries again.
-  func copyLog(patience: Duration) {
+  func copyLog(patience: Duration, whenCopied: () -> Void = {}) {
     guard let index = database.walIndex else { return }
     // Another process may have met a failed sync.
     if LostPages.areNoted(database.fullPath) { database.hasLostPages = true }
     try? restoreLostPages()
     guard !database.hasLostPages else { return }
-    _ = try? Checkpoint(database: database, index: index).run(patience: patience)
+    try? Checkpoint(database: database, index: index).run(patience: patience, whenCopied: whenCopied)
+  }
+
+  /// Copies the log, and truncates its file. Returns false if readers, writers or the disk have prevented that.
+  @discardableResult
+  func emptyLog(patience: Duration) -> Bool {
+    var isEmpty = false
+    copyLog(patience: patience) { isEmpty = database.truncateLog() }
+    return isEmpty
   }
 
   // MARK: Names

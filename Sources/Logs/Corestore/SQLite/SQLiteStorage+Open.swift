@@ -103,7 +103,7 @@ extension SQLiteStorage {
   static func sync(directory: String) throws(StoreError) {
     let descriptor = Glibc.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard descriptor >= 0 else { return }
-    defer { close(descriptor) }
+    defer { Glibc.close(descriptor) }
     guard fsync(descriptor) != 0, ![EINVAL, ENOTSUP, EROFS].contains(errno) else { return }
     throw .system(path: directory, operation: "sync", detail: String(cString: strerror(errno)))
   }

@@ -17,6 +17,7 @@ public final class SQLiteStorage: Storage {
   private var notifier: ChangeNotifier?
   private(set) var transaction: TransactionKind?
   private var hasWritten = false
+  private var isClosed = false
   /// The version that the last transaction saw or made, and its stamp. A stamp from before a read transaction may be too
   /// old, but never too new.
   private var known: (stamp: CommitStamp, version: UInt64)?
@@ -62,7 +63,7 @@ public final class SQLiteStorage: Storage {
   // MARK: Transactions
 
   public func begin(_ kind: TransactionKind) throws {
-    precondition(transaction == nil, "transactions do not nest")
+    try checkBeginning()
     switch kind {
     case .write: return try beginWrite(.full)
     case .read:
@@ -85,8 +86,9 @@ public final class SQLiteStorage: Storage {
   }
 
   public func beginWrite(_ wanted: CommitDurability) throws {
-    precondition(transaction == nil, "transactions do not nest")
+    try checkBeginning()
     known = nil
+    database.wasDiskFull = false
     database.endIdleRead()
     try restoreLostPages()
     if !isInBulk { try set(options.durability == .full && wanted == .full ? .full : .normal) }
@@ -94,6 +96,12 @@ public final class SQLiteStorage: Storage {
     if let index = database.walIndex, index.length > 0, index.isCopied { try holdLog(index) }
     started = database.walIndex.map { ($0.stamp, database.changeCount) }
     transaction = .write
+  }
+
+  /// Checks that the store is open, and that no transaction is.
+  func checkBeginning() throws(StoreError) {
+    precondition(transaction == nil, "transactions do not nest")
+    if isClosed { throw .system(path: directory, operation: "use", detail: "the store is closed") }
   }
 
   /// Keeps others from copying the log, which the transaction that has just begun may restart: see ``Checkpoint``.
@@ -149,6 +157,8 @@ public final class SQLiteStorage: Storage {
     // Repair now what is possible, instead of waiting for the next transaction.
     try? restoreLostPages()
     if names.isLogGone { copyLog(patience: .zero) }
+    // A transaction that did not fit has taken the rest of the disk for the log.
+    if exchange(&database.wasDiskFull, with: false), names.missing() == nil { emptyLog(patience: .zero) }
   }
 
   private func didEnd() {
@@ -177,6 +187,19 @@ public final class SQLiteStorage: Storage {
   func forgetState(isReopened: Bool = false) {
     (known, started, durable) = (nil, nil, nil)
     names = FileNames(database: database.fullPath, opened: isReopened ? nil : names.database)
+  }
+
+  /// Empties the write-ahead log and closes the connection, whoever still refers to this object. Later reads and writes fail.
+  func close() throws(StoreError) {
+    precondition(transaction == nil, "a transaction is open")
+    // Closing does that only for the last connection, and other threads may have theirs until the process ends.
+    patienceMilliseconds = 1_000
+    if !options.isReadOnly, names.missing() == nil { emptyLog(patience: .seconds(1)) }
+    // The statements need some connection.
+    let none = try Database(path: ":memory:", mode: .create, busyTimeoutMilliseconds: 0)
+    try none.execute(Schema.create)
+    try replace(none)
+    isClosed = true
   }
 
   /// Replaces the connection by another one to the same store.

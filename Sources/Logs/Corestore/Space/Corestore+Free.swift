@@ -2,9 +2,6 @@ import Glibc
 package import Hypercore
 
 extension Corestore {
-  /// Below this much free space, deleting takes steps that the reserve has room for.
-  static let tightByteCount: UInt64 = 48 << 20
-
   /// Some builds of SQLite overwrite what is deleted, which takes as much space again in the write-ahead log. This stops
   /// that, for a caller that gives the space back afterwards.
   package func deletesInPlace() throws {
@@ -40,11 +37,10 @@ extension Corestore {
     /// Runs transactions that each delete at most so many files or blocks, until one finds nothing.
     func inSteps(_ step: (_ limit: Int) throws -> Bool) throws {
       while true {
-        let isTight = Room.free(storage.directory) ?? .max < Self.tightByteCount
+        storage.database.endIdleRead()
+        let isTight = try pages.prepareStep() != nil
         try storage.database.execute("PRAGMA secure_delete = \(erases && !isTight ? "ON" : "FAST")")
         guard try write({ try step(isTight ? 32 : erases ? 256 : 2048) }) else { return }
-        storage.database.endIdleRead()
-        if isTight { _ = try pages.punch() }
       }
     }
     var pending = try ranges.flatMap { range in try places(of: range, in: log).map { $0.blocks.clamped(to: range) } }
@@ -71,7 +67,7 @@ extension Corestore {
     storage.database.endIdleRead()
     let hasHoles = try pages.punch()
     let isSmaller = try pages.shrink()
-    if erases, hadBlocks { try pages.wipeLog() }
+    if erases, hadBlocks { pages.wipeLog() }
     return isSmaller || hasHoles
   }
 }

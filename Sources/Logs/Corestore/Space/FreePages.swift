@@ -6,8 +6,8 @@ import SystemPackage
 /// Gives the unused pages of a database back to the system, without needing any room for it.
 ///
 /// SQLite can only write a smaller copy of the whole database. That is done when the rest is small; otherwise the file
-/// keeps its size and gets holes. SQLite never reads the leaves of its list of free pages (sqlite.org/fileformat.html,
-/// 1.5), so zeros in them do no harm.
+/// keeps its size and gets holes. SQLite never reads the leaves of its list of free pages, nor the rest of a page of
+/// that list (sqlite.org/fileformat.html, 1.5), so zeros in them do no harm.
 final class FreePages {
   /// The largest copy that is made in memory. Others cannot write during a copy.
   private static let largestCopyByteCount: Int64 = 16 << 20
@@ -19,6 +19,7 @@ final class FreePages {
   /// - Parameter owner: the connection whose store it is. The work is done on another one.
   init(_ owner: SQLiteStorage) throws {
     storage = try owner.sibling()
+    storage.patienceMilliseconds = max(storage.patienceMilliseconds, Int(Self.patience / .milliseconds(1)))
     let path = storage.database.fullPath
     file =
       try owner.files.database
@@ -28,54 +29,35 @@ final class FreePages {
     owner.files.database = file
   }
 
+  /// The most bytes that the next transaction should write, if the disk is nearly full; nil if it is not.
+  ///
+  /// On such a disk, this first frees what earlier transactions have deleted, and lets the write-ahead log restart.
+  func prepareStep() throws -> UInt64? {
+    guard Room.isTight(storage.directory) else { return nil }
+    try punch()
+    if storage.database.walIndex?.isCopied == false { storage.copyLog(patience: Self.patience) }
+    // Pages may be half full, and each goes to the log and then to the database. A running node writes, too.
+    return ((Room.free(storage.directory) ?? 0) + Room.taken(by: storage.database.fullPath + "-wal")) / 8
+  }
+
   /// - Returns: false when readers of an earlier state still need the pages, or the file system cannot make holes.
+  @discardableResult
   func punch() throws -> Bool {
     let database = storage.database
     guard try database.integer("PRAGMA freelist_count") ?? 0 > 0 else { return true }
     try storage.makeDurable()
-    storage.copyLog(patience: Self.patience)
-    guard let index = database.walIndex, database.lock(.writer, until: .now + Self.patience) else { return false }
-    defer { database.unlock(.writer) }
-    // Then the file alone is the newest state, on disk, and no reader has an earlier one.
-    guard index.length == 0 || index.isCopied, !database.hasLostPages else { return false }
-    return try StoreError.telling("read", database.path) {
-      let header = try numbers(at: 0, count: 10)
-      let size = header[4] >> 16 == 1 ? 1 << 16 : header[4] >> 16
-      return try leaves(first: header[8], count: header[9], pageSize: size).allSatisfy {
-        hypertools_punch(file.rawValue, ($0.lowerBound - 1) * size, Int64($0.count) * size) == 0
+    var result = Result<Bool, any Error>.success(false)
+    storage.copyLog(patience: Self.patience) {
+      result = Result {
+        try unusedBytes().allSatisfy { hypertools_punch(file.rawValue, $0.lowerBound, Int64($0.count)) == 0 }
       }
     }
+    return try StoreError.telling("read", database.path, result.get)
   }
 
-  /// Restarts the write-ahead log, and makes a hole of all that it had before. Does nothing while readers need that.
-  ///
-  /// - Returns: whether all that it had before is in the database.
+  /// Empties the write-ahead log. Returns false while readers need it.
   @discardableResult
-  func wipeLog() throws -> Bool {
-    let database = storage.database
-    storage.copyLog(patience: Self.patience)
-    let isCopied = database.walIndex.map { $0.length == 0 || $0.isCopied } == true
-    // Any commit restarts a log that was copied.
-    try StoreContext(storage).write {
-      try database.execute("PRAGMA application_id = \(database.integer("PRAGMA application_id") ?? 0)")
-    }
-    guard let index = database.walIndex, let size = try database.integer("PRAGMA page_size"),
-      database.lock(.writer, until: .now + Self.patience)
-    else { return false }
-    defer { database.unlock(.writer) }
-    guard index.length > 0 else { return false }
-    // Otherwise a power cut could leave the old header with only the first of its frames, which would undo later ones.
-    try database.syncLog()
-    try StoreError.telling("write", database.path) {
-      // SQLite has no locks on this file that closing it would drop.
-      let log = try FileDescriptor.open(database.fullPath + "-wal", .readWrite, options: .closeOnExec)
-      try log.closeAfter {
-        let (used, end) = (32 + Int64(index.length) * (24 + size), try log.seek(offset: 0, from: .end))
-        if end > used { _ = hypertools_punch(log.rawValue, used, end - used) }
-      }
-    }
-    return isCopied
-  }
+  func wipeLog() -> Bool { storage.emptyLog(patience: Self.patience) }
 
   /// Makes the file itself smaller, if that is cheap.
   ///
@@ -99,17 +81,23 @@ final class FreePages {
     return database.walIndex?.isCopied == true
   }
 
-  /// The runs of free pages that hold nothing, from a list that fits the header.
-  private func leaves(first: Int64, count: Int64, pageSize: Int64) throws -> [Range<Int64>] {
-    var (pages, trunk, seen) = ([UInt32](), first, Int64(0))
-    while trunk != 0, seen < count {
-      let list = try numbers(at: (trunk - 1) * pageSize, count: Int(pageSize) / 4)
-      pages += list.dropFirst(2).prefix(Int(list[1])).map { UInt32($0) }
+  /// The parts of the file that hold nothing, from a list of free pages that fits the header.
+  private func unusedBytes() throws -> [Range<Int64>] {
+    let header = try numbers(at: 0, count: 10)
+    let (size, count) = (header[4] >> 16 == 1 ? 1 << 16 : header[4] >> 16, header[9])
+    var (leaves, rests, trunk, seen) = ([UInt32](), [Range<Int64>](), header[8], Int64(0))
+    while trunk > 1, seen < count {
+      let list = try numbers(at: (trunk - 1) * size, count: Int(size) / 4)
+      leaves += list.dropFirst(2).prefix(Int(list[1])).map { UInt32($0) }
+      // Unless SQLite has erased it, a page of the list ends with what it held before.
+      if case let rest = list.dropFirst(2 + Int(list[1])), rest.contains(where: { $0 != 0 }) {
+        rests.append(trunk * size - 4 * Int64(rest.count)..<trunk * size)
+      }
       (trunk, seen) = (list[0], seen + 1 + list[1])
     }
-    guard trunk == 0, seen == count, pages.allSatisfy({ $0 > 1 }) else { throw damage }
-    pages.sort()
-    return pages.lazy.map { Int64($0)..<Int64($0) + 1 }.joiningNeighbours()
+    guard trunk == 0, seen == count, leaves.allSatisfy({ $0 > 1 }) else { throw damage }
+    leaves.sort()
+    return leaves.lazy.map { (Int64($0) - 1) * size..<Int64($0) * size }.joiningNeighbours() + rests
   }
 
   /// Numbers of four bytes, the highest first.

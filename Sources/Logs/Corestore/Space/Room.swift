@@ -25,6 +25,9 @@ package struct Room {
   /// Whether the database has taken half of what stays for it, so that copies must give way.
   package static func isCramped(_ path: String) -> Bool { free(path).map { $0 < margin(path) / 2 } == true }
 
+  /// Whether so little is free that deleting must take small steps, and free the space of each before the next.
+  package static func isTight(_ path: String) -> Bool { free(path) ?? .max < 48 << 20 }
+
   /// A twentieth of the disk stays for the database, but 8 MiB to 1 GiB.
   private static func margin(_ path: String) -> UInt64 { max(8 << 20, min(1 << 30, size(path) / 20)) }
 

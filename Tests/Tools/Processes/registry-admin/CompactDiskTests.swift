@@ -2,23 +2,42 @@ import TestSupport
 import Testing
 
 @Suite(.enabled(if: DiskTests.mount != nil, "mounting needs root or user name spaces")) struct CompactDiskTests {
-  @Test func compactingMakesRoomOnAFullDisk() throws {
+  /// Overwrites records four times on a small disk, runs the commands `event`, and compacts.
+  private func compact(count: Int, byteCount: Int, after event: String) throws {
     let store = Store()
     let script = """
-      mkdir disk; mount -t tmpfs -o size=100m none disk
+      . "\(checkout)/Tests/Tools/functions"
+      mkdir disk; mount -t tmpfs -o size=150m none disk
       export HYPERTOOLS_STORE=disk/store HYPERTOOLS_TIMEOUT=2m
-      registry-admin run --listen unix:node.sock >log 2>&1 &
-      until server=$(grep -o '[a-z0-9]*@unix:.*' log); do sleep 0.05; done
-      for text in one two three four five; do
-        seq 2000 | jq -c --arg text $text '{name: "m\\(.)", type: "text", driveKey: ("0" * 64), description: ($text * 50)}' |
-          rpc-call --server $server --wait-signed --batch put-entry >/dev/null
+      fill() { cat /dev/zero >disk/filler 2>/dev/null; }
+      end() { kill -$1 $server; wait $server; echo "the node has ended with $?" >&2; }
+      show() { { registry-admin status; ls -ls disk/store; df -k disk; tail server.err; } >&2; }
+      serve registry-admin run
+      for text in old1 old2 old3 old4 last; do
+        seq \(count) | jq -c --arg text $text '
+          {name: "m\\(.)", type: "text", driveKey: ("0" * 64), description: ($text * \(byteCount / 4))}' |
+          rpc-call --server $peer --wait-signed --batch put-entry >/dev/null || echo 'not written'
       done
-      kill $!; wait; cat /dev/zero >disk/filler 2>/dev/null
-      registry-admin compact --keep-changes 0 --yes >/dev/null; echo $? $(($(df --output=avail -m disk | tail -n 1) > 4))
-      hdb-view count; hdb-view get m7 --json | jq -r '.description[:4]'
+      \(event)
+      ls -ls disk/store >&2
+      registry-admin compact --keep-changes 0 --yes >&2; echo $? $(($(df --output=avail -m disk | tail -n 1) > 4))
+      show
+      hdb-view count; hdb-view get m2 --json | jq -r '.description[:4]'
+      cat disk/store/store.db* | grep -ac 'old[1-4]old'; sqlite3 disk/store/store.db 'PRAGMA integrity_check'
+      kill $(jobs -p) 2>/dev/null; wait
       """
     try store.folder.write("script", Array(script.utf8))
     let result = try store.shell("\(DiskTests.mount!) bash script")
-    #expect(result.text == "0 1\n2000\nfive\n", "\(result.messages)")
+    #expect(result.lines == ["0 1", "\(count)", "last", "0", "ok"], "\(result.messages)")
+  }
+
+  @Test(arguments: ["end TERM; fill", "end KILL; fill", "fill", "fill; end TERM"])
+  func compactingMakesRoomOnAFullDisk(event: String) throws {
+    try compact(count: 2_000, byteCount: 200, after: event)
+  }
+
+  @Test(arguments: [(40, 50_000), (3, 900_000)])
+  func largeRecordsAreDeletedInStepsThatFit(count: Int, byteCount: Int) throws {
+    try compact(count: count, byteCount: byteCount, after: "end TERM; fill")
   }
 }

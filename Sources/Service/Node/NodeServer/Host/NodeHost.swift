@@ -221,9 +221,10 @@ package final class NodeHost: @unchecked Sendable {
     driver.copies?.stop(at: TransportLoop.now)
   }
 
-  /// Lets another node start on the store. Call this after the event loop has ended.
+  /// Closes the store, and lets another node start on it. Call this after the event loop has ended.
   func release() {
     (peers, topics, driveTopics, backgroundApplier, onTick, loop) = (nil, nil, nil, nil, nil, nil)
+    do { try node.store.close() } catch { reporter.problem("cannot close the store: \(error)") }
     lock = nil
   }
 
