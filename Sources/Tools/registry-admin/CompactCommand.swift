@@ -62,7 +62,7 @@ struct CompactCommand: AuditedCommand {
       let need = Room.taken(by: directory + "/store.db-wal") + 2 << 20
       throw ToolError(
         .localIO, "no space left to compact \(directory); no record is lost",
-        hint: "run it again when long reads such as backups have ended, or when \(sizeText(need)) are free")
+        hint: "stop the node and long reads such as backups, and run it again when \(sizeText(need)) are free")
     } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
       throw ToolError(
         .temporary, "the node lacks blocks that must stay, so nothing more is deleted",
@@ -71,9 +71,9 @@ struct CompactCommand: AuditedCommand {
   }
 
   private func compact(_ store: Corestore, _ directory: String, _ before: UInt64) throws {
-    let node =
-      try isDryRun
-      ? store.read { try RegistryNode.existing(in: store) } : store.write { try RegistryNode.existing(in: store) }
+    // Opening a node applies what its peers have sent, for which a full disk has no room. A stage leaves that to others.
+    let isTight = !isDryRun && Room.isTight(directory)
+    var node = try open(store, applier: isTight ? .stage : .rule)
     if let firstState, case let length = try look(node, { try node.base.view(RegistryView.name).length }),
       firstState > length
     {
@@ -98,15 +98,16 @@ struct CompactCommand: AuditedCommand {
     }
     if isDryRun { return try report(plan.cut, blockCount: try plan.blockCount(), freed: 0, staleCount: 0) }
     try confirmation.ask("delete the history before block \(plan.cut.start) from this store")
-    var count = 0
+    var (count, hasRoom) = (0, true)
     // The operations below need space, so first delete what can go without them.
-    if erases, Room.isTight(directory) {
+    if erases, isTight {
       try plan.announce()
       count = try plan.carryOut()
       _ = try store.releaseSpace(mayTakeLong: false)
+      do { node = try open(location.openNode(), applier: .rule) } catch StoreError.diskFull { hasRoom = false }
       plan = try makePlan() ?? plan
     }
-    var obstacle = store.tendReserve() ? Self.lackOfRoom : nil
+    var obstacle = node.store.tendReserve() || !hasRoom ? Self.lackOfRoom : nil
     var replies = try erases ? look(node, plan.outdatedReplies) : []
     if obstacle == nil, keptCount == 0, !replies.isEmpty {
       obstacle = try append(DatabaseOperation.eraseReplies, replies, node, directory)
@@ -153,6 +154,11 @@ struct CompactCommand: AuditedCommand {
       Messages.warning(
         "the files keep some of the space, and deleted bytes in it: run this again when readers have ended")
     }
+  }
+
+  private func open(_ store: Corestore, applier: Applier) throws -> RegistryNode {
+    func open() throws -> RegistryNode { try RegistryNode.existing(in: store, applier: applier) }
+    return try isDryRun ? store.read(open) : store.write(open)
   }
 
   private func look<R>(_ node: RegistryNode, _ body: () throws -> R) throws -> R {

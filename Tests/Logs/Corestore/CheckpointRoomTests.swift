@@ -33,12 +33,14 @@ import Testing
       }
       if past == .holes {
         try log.clear(0..<80)
-        #expect(try FreePages(storage).punch() && storage.emptyLog(patience: .zero))
+        let hasHoles = try FreePages(storage).punch()
+        #expect(hasHoles && storage.emptyLog(patience: .zero))
       }
       try log.append(Array(repeating: block, count: 30))
       _ = try Command("sh", ["-c", "cat /dev/zero >filler; truncate -s -8K filler"], folder: directory.path).run()
       #expect(storage.emptyLog(patience: .zero))
-      #expect(try log.block(at: log.length - 1) == block)
+      let last = try log.block(at: log.length - 1)
+      #expect(last == block)
     }
   }
 
@@ -47,7 +49,7 @@ import Testing
       #expect(throws: StoreError.diskFull(path: storage.database.path)) {
         try log.append(Array(repeating: block, count: 200))
       }
-      #expect(try log.append(Array(repeating: block, count: 120)) == 120)
+      try log.append(Array(repeating: block, count: 120))
       #expect(storage.emptyLog(patience: .zero))
     }
   }
@@ -62,6 +64,7 @@ import Testing
     let path = directory.file("store.db-wal")
     #expect(hasReader ? Room.taken(by: path) == 0 : access(path, F_OK) != 0)
     #expect(throws: StoreError.self) { try log.append([block]) }
-    #expect(try (reader ?? Corestore(directory: directory.path)).get(name: "log").block(at: 0) == block)
+    let stored = try (reader ?? Corestore(directory: directory.path)).get(name: "log").block(at: 0)
+    #expect(stored == block)
   }
 }

@@ -10,9 +10,9 @@ import ToolKit
 /// What commands must know of a node before they append to its log.
 extension RegistryNode {
   /// Opens the node of a store, and never creates a registry in one that holds none.
-  static func existing(in store: Corestore) throws -> RegistryNode {
+  static func existing(in store: Corestore, applier: Applier = .rule) throws -> RegistryNode {
     guard try baseKey(in: store) != nil else { throw RegistryNodeError.notInitialized }
-    return try forTool(store)
+    return try forTool(store, applier: applier)
   }
 
   /// The newest definition, signed or not.

@@ -36,6 +36,22 @@ import Testing
     try compact(count: 2_000, byteCount: 200, after: event)
   }
 
+  /// The store has writes of another member that were never applied, and do not fit.
+  @Test func aBacklogWaitsUntilThereIsRoom() throws {
+    try compact(
+      count: 40, byteCount: 50_000,
+      after: """
+        _base=$(registry-admin status --json | jq -r .baseKey); member b --peer $peer
+        await registry-admin add-writer --no-vote b; await rpc-call --store b --wait-signed put-entry "$(hdb-view get m1 --json)"
+        await registry-admin status --store b --wait-synced; end TERM
+        seq 40 | jq -c '{name: "m\\(.)", type: "text", driveKey: ("0" * 64), description: ("last" * 12000)}' |
+          rpc-call --store b --batch put-entry >/dev/null
+        stop $b; log=$(registry-admin status --store b --json | jq -r .localKey)
+        hc-log export --store b $log | hc-log import >&2 || echo 'not imported'
+        fill
+        """)
+  }
+
   @Test(arguments: [(40, 50_000), (3, 900_000)])
   func largeRecordsAreDeletedInStepsThatFit(count: Int, byteCount: Int) throws {
     try compact(count: count, byteCount: byteCount, after: "end TERM; fill")
