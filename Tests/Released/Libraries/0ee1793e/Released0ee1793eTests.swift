@@ -62,7 +62,7 @@ import Transport
     let missing = try #require(PeerAddress("\(first.addresses[0]).missing"))
     let client = try await RegistryClient.connect(toAnyOf: [missing] + first.addresses, timeoutMilliseconds: 120_000)
     let stock = try await client.collection("stock", of: Stock.self)
-    try await stock.put(Stock(item: "tea", count: 1), wait: .signed)
+    try await first.collection("stock", of: Stock.self).put(Stock(item: "tea", count: 1), wait: .signed)
     await first.stop()
 
     let second = try await DatabaseNode.start(configuration)
