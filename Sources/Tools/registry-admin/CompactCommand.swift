@@ -101,8 +101,8 @@ struct CompactCommand: AuditedCommand {
     var (count, hasRoom) = (0, true)
     // The operations below need space, so first delete what can go without them.
     if erases, isTight {
-      try plan.announce()
-      count = try plan.carryOut()
+      try retrying(plan.announce)
+      count = try carryOut(plan, isTight: true)
       _ = try store.releaseSpace(mayTakeLong: false)
       do { node = try open(location.openNode(), applier: .rule) } catch StoreError.diskFull { hasRoom = false }
       plan = try makePlan() ?? plan
@@ -120,17 +120,17 @@ struct CompactCommand: AuditedCommand {
       obstacle = try append(DatabaseOperation.rewrite, plan.staleKeys, node, directory)
       try look(node) { try plan.review() }
     }
-    try plan.announce()
+    try retrying(plan.announce)
     // Root must not delete other files where the store's owner has put a link.
     for name in Folder.names(in: directory + "/index") ?? []
     where erases && name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
       unlink("\(directory)/index/\(name)")
     }
-    count += try plan.carryOut()
+    count += try carryOut(plan, isTight: isTight)
     // A node that was still downloading its history may have stored more before it saw the cut.
     if count > 0, NodeLock.holder(directory: directory) != nil {
       usleep(500_000)
-      count += try plan.carryOut()
+      count += try carryOut(plan, isTight: isTight)
     }
     let isFreed = try store.releaseSpace(mayTakeLong: erases) || store.releaseSpace(mayTakeLong: erases)
     try report(
@@ -154,6 +154,23 @@ struct CompactCommand: AuditedCommand {
       Messages.warning(
         "the files keep some of the space, and deleted bytes in it: run this again when readers have ended")
     }
+  }
+
+  /// - Returns: how many blocks were deleted.
+  private func carryOut(_ plan: Compaction, isTight: Bool) throws -> Int {
+    guard isTight else { return try plan.carryOut() }
+    let count = try plan.blockCount()
+    try retrying { _ = try plan.carryOut() }
+    return count
+  }
+
+  /// On a full disk, a step relies on the space of the write-ahead log. A running node that reads or writes at that
+  /// moment keeps the log from restarting, so a lack of space can pass.
+  private func retrying(_ body: () throws -> Void) throws {
+    for _ in 0..<5 {
+      do { return try body() } catch StoreError.diskFull { usleep(200_000) }
+    }
+    try body()
   }
 
   private func open(_ store: Corestore, applier: Applier) throws -> RegistryNode {
