@@ -90,6 +90,9 @@ enum Metrics {
     if let age = status.live?.backup?.age {
       metrics.add("backup_age_seconds", "Age of the last good snapshot.", age / 1_000)
     }
+    if let age = status.clusterBackup?.age {
+      metrics.add("cluster_backup_age_seconds", "Age of the last good snapshot of any member.", age / 1_000)
+    }
     metrics.add("replicating_peers", "Connections that replicate logs.", status.live?.replicatingCount ?? 0)
   }
 }

@@ -8,7 +8,7 @@ struct RegistryFindings {
   let report: NodeReport
   let options: OutputOptions
 
-  var all: [Finding] { database + waits + members + [verdict] }
+  var all: [Finding] { database + waits + members + backups + [verdict] }
 
   private var database: [Finding] {
     guard let definition = report.schema.own else { return [] }
@@ -49,6 +49,11 @@ struct RegistryFindings {
     guard problems.isEmpty else { return problems }
     let up = keys.filter { report.nodes.presence($0) == .up }.count
     return [.ok("members", up == keys.count ? "all \(up) are up" : "\(up) of \(keys.count) are known to be up")]
+  }
+
+  private var backups: [Finding] {
+    guard report.status.clusterBackup?.isAbandoned == true else { return [] }
+    return [.warn("backup", "no member has --backup any more", hint: ClusterBackupStatus.remedy)]
   }
 
   private var verdict: Finding {

@@ -41,6 +41,19 @@ struct KnownNodes {
     return check
   }
 
+  /// Whether a member has `--backup`, and neither its successor nor another member does.
+  func backupsEnd(with lost: Fixed32, successor: Fixed32? = nil, at node: RegistryNode) throws -> Bool {
+    let makers = try nodes.values.filter(\.makesBackups).map(\.key).filter {
+      try $0 == successor || node.presentMember($0) != nil
+    }
+    return makers == [lost]
+  }
+
+  func warnOfEndingBackups(with lost: Fixed32, _ options: OutputOptions) {
+    Messages.warning(ClusterBackupStatus.warning(ofRemoving: beside(options.text(lost))))
+    Messages.hint(ClusterBackupStatus.remedy)
+  }
+
   func error(_ refusal: MemberRefusal, _ options: OutputOptions) -> ToolError {
     let name: (Fixed32) -> String = {
       if case .otherKey = refusal.reason { options.text($0) } else { beside(options.text($0)) }

@@ -30,6 +30,7 @@ struct Membership {
     let isPending: Bool
     /// False if the writer already has the requested role.
     let isNeeded: Bool
+    let endsBackups: Bool
   }
 
   func perform() throws {
@@ -74,9 +75,11 @@ struct Membership {
     check.isForced = isForced
     let gate = node.gate(directory: try location.resolve().path)
     let (member, isPending) = (try node.presentMember(key), node.base.info.pendingIndexers.contains(key))
+    let endsBackups = try change == .remove && nodes.backupsEnd(with: key, at: node)
     do {
       let isNeeded = try WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
-      return Plan(key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded)
+      return Plan(
+        key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded, endsBackups: endsBackups)
     } catch let refusal as MemberRefusal {
       throw nodes.error(refusal, options)
     }
@@ -106,6 +109,7 @@ struct Membership {
       try output.line("would \(words.deed)")
     }
     try output.flush()
+    if plan.endsBackups { plan.nodes.warnOfEndingBackups(with: plan.key, options) }
     if change == .remove, plan.isPending {
       Messages.hint(
         "it was withdrawn before it wrote anything; if it writes all the same, it becomes an indexer, and you must remove "

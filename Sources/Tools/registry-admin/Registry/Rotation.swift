@@ -27,6 +27,7 @@ extension RotateCommand {
     var isDone = false
     /// Whether a replacement that was appended before is in effect.
     var isFinal = false
+    var endsBackups = false
     var stages: [Quorum] = []
     var refusal: ToolError?
   }
@@ -53,6 +54,7 @@ extension RotateCommand {
     }
     try report(plan, verdict)
     if let refusal = plan.refusal, !isForced { throw refusal }
+    if plan.endsBackups { plan.evidence.nodes.warnOfEndingBackups(with: plan.lost, options) }
   }
 
   /// Checks the replacement, and appends it unless it is refused or the store is read-only.
@@ -85,6 +87,7 @@ extension RotateCommand {
         hint: "`registry-admin add-writer \(options.text(new))` adds the new one")
     }
     plan.isPlain = try node.isPlainWriter(lost)
+    plan.endsBackups = try nodes.backupsEnd(with: lost, successor: new, at: node)
     plan.isKnown = members.contains { $0.key == new && $0.member.length > 0 }
     // A plain writer can take the place of an indexer.
     if isMember(new), try plan.isPlain || !node.isPlainWriter(new) {

@@ -77,6 +77,9 @@ public final class CardExchange {
   var parting: Checkout?
   /// The settings that this node enforces. A command may be waiting to hear of a change, so the next card is due soon.
   package var settingStamps: SettingStamps? { didSet { renewSoon() } }
+  /// What the next card of this node says about backups.
+  package var makesBackups = false
+  package var lastBackup = LastBackup() { didSet { renewSoon() } }
   var makeCapabilities: () -> NodeCapabilities? = { nil }
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]

@@ -39,7 +39,8 @@ package final class HeartbeatService {
     exchange.makeCapabilities = { [unowned node, unowned exchange] in
       NodeCapabilities(
         takesTurns: takesTurns, programs: node.application.programs?.list,
-        place: exchange.clones?.run.place, settings: exchange.settingStamps)
+        place: exchange.clones?.run.place, settings: exchange.settingStamps, makesBackups: exchange.makesBackups,
+        lastBackup: exchange.lastBackup)
     }
     for card in stored { exchange.remember(card) }
     exchange.members = { [unowned node] in
@@ -90,7 +91,9 @@ package final class HeartbeatService {
     standing.presence = exchange.presence(of: writer, now: now)
     standing.route = exchange.route(to: writer, now: now)
     standing.silence = entry?.heardTime.map { now - min($0, now) }
-    if writer == node.localKey { standing.settings = exchange.settingStamps }
+    if writer == node.localKey {
+      (standing.settings, standing.makesBackups) = (exchange.settingStamps, exchange.makesBackups)
+    }
     if writer == node.localKey, entry == nil {
       // A node writes its first card when a peer connects, so fill in what the card would say.
       standing.name = name.description

@@ -12,6 +12,9 @@ package struct NodeCapabilities: Hashable {
   var place: UInt64?
   /// The settings that the node enforces; nil before the first one.
   var settings: SettingStamps?
+  /// Whether the node runs with `--backup`.
+  package var makesBackups = false
+  package var lastBackup = LastBackup()
 }
 
 extension NodeCapabilities: CompactCodable {
@@ -21,7 +24,12 @@ extension NodeCapabilities: CompactCodable {
     if let programs { writer.value(programs) }
     guard let place else { return }
     writer.uint64(place)
-    if let settings { writer.value(settings) }
+    let tellsOfBackups = makesBackups || lastBackup != LastBackup()
+    // Zeros stand for no settings, since earlier releases read the next 64 bytes as stamps.
+    if settings != nil || tellsOfBackups { writer.value(settings ?? SettingStamps()) }
+    guard tellsOfBackups else { return }
+    writer.bool(makesBackups)
+    writer.value(lastBackup)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -29,5 +37,8 @@ extension NodeCapabilities: CompactCodable {
     if try reader.bool() { programs = try reader.value(ProgramList.self) }
     place = try? reader.uint64()
     settings = try? reader.value()
+    guard settings != nil, let flag = try? reader.bool() else { return }
+    (makesBackups, lastBackup) = (flag, (try? reader.value()) ?? LastBackup())
+    if settings == SettingStamps() { settings = nil }
   }
 }

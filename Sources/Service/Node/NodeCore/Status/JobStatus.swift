@@ -15,6 +15,8 @@ package struct JobStatus: Sendable {
   package var warnings: [String] = []
   /// What the node waits for before it starts a run that is due.
   package var delay: String?
+  /// What a check has found in the folder of the backups, until a snapshot has replaced it.
+  package var damage: String?
   package var needsOperator = false
 
   package init() {}
@@ -24,6 +26,7 @@ package struct JobStatus: Sendable {
     let last = age.map { "last succeeded " + Age.text(milliseconds: $0) } ?? "none has succeeded yet"
     return [
       last, isRunning ? "one is running" : delay.map { "the next waits for \($0)" }, failure.map { "failed: \($0)" },
+      damage.map { "its folder has damage: \($0)" },
     ]
     .compactMap(\.self).joined(separator: "; ") + warnings.map { "; warning: \($0)" }.joined()
   }
@@ -38,11 +41,13 @@ package struct JobStatus: Sendable {
       "time": number(time), "age": number(age), "due": .bool(isDue), "running": .bool(isRunning),
       "failure": failure.map { .string($0) } ?? .null, "waits": delay.map { .string($0) } ?? .null,
       "healthy": .bool(!needsOperator), "warnings": .array(warnings.map { .string($0) }),
+      "damage": damage.map { .string($0) } ?? .null,
     ]
   }
 
   init(_ json: JSON) {
     (time, age) = (json["time"]?.unsigned, json["age"]?.unsigned)
+    damage = json["damage"]?.string
     warnings = json["warnings"]?.array?.compactMap(\.string) ?? []
     (isDue, isRunning) = (json["due"]?.bool == true, json["running"]?.bool == true)
     (failure, delay, needsOperator) = (json["failure"]?.string, json["waits"]?.string, json["healthy"]?.bool == false)

@@ -39,6 +39,8 @@ public struct LiveStatus: Sendable {
     var programs: ProgramList?
     /// The settings that the node enforces; nil if it has none, or does not say.
     package var settings: SettingStamps?
+    /// Whether the node is known to run with `--backup`.
+    package var makesBackups = false
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -51,6 +53,7 @@ public struct LiveStatus: Sendable {
       parting = card?.parting
       settings = card?.capabilities?.settings
       programs = card?.capabilities?.programs
+      makesBackups = card?.capabilities?.makesBackups == true
     }
   }
 
@@ -124,6 +127,8 @@ public struct LiveStatus: Sendable {
   /// The scheduled jobs; nil for one that the node does not run.
   package var backup: JobStatus?
   package var compaction: JobStatus?
+  /// The time on the node's clock, in milliseconds since 1970, so that all who ask for its status judge ages alike.
+  package var clock: UInt64?
   /// The addresses `HOST:PORT` at which the node accepts peers and callers. Paths of Unix sockets are not disclosed.
   package var listening: [String] = []
   /// The addresses that the node advertises to other members. `dht` is its `--dht`, or empty.

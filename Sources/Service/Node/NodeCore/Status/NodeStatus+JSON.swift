@@ -40,12 +40,14 @@ extension NodeStatus {
       object["compaction"] = live.compaction?.json
       object["nodes"] = .array((live.nodes ?? []).map(\.json))
       if !isPublic {
+        object["clock"] = live.clock.map { .integer(Int64(clamping: $0)) }
         object["settingStamps"] = .array(
           (live.nodes ?? []).map { node in node.settings.map { .string(Hex.encode($0.encoded())) } ?? .null })
         object["programLists"] = .array(
           (live.nodes ?? []).map { node in node.programs.map { .string(Hex.encode($0.encoded())) } ?? .null })
       }
     }
+    object["clusterBackup"] = clusterBackup?.json
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
@@ -72,7 +74,7 @@ extension LiveStatus {
     }
     replicatingCount = Int(json["replicating"]?.integer ?? 0)
     turnedAwayCount = Int(json["turnedAway"]?.integer ?? 0)
-    standstill = json["standstill"]?.unsigned
+    (standstill, clock) = (json["standstill"]?.unsigned, json["clock"]?.unsigned)
     (programProblem, joining) = (json["programProblem"]?.string, json["joining"]?.string)
     listening = list("listening") { $0.string } ?? []
     (addresses, dht) = (list("addresses") { $0.string } ?? [], json["dht"]?.string ?? "")
@@ -105,7 +107,7 @@ extension LiveStatus.Node {
       "operations": operations.map { .array($0.map { .integer(Int64(clamping: $0)) }) } ?? .null,
       "presence": .string(presence.rawValue), "silence": silence.map { .integer(Int64(clamping: $0)) } ?? .null,
       "route": route.map { .string($0.rawValue) } ?? .null, "private": isPrivate.map { .bool($0) } ?? .null,
-      "clockSkew": clockSkew.map { .integer($0) } ?? .null,
+      "clockSkew": clockSkew.map { .integer($0) } ?? .null, "makesBackups": .bool(makesBackups),
       "differsAt": parting.map { Ticket(writer: $0.key, length: $0.length).json } ?? .null,
     ]
   }
@@ -120,6 +122,7 @@ extension LiveStatus.Node {
     presence = json["presence"]?.string.flatMap { NodePresence(rawValue: $0) } ?? .unknown
     (silence, clockSkew) = (json["silence"]?.unsigned, json["clockSkew"]?.integer)
     (route, isPrivate) = (json["route"]?.string.flatMap { Route(rawValue: $0) }, json["private"]?.bool)
+    makesBackups = json["makesBackups"]?.bool == true
     parting = (try? Ticket(json["differsAt"] ?? .null)).map { Checkout(key: $0.writer, length: $0.length) }
   }
 }

@@ -22,6 +22,7 @@ public struct NodeStatus: Sendable {
   /// Which members are silent, and whether the others can still decide. Only a running node knows.
   package private(set) var memberProblems: [NodeWait] = []
   package let isPrivate: Bool
+  package private(set) var clusterBackup: ClusterBackupStatus?
 
   /// - Parameters:
   ///   - live: the answer of the running node, requested before the store is read.
@@ -63,7 +64,10 @@ public struct NodeStatus: Sendable {
     // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
     waits += (live?.copies?.waits ?? []) + (live?.scrub?.waits(name) ?? [])
-    waits += [live?.backup?.wait(.backup), live?.compaction?.wait(.compaction)].compactMap(\.self)
+    clusterBackup = ClusterBackupStatus(node, self)
+    // A node with `--backup` reports its own job, which knows the cause.
+    let backup = if let job = live?.backup { job.wait(.backup) } else { clusterBackup?.wait }
+    waits += [backup, live?.compaction?.wait(.compaction)].compactMap(\.self)
     waits += try doubtWaits(node, name)
     memberProblems = MemberLiveness(self).problems(name)
   }

@@ -85,14 +85,15 @@ extension NodeWait {
 }
 
 extension NodeWait {
-  /// The problems that show in the folder of a store: a refused clone, low disk space, and trouble with mirrors.
+  /// The problems that show in the folder of a store: a refused clone, low disk space, and trouble with mirrors or
+  /// backups.
   package static func ofStore(in directory: String) -> [NodeWait] {
     let clone = RefusedClone(directory: directory)
     return [
       clone.isNoted ? NodeWait(.clone, "an operator: \(clone)") : nil,
       Room.shortage(directory).map { NodeWait(.diskFull, $0) }
         ?? Room.warning(directory).map { NodeWait(.diskLow, $0) },
-      UpstreamNote.stale.wait(in: directory), UpstreamNote.full.wait(in: directory),
+      UpstreamNote.stale.wait(in: directory), UpstreamNote.full.wait(in: directory), BackupNotice.wait(in: directory),
     ].compactMap(\.self)
   }
 }

@@ -23,13 +23,8 @@ package enum UpstreamNote: String {
   }
 
   func wait(in store: String) -> NodeWait? {
-    guard case let file = open(store + rawValue, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0
-    else { return nil }
-    defer { close(file) }
-    var (status, bytes) = (stat(), [UInt8](repeating: 0, count: 2_000))
-    guard fstat(file, &status) == 0, status.st_mtim.tv_sec + Self.lifetimeSeconds > SystemClock.milliseconds() / 1_000,
-      case let count = read(file, &bytes, bytes.count), count > 0
-    else { return nil }
-    return NodeWait(.upstream, String(decoding: bytes[..<count], as: UTF8.self))
+    let oldest = Int(SystemClock.milliseconds() / 1_000) - Self.lifetimeSeconds
+    guard let bytes = readStateFile(store + rawValue, writtenAfter: oldest), !bytes.isEmpty else { return nil }
+    return NodeWait(.upstream, String(decoding: bytes, as: UTF8.self))
   }
 }

@@ -215,11 +215,22 @@ final class ClusterMonitor: @unchecked Sendable {
       host.tick { driver.committed(at: now) }
       let replaced = plan.replaced.map { " in place of \(KeyIdentifier.encode($0))" }.joined(separator: " and")
       reporter.notice("I have added \(KeyIdentifier.encode(theirs.writer)) at \(address)\(replaced)", event: "cluster")
+      warnIfBackupsEnd(with: plan.replaced, successor: theirs.writer)
       if !cluster.addresses.contains(address) { reporter.notice("add \(address) to my --cluster", event: "cluster") }
     } catch {
       let text = (error as? ClusterAdmission.Refusal)?.text ?? "\(RegistryFailure(error))"
       guard exchange(&target.refusal, with: text) != text else { return }
       reporter.notice("I cannot add the new node at \(address) yet: \(text)", event: "not-added")
     }
+  }
+
+  private func warnIfBackupsEnd(with replaced: [Fixed32], successor: Fixed32) {
+    func makesBackups(_ key: Fixed32) -> Bool { host.driver.card(of: key)?.capabilities?.makesBackups == true }
+    let others = host.gate.roster.cards.map(\.writer).filter { !replaced.contains($0) } + [successor]
+    guard let last = replaced.first(where: makesBackups), !host.driver.cards.makesBackups,
+      !others.contains(where: makesBackups)
+    else { return }
+    let warning = ClusterBackupStatus.warning(ofRemoving: KeyIdentifier.encode(last))
+    reporter.notice("warning: \(warning): \(ClusterBackupStatus.remedy)", event: "backup-warning")
   }
 }

@@ -1,6 +1,7 @@
 import ByteCoding
 import Corestore
 import HypercoreCrypto
+import RegistryNode
 import SystemPackage
 
 /// The file `jobs` of a store: what ``JobScheduler`` remembers across restarts, after a hash of it.

@@ -29,9 +29,12 @@ struct JobRecord: Equatable {
     guard result.failure != nil else { return (successTime, failureCount, pause) = (start, 0, 0..<0) }
     // The pauses grow quickly, since each failed backup may leave an incomplete snapshot. A check of the folder does not.
     if result.isFolderUnusable { failureCount = 0 }
-    pause = time..<time + TimeScale.scaled(UInt64(60_000) << (2 * min(failureCount, 4)))
+    pause = time..<time + Self.pause(afterFailures: failureCount)
     failureCount += 1
   }
+
+  /// How long to wait after a failure that follows `count` others.
+  static func pause(afterFailures count: UInt64) -> UInt64 { TimeScale.scaled(UInt64(60_000) << (2 * min(count, 4))) }
 
   func isPaused(at time: UInt64) -> Bool { pause.contains(time) }
 
@@ -41,7 +44,7 @@ struct JobRecord: Equatable {
   }
 
   func isDailyRunOverdue(at time: UInt64) -> Bool {
-    successTime == nil && failureCount > 0 || time > (successTime ?? since) + Self.day * 3 / 2
+    successTime == nil && failureCount > 0 || time > (successTime ?? since) + LastBackup.overdueMilliseconds
   }
 
   func status(at time: UInt64) -> JobStatus {

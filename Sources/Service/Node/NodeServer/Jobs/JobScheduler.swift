@@ -32,6 +32,9 @@ final class JobScheduler {
   private var isFolderUnusable = false
   private var backup: JobRun?
   private var backupDelay: String?
+  private var damage = DamageWatch()
+  /// Whether a backup has succeeded since the last ``add(to:)``.
+  private var hasNewSnapshot = false
   private var compaction: (run: JobRun, length: UInt64)?
 
   init(_ jobs: any ScheduledJobs, of host: NodeHost, _ reporter: Reporter, at now: UInt64) {
@@ -39,6 +42,7 @@ final class JobScheduler {
     state = JobFile.read(in: host.directory)
     guard let target = jobs.backupTarget.map({ "\(Hex.encode(host.registryKey.bytes)) \($0.hasSecrets) \($0.folder)" })
     else { return }
+    host.driver.cards.makesBackups = true
     if !state.backup.subject.isExactly(target) {
       state.backup = JobRecord(subject: target, since: SystemClock.milliseconds())
       save(at: now)
@@ -50,7 +54,10 @@ final class JobScheduler {
 
   func tick(at now: UInt64) {
     let (before, time) = (state, SystemClock.milliseconds())
-    collectResults(at: time)
+    collectResults(at: now, time)
+    if let folder = jobs.backupTarget?.folder, let finding = damage.tick(in: folder, at: now) {
+      reporter.problem("the backup folder has damage: \(finding)")
+    }
     if jobs.backupTarget != nil { startBackupIfDue(at: now, time) }
     markHistory(at: now, time)
     startCompactionIfDue(at: now, time)
@@ -64,12 +71,15 @@ final class JobScheduler {
 
   private func uptime(at now: UInt64) -> UInt64 { state.uptime + now - min(now, saveTime) }
 
-  private func collectResults(at time: UInt64) {
+  private func collectResults(at now: UInt64, _ time: UInt64) {
     if let outcome = folderCheck?.outcome, let check = folderCheck.take(), outcome.failure != nil { backup = check }
     if let outcome = backup?.outcome, let run = backup.take() {
       if !isFolderUnusable || outcome.failure != state.backup.failure { report(outcome, "backup") }
       isFolderUnusable = outcome.isFolderUnusable
-      if outcome.failure == nil { state.usedFolder = jobs.backupTarget?.folder ?? "" }
+      if outcome.failure == nil {
+        (state.usedFolder, hasNewSnapshot) = (jobs.backupTarget?.folder ?? "", true)
+        damage.noteSnapshot(at: now)
+      }
       state.backup.note(outcome, begunAt: run.time, at: time)
     }
     if let outcome = compaction?.run.outcome, let (run, length) = compaction.take() {
@@ -97,8 +107,8 @@ final class JobScheduler {
 
   private func startBackupIfDue(at now: UInt64, _ time: UInt64) {
     backupDelay = folderCheck == nil ? nil : "the check of its folder"
-    guard backup == nil, folderCheck == nil, state.backup.isDailyRunDue(at: time), !state.backup.isPaused(at: time),
-      mayStart(beside: compaction?.run)
+    guard backup == nil, folderCheck == nil, state.backup.isDailyRunDue(at: time) || damage.isBackupDue(at: now),
+      !state.backup.isPaused(at: time), mayStart(beside: compaction?.run)
     else { return }
     // A node that was down gets a moment to catch up, or its snapshot of the day would be stale.
     backupDelay = delay(mayBeJoining: now < startTime + Self.patienceMilliseconds / (wasUsed ? 60 : 1))
@@ -126,7 +136,19 @@ final class JobScheduler {
     var status = state.backup.status(at: time)
     (status.isDue, status.isRunning, status.delay) = (state.backup.isDailyRunDue(at: time), backup != nil, backupDelay)
     if isFolderUnusable || state.backup.isDailyRunOverdue(at: time) { status.needsOperator = true }
+    if let finding = damage.finding { (status.damage, status.isDue, status.needsOperator) = (finding, true, true) }
     return status
+  }
+
+  /// Makes the cluster expect backups: when a member first has `--backup`, and again with each of its snapshots.
+  func add(to last: inout LastBackup) {
+    guard jobs.backupTarget != nil else { return }
+    // An earlier release has kept the time only in the file `jobs`.
+    if last.time == nil, let time = state.backup.successTime { last.noteSnapshot(begunAt: time) }
+    guard exchange(&hasNewSnapshot, with: false) || !last.isDecided, !last.isExpected,
+      (try? host.node.base.reading({ try host.node.isWriter() })) == true
+    else { return }
+    last.expect(at: SystemClock.milliseconds())
   }
 
   // MARK: Compactions

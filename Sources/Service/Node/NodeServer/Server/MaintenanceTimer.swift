@@ -4,7 +4,7 @@ import RegistryNode
 import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
-/// that are not connected. It also drives the ``JobScheduler``.
+/// that are not connected. It also drives the ``JobScheduler`` and the ``BackupRelay``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node's own addresses are looked up again. They seldom change.
@@ -18,6 +18,7 @@ final class MaintenanceTimer: @unchecked Sendable {
   private var alarm: Alarm?
   private var addressTime: UInt64 = 0
   private var changeCount: Int
+  private var backups = BackupRelay()
 
   /// - Parameter onPermissionChange: called when somebody may have lost a permission.
   init(
@@ -47,6 +48,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     if exchange(&changeCount, with: host.rights.changeCount) != changeCount { onPermissionChange() }
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
+    backups.tick(host)
     if now >= addressTime {
       (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
     }

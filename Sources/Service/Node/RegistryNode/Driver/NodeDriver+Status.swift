@@ -18,6 +18,7 @@ extension NodeDriver {
     var live = self.peers?.status(at: now) ?? LiveStatus()
     live.peers = peers
     (live.backup, live.compaction) = jobs
+    live.clock = node.store.context.clock()
     (live.listening, live.dht, live.reach) = (listening, dht, reach)
     live.joining = clusterWaits.joining
     live.isolations += clusterWaits.foreign

@@ -1,0 +1,35 @@
+import Corestore
+import Glibc
+
+/// Replaces a small file in a store's folder that the node can do without. Whoever can read the store can read it.
+///
+/// - Returns: false with `errno` if the old file stays.
+@discardableResult
+package func replaceStateFile(_ path: String, with bytes: [UInt8]) -> Bool {
+  let draft = path + ".new"
+  unlink(draft)
+  guard case let file = open(draft, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600), file >= 0 else { return false }
+  var database = stat()
+  if let slash = path.lastIndex(of: "/"), stat(path[...slash] + SQLiteStorage.fileName, &database) == 0 {
+    fchmod(file, database.st_mode & 0o666 | 0o600)
+  }
+  // A short write sets no error number.
+  errno = ENOSPC
+  let isWritten = write(file, bytes, bytes.count) == bytes.count
+  guard close(file) == 0, isWritten else { return false }
+  StoreOwner.handOver(draft)
+  return rename(draft, path) == 0
+}
+
+/// The beginning of a small file that another process may have written; nil unless it is a regular file.
+///
+/// - Parameter time: the file counts only if it was written after this moment, in seconds since 1970.
+package func readStateFile(_ path: String, writtenAfter time: Int = .min) -> [UInt8]? {
+  guard case let file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC), file >= 0 else { return nil }
+  defer { close(file) }
+  var (status, bytes) = (stat(), [UInt8](repeating: 0, count: 2_000))
+  guard fstat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG, status.st_mtim.tv_sec > time,
+    case let count = read(file, &bytes, bytes.count), count >= 0
+  else { return nil }
+  return Array(bytes[..<count])
+}
