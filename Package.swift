@@ -196,6 +196,7 @@ let package = Package(
     library("Service/Node/NodeAdmin", ["RegistryClient", "RegistryNode"]),
     library("Service/Node/VerifiedReader", ["Basics", "Registry", "RegistryClient", "RegistryNode"]),
     library("Service/Web/Models", ["HubProtocol", "Hyperdrive", "VerifiedReader", systemPackage]),
+    library("Service/Backups", ["HypercoreArchive", "Models", "NodeAdmin"]),
     library("Service/Web/ModelHub", ["HubProtocol", "ModelCard", "Models", "RegistryHTTP", "Upstream"]),
     library("Service/Web/Upstream", ["CDigest", "HTTP", "HubProtocol", "RegistryNode"]),
     library("Service/Web/NodeHTTP", ["ModelHub", "NodeServer", "RegistryHTTP", deque]),
@@ -269,7 +270,7 @@ let package = Package(
         "Hyperschema", "Hyperdispatch", "HyperDB", "Hyperdrive", "Autobase", "HypercoreArchive", "Registry",
         "RegistryNode",
         "StoreToolKit", "RegistryToolKit", "TransportToolKit", "JavaScriptFiles", "NodeAdmin", "NodeServer", "Tables",
-        "ModelToolKit", "NodeToolKit",
+        "ModelToolKit", "NodeToolKit", "Backups",
       ]),
     tool(
       "ab-linearize",

@@ -7,6 +7,7 @@ struct BackupCommand: ParsableCommand {
     usage: """
       registry-admin backup [<options>] <file>
       registry-admin backup [<options>] --repository <dir>
+      registry-admin backup [<options>] --discontinue
       """)
 
   @OptionGroup var location: StoreLocation
@@ -37,16 +38,30 @@ struct BackupCommand: ParsableCommand {
     transform: DurationArgument.age)
   var keptAge: DurationArgument?
 
+  @Flag(
+    name: .customLong("scrub"), help: "First read the next part of the repository back, to replace what is damaged.")
+  var scrubs = false
+
+  @Flag(name: .customLong("discontinue"), help: "Make no backup, but tell all nodes that no more are expected.")
+  var discontinues = false
+
   @Argument(help: ArgumentHelp("The backup file; - is standard output.", valueName: "file"))
   var target: String?
 
   var file: String { target ?? "" }
 
   func validate() throws {
+    if discontinues {
+      guard target != nil || repository != nil || keptAge != nil || scrubs || hasSecrets || allowsDamage || isForced
+      else { return }
+      throw ValidationError("--discontinue makes no backup, and excludes a file and the options of one.")
+    }
     if target == nil, repository == nil { throw ValidationError("Missing expected argument '<file>'") }
     if repository != nil, target != nil || isForced {
       throw ValidationError("--repository excludes a file and --force.")
     }
-    if repository == nil, keptAge != nil { throw ValidationError("--keep-within needs --repository.") }
+    if repository == nil, keptAge != nil || scrubs {
+      throw ValidationError("\(scrubs ? "--scrub" : "--keep-within") needs --repository.")
+    }
   }
 }

@@ -24,9 +24,14 @@ extension FileDescriptor {
 
   /// Gives a file its size, and takes the space for it where the file system can promise that.
   package func reserve(_ byteCount: UInt64) throws {
-    let size = Int64(clamping: byteCount)
-    if size > 0 { try Self.call(ignoring: [EOPNOTSUPP, ENOSYS]) { hypertools_allocate(rawValue, size) } }
-    try resize(to: size)
+    try allocate(byteCount)
+    try resize(to: Int64(clamping: byteCount))
+  }
+
+  /// Only takes the space, and leaves the size as it is.
+  package func allocate(_ byteCount: UInt64) throws {
+    guard byteCount > 0 else { return }
+    try Self.call(ignoring: [EOPNOTSUPP, ENOSYS]) { hypertools_allocate(rawValue, Int64(clamping: byteCount)) }
   }
 
   /// Makes this empty file share the blocks of another one; false where the file system cannot.

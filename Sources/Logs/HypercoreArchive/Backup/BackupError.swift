@@ -1,3 +1,5 @@
+internal import Glibc
+
 public enum BackupError: Error, Sendable, Equatable {
   case damaged(offset: UInt64, part: String, detail: String)
   /// The archive ends too early, after `offset` bytes.
@@ -9,6 +11,11 @@ public enum BackupError: Error, Sendable, Equatable {
   case unsound(detail: String)
   /// A file cannot be read or written.
   case system(path: String, operation: String, code: Int32)
+
+  /// Whether the folder of a restored store is in use.
+  package var isTaken: Bool {
+    if case .system(_, _, let code) = self { code == EEXIST || code == ENOTEMPTY } else { false }
+  }
 }
 
 extension BackupError: CustomStringConvertible {

@@ -14,6 +14,8 @@ public struct BackupManifest: Sendable, Equatable {
   static let versionWithFiles = 2
   /// The same for files of the folder `programs`.
   static let versionWithPrograms = 3
+  /// The same for a snapshot with packs. Earlier programs delete no file of a repository while it has such a snapshot.
+  static let versionWithPacks = 4
   static let programFolder = "programs"
   static let fileName = "manifest.json"
   static let maximumSize: UInt64 = 64 << 20
@@ -69,6 +71,7 @@ public struct BackupManifest: Sendable, Equatable {
     files.compactMap { LargeFile(name: $0.name, size: $0.size) } + (snapshot?.files ?? [])
   }
   package var programs: [String] { files.compactMap(\.program) }
+  package var databaseSize: UInt64 { files.first?.size ?? 0 }
   /// The bytes that a restored store takes.
   package var storeSize: UInt64 {
     let sizes = files.filter { !$0.isSecret }.map(\.size) + (snapshot?.files ?? []).map(\.size)
@@ -79,14 +82,16 @@ public struct BackupManifest: Sendable, Equatable {
 }
 
 extension BackupManifest {
+  /// The oldest version that holds the backup.
+  private var leastVersion: Int {
+    if snapshot?.packs.isEmpty == false { return Self.versionWithPacks }
+    return !programs.isEmpty ? Self.versionWithPrograms : contents.isEmpty ? Self.version : Self.versionWithFiles
+  }
+
   public var json: JSON {
     var object = JSONObject([
       ("format", .string(snapshot == nil ? Self.format : Self.snapshotFormat)),
-      (
-        "version",
-        .integer(
-          Int64(!programs.isEmpty ? Self.versionWithPrograms : contents.isEmpty ? Self.version : Self.versionWithFiles))
-      ),
+      ("version", .integer(Int64(leastVersion))),
       ("created", .integer(Int64(clamping: created))), ("software", .string(software)),
     ])
     object["baseKey"] = base.map { .string($0.description) } ?? .null
@@ -116,9 +121,9 @@ extension BackupManifest {
     guard let json = try? JSON(parsing: bytes), [Self.format, Self.snapshotFormat].contains(json["format"]?.string),
       let version = json["version"]?.integer
     else { throw .notABackup(detail: "it has no manifest of a backup") }
-    guard version <= Self.versionWithPrograms else {
-      throw .newer(found: Int(version), supported: Self.versionWithPrograms)
-    }
+    let isSnapshot = json["format"]?.string == Self.snapshotFormat
+    let newest = isSnapshot ? Self.versionWithPacks : Self.versionWithPrograms
+    guard version <= newest else { throw .newer(found: Int(version), supported: newest) }
     func key(_ json: JSON?) -> Fixed32? { (json?.string).flatMap { Hex.decode($0) }.flatMap { Fixed32($0) } }
     guard let created = json["created"]?.unsigned else { throw bad("time") }
     self.created = created
@@ -143,7 +148,7 @@ extension BackupManifest {
       let file = File(name: name, size: size, hash: hash)
       let isCarried =
         version >= Self.versionWithFiles && file.contentHash != nil
-        || version == Self.versionWithPrograms && file.program != nil
+        || version >= Self.versionWithPrograms && file.program != nil
       guard
         name == Self.storeName || isCarried || (!secret.isEmpty && secret.utf8.allSatisfy(Self.isPlain) && size <= 64),
         names.insert(name).inserted
@@ -151,7 +156,7 @@ extension BackupManifest {
       files.append(file)
     }
     guard files.first?.name == Self.storeName else { throw bad("database") }
-    guard json["format"]?.string == Self.snapshotFormat else { return }
+    guard isSnapshot else { return }
     snapshot = SnapshotFacts(json["snapshot"])
     if snapshot == nil { throw bad("valid list of large files") }
   }

@@ -7,10 +7,12 @@ extension BackupReader {
 
   /// Opens the store of the backup, in place of ``read(_:)``, to show which blocks it has. Only the database is unpacked:
   /// each large file is a hole of its size, so its blocks cannot be read.
-  package func preview<R>(in temporaryFolder: String, _ body: (Corestore) throws -> R) throws -> R {
-    let folder =
-      try manifest.snapshot == nil
-      ? TemporaryFolder(in: temporaryFolder, name: BackupWriter.snapshotPrefix) : .forSnapshot(in: temporaryFolder)
+  ///
+  /// - Parameter prepare: gets the folder of the store before that is opened.
+  package func preview<R>(
+    in temporaryFolder: String, prepare: (String) throws -> Void = { _ in }, _ body: (Corestore) throws -> R
+  ) throws -> R {
+    let folder = try TemporaryFolder.forCopy(in: temporaryFolder)
     defer { folder.remove() }
     func create(_ name: String, _ fill: (FileDescriptor) throws -> Void) throws {
       let path = folder.path + "/" + name
@@ -30,6 +32,7 @@ extension BackupReader {
     }
     if !manifest.contents.isEmpty { mkdir(folder.path + "/" + FileFolder.name, 0o700) }
     for file in manifest.contents { try create(file.name) { try $0.resize(to: Int64(clamping: file.size)) } }
+    try prepare(folder.path)
     return try body(Corestore(directory: folder.path, options: StoreOptions(create: false, isReadOnly: true)))
   }
 }

@@ -21,7 +21,7 @@ public struct BackupWriter {
 
   private let store: Corestore
   private let directory: String
-  private let temporaryFolder: String
+  let temporaryFolder: String
   private let hasSecrets: Bool
   let salvages: Bool
 
@@ -56,7 +56,7 @@ public struct BackupWriter {
     created: UInt64, software: String, labels: (Corestore) throws -> Labels, checksFirst: Bool = true,
     verdict: StoreInspection.Verdict = StoreInspection.strict, to sink: @escaping ([UInt8]) throws -> Void
   ) throws -> BackupManifest {
-    let folder = try TemporaryFolder(in: temporaryFolder, name: Self.snapshotPrefix)
+    let folder = try TemporaryFolder.forCopy(in: temporaryFolder)
     defer { folder.remove() }
     let snapshot = try takeSnapshot(in: folder.path)
     let contents = try blamingFolder(folder.path) { try soundFiles(of: snapshot) }
@@ -170,7 +170,7 @@ public struct BackupWriter {
   }
 
   /// Names the folder that is full. It may be on another disk than the store.
-  private func blamingFolder<R>(_ temporary: String, _ body: () throws -> R) throws -> R {
+  func blamingFolder<R>(_ temporary: String, _ body: () throws -> R) throws -> R {
     do { return try body() } catch StoreError.diskFull(let path) {
       // SQLite also reports a full disk for some damaged pages.
       guard !TemporaryFolder.hasSpace(temporary) else {

@@ -9,8 +9,10 @@ public struct Restoration {
   private let target: StoreTarget
   /// Decides whether to restore a store with damaged blocks. These blocks are left out, and can be fetched from peers.
   private let verdict: StoreInspection.Verdict
-  /// Copies a large file of a snapshot from its repository to a path.
-  package var copyFile: (LargeFile, _ path: String) throws -> Void = { _, _ in
+  /// The repository of a snapshot.
+  package var repository: Repository?
+  /// Is told of a missing or damaged file of the repository. The file is left out, unless this throws.
+  package var onLoss: (LargeFile) throws -> Void = { _ in
     throw BackupError.notABackup(detail: "it is a snapshot, which needs the files of its repository")
   }
 
@@ -87,7 +89,9 @@ public struct Restoration {
     do {
       try checkSpace()
       try Unpacking(reader: reader, folder: work.path, withSecrets: withSecrets).run()
-      for file in manifest.snapshot?.files ?? [] { try copyFile(file, work.path + "/" + file.name) }
+      for file in manifest.snapshot?.files ?? [] {
+        if try repository.map({ try file.copy(from: $0, to: work.path + "/" + file.name) }) != true { try onLoss(file) }
+      }
       try inspect(work.path)
       let result = try finish(work.path)
       if isRehearsal { work.remove() } else { try target.appear(work) }
@@ -114,6 +118,8 @@ public struct Restoration {
     guard try Snapshot.neededFiles(in: folder) == carried else {
       throw BackupError.unsound(detail: "the database needs other files than the backup has")
     }
+    let lostPacks = try BlockPacks.restore(manifest.snapshot?.packs ?? [], from: repository, into: folder)
+    try lostPacks.forEach(onLoss)
     let damage = try StoreInspection.audit(folder)
     do {
       let store = try Corestore(directory: folder, options: StoreOptions(create: false, isReadOnly: true))
@@ -122,6 +128,6 @@ public struct Restoration {
       }
       try verdict(StoreInspection(store: store, schema: schema, damage: damage))
     }
-    if !damage.isEmpty { try Corestore.repair(directory: folder) }
+    if !damage.isEmpty || !lostPacks.isEmpty { try Corestore.repair(directory: folder) }
   }
 }

@@ -26,10 +26,13 @@ final class TemporaryFolder {
     }
   }
 
-  /// A folder in a repository or a store, whose owner can remove it even if root has left it behind.
-  static func forSnapshot(in parent: String) throws -> TemporaryFolder {
+  /// A folder for a backup's unfinished files. In a repository or a store, their owner can remove it even if root has
+  /// left it behind.
+  static func forCopy(in parent: String) throws -> TemporaryFolder {
     let folder = try TemporaryFolder(in: parent, name: BackupWriter.snapshotPrefix)
-    StoreOwner.handOver(folder.path)
+    if [Repository.marker, BackupManifest.storeName].contains(where: { access(parent + "/" + $0, F_OK) == 0 }) {
+      StoreOwner.handOver(folder.path)
+    }
     return folder
   }
 
@@ -44,6 +47,11 @@ final class TemporaryFolder {
       let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)
       guard descriptor >= 0 else { return nil }
       defer { close(descriptor) }
+      // Where all users can write, root must not descend into what one of them has made.
+      var (own, above) = (stat(), stat())
+      guard fstat(descriptor, &own) == 0, stat(parent, &above) == 0,
+        above.st_mode & S_ISVTX == 0 || own.st_uid == geteuid()
+      else { return nil }
       return flock(descriptor, LOCK_EX | LOCK_NB) == 0 ? path : nil
     }
   }

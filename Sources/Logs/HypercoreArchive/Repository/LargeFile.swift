@@ -42,21 +42,18 @@ package struct LargeFile: Sendable, Hashable {
   package func copy(from repository: Repository, to path: String) throws -> Bool {
     var isSound = false
     defer { if isSound { chmod(path, 0o400) } else { unlink(path) } }
-    isSound = try repository.has(self) && Self.write(size, to: path) { try read(in: repository, $0) }
-    return isSound
-  }
-
-  /// Writes a file on another thread, while `produce` reads and hashes on this one.
-  static func write<R>(_ size: UInt64, to path: String, _ produce: (@escaping Sink) throws -> R) throws -> R {
+    guard repository.has(self) else { return false }
     let file = try Repository.makeFile(path)
     try BackupError.naming("write", path) { try file.closeAfter { try file.reserve(size) } }
+    // Another thread writes, while this one reads and hashes.
     let writer = DiskWriter()
     var offset: UInt64 = 0
-    let result = try produce { bytes in
+    let isRead = try read(in: repository) { bytes in
       try writer.write(bytes, to: path, at: offset)
       offset += UInt64(bytes.count)
     }
     try writer.drain()
-    return result
+    isSound = isRead
+    return isSound
   }
 }

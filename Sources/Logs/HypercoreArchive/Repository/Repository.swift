@@ -10,10 +10,12 @@ internal import SystemPackage
 /// |---|---|
 /// | `hypertools-repository` | empty; marks the folder, and is its lock |
 /// | `snapshots/NUMBER-TIME.tar.zst` | a backup without its large files |
-/// | `files/SHA-256` | a large file |
+/// | `files/SHA-256` | a large file, or a pack of small ones |
+/// | `damage` | what the last check has found, until the next complete snapshot |
 ///
-/// A file is synced in a temporary folder before it gets its name, and never changes. A snapshot gets its name after
-/// its files, and is deleted before them.
+/// A file is written from start to end and synced in a temporary folder before it gets its name, and never changes. So
+/// the file system needs no links, holes or locks on ranges. A snapshot gets its name after its files, and is deleted
+/// before them.
 package final class Repository {
   package enum Access {
     /// Takes no lock.
@@ -27,33 +29,36 @@ package final class Repository {
     package init(path: String) { self.path = path }
   }
 
-  private static let marker = "hypertools-repository"
+  static let marker = "hypertools-repository"
   private static let damageSuffix = ".damaged"
+  /// What an empty disk or share can have.
+  private static let systemNames = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "#recycle", "@eaDir"]
 
   package let path: String
-  private let lock: Int32
+  let isWritable: Bool
+  private var lock: Int32 = -1
 
   var snapshotFolder: String { path + "/snapshots" }
   var fileFolder: String { path + "/files" }
 
   /// - Parameter onWait: called before waiting for another process to release the lock.
   package init(_ path: String, _ access: Access, onWait: () -> Void) throws {
-    self.path = path
+    (self.path, isWritable) = (path, access == .write || access == .create)
     if access == .create { try Self.create(path) }
-    let writes = access == .write || access == .create
-    // NFS grants an exclusive lock only on a file that is open for writing.
-    lock = open(path + "/" + Self.marker, (writes ? O_RDWR : O_RDONLY) | O_CLOEXEC | O_NOFOLLOW)
-    guard lock >= 0 else {
-      if errno == ENOENT || errno == ENOTDIR { throw NotARepository(path: path) }
-      throw BackupError.system(path: path, operation: writes ? "write into" : "read", code: errno)
+    // A mounted bucket cannot open an existing file for writing.
+    try openMarker(O_RDONLY)
+    let kind = isWritable ? LOCK_EX : LOCK_SH
+    var code = access == .list || flock(lock, kind | LOCK_NB) == 0 ? 0 : errno
+    if isWritable, code != 0, code != EWOULDBLOCK {
+      // NFS grants an exclusive lock only on a file that is open for writing.
+      try openMarker(O_RDWR)
+      code = flock(lock, kind | LOCK_NB) == 0 ? 0 : errno
     }
-    let kind = writes ? LOCK_EX : LOCK_SH
+    if code == EWOULDBLOCK { onWait() }
     // A file system without locks can still be read.
-    if access != .list, flock(lock, kind | LOCK_NB) != 0, writes || errno == EWOULDBLOCK {
-      if errno == EWOULDBLOCK { onWait() }
-      try Self.call("lock", path) { flock(lock, kind) }
-    }
-    guard writes else { return }
+    if code == EWOULDBLOCK || isWritable && code != 0 { try Self.call("lock", path) { flock(lock, kind) } }
+    guard isWritable else { return }
+    try Self.call("write into", path) { Glibc.access(path, W_OK) }
     TemporaryFolder.abandoned(in: path, name: BackupWriter.snapshotPrefix).forEach(TemporaryFolder.remove)
     for folder in [snapshotFolder, fileFolder] { try Self.makeFolder(folder) }
     try TemporaryFolder.sync(path + "/.", isDeep: false)
@@ -61,13 +66,23 @@ package final class Repository {
 
   deinit { if lock >= 0 { close(lock) } }
 
+  private func openMarker(_ mode: Int32) throws {
+    if lock >= 0 { close(lock) }
+    lock = open(path + "/" + Self.marker, mode | O_CLOEXEC | O_NOFOLLOW)
+    guard lock < 0 else { return }
+    if errno == ENOENT || errno == ENOTDIR { throw NotARepository(path: path) }
+    throw BackupError.system(path: path, operation: isWritable ? "write into" : "read", code: errno)
+  }
+
   /// Missing parents are not made, since they usually mean that a disk is not mounted.
   private static func create(_ path: String) throws {
     // The owner is taken from what precedes the last slash.
     try makeFolder((path.hasPrefix("/") ? "/" : "./") + path.split(separator: "/").joined(separator: "/"))
     let names = try names(in: path)
     guard !names.contains(marker) else { return }
-    guard names.allSatisfy({ $0 == "lost+found" || $0.hasPrefix(".") }) else { throw NotARepository(path: path) }
+    guard names.allSatisfy({ Self.systemNames.contains($0) || $0.hasPrefix(".") }) else {
+      throw NotARepository(path: path)
+    }
     chmod(path, 0o700)
     try makeFile(path + "/" + marker).close()
     try? TemporaryFolder.sync(path + "/..", isDeep: false)
@@ -77,11 +92,16 @@ package final class Repository {
 
   /// All snapshots, oldest first. Reads only their manifests.
   package func snapshots() throws -> [StoredSnapshot] {
-    try Self.names(in: snapshotFolder).compactMap { StoredSnapshot(name: $0, in: self) }
-      .sorted { ($0.number, $0.path) < ($1.number, $1.path) }
+    let all = try Self.names(in: snapshotFolder).compactMap { StoredSnapshot(name: $0, in: self) }
+    // In folders that were merged, the numbers repeat, and the times in the names say more.
+    let isMerged = Set(all.map(\.number)).count < all.count
+    func order(_ snapshot: StoredSnapshot) -> (Substring, UInt64) {
+      (isMerged ? snapshot.path.split(separator: "-").last ?? "" : "", snapshot.number)
+    }
+    return all.sorted { order($0) < order($1) }
   }
 
-  /// Gives a finished archive the next number. Clocks can jump, so the time in the name is only for people.
+  /// Gives a finished archive the next number. The time in the name keeps snapshots apart when folders are merged.
   func admit(snapshot temporary: String, created: UInt64) throws -> StoredSnapshot {
     let number = (try Self.names(in: snapshotFolder).compactMap(StoredSnapshot.number).max() ?? 0) + 1
     let digits = String(repeating: "0", count: max(0, 6 - "\(number)".count)) + "\(number)"
@@ -95,6 +115,16 @@ package final class Repository {
   package func remove(_ snapshots: [StoredSnapshot]) throws {
     for snapshot in snapshots { try Self.call("remove", snapshot.path) { unlink(snapshot.path) } }
     try TemporaryFolder.sync(snapshotFolder + "/.", isDeep: false)
+  }
+
+  /// Whether a check has found damage since the last complete snapshot.
+  package var hasDamageNote: Bool { Self.size(path + "/damage") != nil }
+
+  /// Tells the node that backs up to this folder of damage; nil withdraws that. Does nothing in a read-only folder.
+  package func noteDamage(_ text: String?) {
+    unlink(path + "/damage")
+    guard let text, let file = try? Self.makeFile(path + "/damage") else { return }
+    _ = try? file.closeAfter { try file.writeAll((text + "\n").utf8) }
   }
 
   // MARK: Files
@@ -126,19 +156,18 @@ package final class Repository {
   /// A file system without links gets a hole of the same size, which tells the store that it has those blocks.
   func link(_ files: [LargeFile], into store: String) throws {
     try Self.makeFolder(store + "/" + FileFolder.name)
-    guard let folder = realpath(fileFolder, nil) else { return }
-    defer { free(folder) }
+    guard let folder = Folder.resolved(fileFolder) else { return }
     for file in files where has(file) {
       let link = store + "/" + file.name
-      if symlink("\(String(cString: folder))/\(file.hash)", link) == 0 || errno == EEXIST { continue }
+      if symlink("\(folder)/\(file.hash)", link) == 0 || errno == EEXIST { continue }
       try Self.makeFile(link).close()
       try Self.call("write", link) { truncate(link, Int(clamping: file.size)) }
     }
   }
 
+  /// - Parameter temporary: a ``SequentialFile``.
   func admit(_ temporary: String, as path: String) throws {
     chmod(temporary, 0o400)
-    try TemporaryFolder.sync(temporary, isDeep: false)
     try Self.call("create", path) { rename(temporary, path) }
   }
 

@@ -1,36 +1,62 @@
+package import ByteCoding
 internal import JSON
 
-/// What the manifest of a snapshot adds to that of a backup.
+/// What the manifest of a snapshot adds to that of a backup. Optional facts are missing in snapshots of 0.4.0.
 package struct SnapshotFacts: Sendable, Equatable {
-  /// The files that the snapshot needs from its repository.
+  /// The large files that the snapshot needs from its repository.
   package var files: [LargeFile] = []
+  /// The same for its ``BlockPacks``.
+  package var packs: [LargeFile] = []
   /// What the node could not get, in words; nil for a complete snapshot.
   package var lacks: String?
+  /// Whether it lacks files of drives without versions, which a complete snapshot may.
+  package var lacksDrives = false
   /// Whether a majority confirmed that the node had every signed write.
   package var isFresh = true
   /// Tells databases apart, and a restored cluster from its original.
   package var cluster = ""
+  package var isRestored = false
+  /// The length and the tree hash of the signed view.
   package var signedLength: UInt64 = 0
+  package var signedHash: Fixed32?
+  /// When it was made, or later if a clock that was ahead has dated an earlier snapshot of the cluster.
+  package var time: UInt64?
+  package var nodeName: String?
+  package var recordCount: UInt64?
+  /// See ``SnapshotSummary/displaced(among:)``.
+  package var isNewcomer = false
 
   package init() {}
 
   init?(_ json: JSON?) {
-    guard let json, let list = json["files"]?.array else { return nil }
-    for item in list {
-      guard let size = item["size"]?.unsigned, let file = LargeFile(name: item["name"]?.string ?? "", size: size) else {
-        return nil
-      }
-      files.append(file)
+    guard let json, let files = Self.list(json["files"]), let packs = Self.list(json["packs"] ?? []) else { return nil }
+    (self.files, self.packs) = (files, packs)
+    (lacks, lacksDrives, isFresh) = (json["lacks"]?.string, json["lacksDrives"] == true, json["fresh"] == true)
+    (cluster, isRestored) = (json["cluster"]?.string ?? "", json["restored"] == true)
+    signedLength = json["signedLength"]?.unsigned ?? 0
+    signedHash = (json["signedHash"]?.string).flatMap { Hex.decode($0) }.flatMap { Fixed32($0) }
+    (time, nodeName, recordCount) = (json["time"]?.unsigned, json["node"]?.string, json["records"]?.unsigned)
+    isNewcomer = json["newcomer"] == true
+  }
+
+  private static func list(_ json: JSON?) -> [LargeFile]? {
+    let files = json?.array?.compactMap { item in
+      item["size"]?.unsigned.flatMap { LargeFile(name: item["name"]?.string ?? "", size: $0) }
     }
-    (lacks, isFresh) = (json["lacks"]?.string, json["fresh"] == true)
-    (cluster, signedLength) = (json["cluster"]?.string ?? "", json["signedLength"]?.unsigned ?? 0)
+    return files?.count == json?.array?.count ? files : nil
   }
 
   var json: JSON {
-    [
-      "files": .array(files.map { ["name": .string($0.name), "size": .integer(Int64(clamping: $0.size))] }),
-      "lacks": lacks.map { .string($0) } ?? .null, "fresh": .bool(isFresh), "cluster": .string(cluster),
-      "signedLength": .integer(Int64(clamping: signedLength)),
+    func number(_ value: UInt64?) -> JSON { value.map { .integer(Int64(clamping: $0)) } ?? .null }
+    func text(_ value: String?) -> JSON { value.map { .string($0) } ?? .null }
+    func list(_ files: [LargeFile]) -> JSON {
+      .array(files.map { ["name": .string($0.name), "size": number($0.size)] })
+    }
+    return [
+      "files": list(files), "packs": list(packs), "lacks": text(lacks), "lacksDrives": .bool(lacksDrives),
+      "fresh": .bool(isFresh), "cluster": .string(cluster), "restored": .bool(isRestored),
+      "signedLength": number(signedLength), "signedHash": text(signedHash?.description), "time": number(time),
+      "node": text(nodeName), "records": number(recordCount), "newcomer": .bool(isNewcomer),
     ]
   }
 }

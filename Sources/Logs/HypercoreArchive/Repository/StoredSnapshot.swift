@@ -12,7 +12,7 @@ package struct StoredSnapshot {
   /// Nil if the snapshot is unreadable.
   package private(set) var manifest: BackupManifest?
   /// The files that the repository lacks, or that are known to be damaged.
-  package var lostFiles: [LargeFile] = []
+  package private(set) var lostFiles: [LargeFile] = []
   private var failure: String?
 
   static func number(inName name: String) -> UInt64? {
@@ -27,11 +27,21 @@ package struct StoredSnapshot {
   init(_ number: UInt64, name: String, in repository: Repository) {
     (self.repository, self.number, path) = (repository, number, repository.snapshotFolder + "/" + name)
     do { manifest = try reader().manifest } catch { failure = "\(error)" }
-    lostFiles = files.filter { !repository.has($0) }
+    lostFiles = sharedFiles.filter { !repository.has($0) }
   }
 
   package var files: [LargeFile] { manifest?.snapshot?.files ?? [] }
+  /// The large files and the packs.
+  package var sharedFiles: [LargeFile] { files + (manifest?.snapshot?.packs ?? []) }
   package var size: UInt64 { Repository.size(path) ?? 0 }
+  /// The path below the repository.
+  package var name: String { String(path.dropFirst(repository.path.count + 1)) }
+  /// Nil if the snapshot is unreadable.
+  package var summary: SnapshotSummary? { manifest.map { SnapshotSummary($0, isComplete: flaw == nil) } }
+
+  package mutating func noteLoss(of files: Set<LargeFile>) {
+    lostFiles = sharedFiles.filter(files.union(lostFiles).contains)
+  }
 
   /// Why the snapshot is not complete, as the predicate of a sentence; nil if it is.
   package var flaw: String? {
@@ -48,10 +58,20 @@ package struct StoredSnapshot {
   }
 
   /// Opens the store of the snapshot for reading. Only its database is unpacked.
-  package func withStore<R>(in temporaryFolder: String, _ body: (Corestore) throws -> R) throws -> R {
-    try reader().preview(in: temporaryFolder) { store in
-      try repository.link(files, into: store.fileFolder().store)
-      return try body(store)
+  ///
+  /// - Parameter hasContents: whether the contents of drives are needed.
+  package func withStore<R>(in place: WorkPlace, hasContents: Bool = true, _ body: (Corestore) throws -> R) throws -> R
+  {
+    let reader = try reader()
+    return try reader.preview(in: place.folder(for: reader.manifest.databaseSize)) { folder in
+      guard hasContents else { return }
+      try repository.link(files, into: folder)
+      let lost = try BlockPacks.restore(reader.manifest.snapshot?.packs ?? [], from: repository, into: folder)
+      guard !lost.isEmpty else { return }
+      if repository.isWritable { lost.forEach(repository.setAside) }
+      try Corestore.repair(directory: folder)
+    } _: {
+      try body($0)
     }
   }
 }
@@ -64,7 +84,7 @@ extension BackupReader {
     deinit { try? file.close() }
   }
 
-  init(path: String) throws {
+  package init(path: String) throws {
     let input = try BackupError.naming("read", path) { try Input(path) }
     try self.init { buffer in try BackupError.naming("read", path) { try input.file.read(into: buffer) } }
   }

@@ -1,4 +1,5 @@
-/// Decides which snapshots of a repository are deleted. Snapshots are given oldest first, and named by position.
+/// Decides which snapshots of one history are deleted. They are given in the order of ``SnapshotHistories``, and named
+/// by their position in `all`.
 package struct ThinningRule {
   private let cutoff: UInt64
   private let leastCount: Int
@@ -9,28 +10,26 @@ package struct ThinningRule {
     (cutoff, leastCount) = (now - min(now, age), keepsCount ? Int(age / 86_400_000) : 0)
   }
 
-  /// The snapshots that stay at any age, because each is the best of its cluster in some respect.
-  package static func protected(_ all: [StoredSnapshot]) -> Set<Int> {
-    func facts(_ position: Int) -> SnapshotFacts { all[position].manifest?.snapshot ?? SnapshotFacts() }
-    func hasSecrets(_ position: Int) -> Bool { all[position].manifest?.hasSecrets == true }
-    let clusters = Dictionary(grouping: all.indices.filter { all[$0].manifest != nil }) { facts($0).cluster }
+  /// The snapshots that stay at any age, because each is the best of its history in some respect.
+  package static func protected(_ history: [Int], of all: [SnapshotSummary]) -> Set<Int> {
+    // Nothing tells which of several incomplete snapshots is the best.
+    guard history.contains(where: { all[$0].isComplete }) else { return Set(history) }
+    // A node that is cut off, or was rolled back, makes later snapshots of an older state. They may have unsigned writes.
     return Set(
-      clusters.values.flatMap { cluster -> [Int] in
-        let complete = cluster.filter { all[$0].flaw == nil }
-        // Nothing tells which of several incomplete snapshots is the best.
-        guard !complete.isEmpty else { return cluster }
-        // A node that is cut off, or was rolled back, makes complete snapshots of an old state.
-        let fresh = complete.last { facts($0).isFresh }
-        let longest = complete.filter { $0 >= fresh ?? 0 }.max {
-          (facts($0).signedLength, $0) < (facts($1).signedLength, $1)
-        }
-        let withSecrets = complete.last(where: hasSecrets) ?? cluster.last(where: hasSecrets)
-        return [cluster.last, complete.last, fresh, longest, withSecrets].compactMap(\.self)
+      [history, byTime(history, all)].flatMap { order -> [Int] in
+        let complete = order.filter { all[$0].isComplete }
+        let withSecrets = complete.last { all[$0].hasSecrets } ?? order.last { all[$0].hasSecrets }
+        return [order.last, complete.last, complete.last { all[$0].facts.isFresh }, withSecrets].compactMap(\.self)
       })
   }
 
-  package func expired(_ all: [StoredSnapshot]) -> [Int] {
-    let kept = Self.protected(all).union(all.indices.filter { all[$0].flaw == nil }.suffix(leastCount))
-    return all.indices.filter { !kept.contains($0) && all[$0].manifest?.created ?? .max < cutoff }
+  package func expired(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
+    let recent = Self.byTime(history, all).filter { all[$0].isComplete }.suffix(leastCount)
+    let kept = Self.protected(history, of: all).union(recent)
+    return history.filter { !kept.contains($0) && all[$0].created < cutoff }
+  }
+
+  private static func byTime(_ history: [Int], _ all: [SnapshotSummary]) -> [Int] {
+    history.sorted { (all[$0].time, $0) < (all[$1].time, $1) }
   }
 }

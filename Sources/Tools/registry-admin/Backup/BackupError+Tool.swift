@@ -1,3 +1,4 @@
+package import Backups
 import Glibc
 public import HypercoreArchive
 public import ToolKit
@@ -15,14 +16,31 @@ extension BackupError: ToolErrorConvertible {
     case .system(let path, let operation, let code) where code == ENOSPC || code == EDQUOT:
       ToolError.system(
         "cannot \(operation) \(path)", code,
-        hint:
-          "a backup needs as much free space as the store takes, in the folder of its file or, for -, as its database "
-          + "takes in $TMPDIR; a restored store needs it in its own folder")
+        hint: "a backup or a restored store needs as much free space as the store takes")
     case .system(let path, let operation, let code): ToolError.system("cannot \(operation) \(path)", code)
     }
   }
+}
 
-  var isTaken: Bool {
-    if case .system(_, _, let code) = self { code == EEXIST || code == ENOTEMPTY } else { false }
+extension BackupFailure: ToolErrorConvertible {
+  package var toolError: ToolError {
+    let status: ExitStatus =
+      switch kind {
+      case .negative: .negative
+      case .usage: .usage
+      case .temporary: .temporary
+      case .integrity: .integrity
+      case .refused: .refused
+      case .localIO: .localIO
+      }
+    return ToolError(status, message, hints: hints)
+  }
+}
+
+extension Repository.NotARepository: ToolErrorConvertible {
+  package var toolError: ToolError {
+    ToolError(
+      .negative, "\(path) is not a backup repository",
+      hint: "`registry-admin backup --repository DIR` makes one in a new or empty folder")
   }
 }

@@ -1,10 +1,11 @@
+import Backups
 import CompactEncoding
 import Corestore
 import Glibc
 import Hypercore
 import HypercoreArchive
 import JSON
-import RegistryNode
+import NodeAdmin
 import StoreToolKit
 import ToolKit
 
@@ -12,6 +13,10 @@ extension BackupCommand {
   private var isStandardOutput: Bool { file == "-" }
 
   func run() throws {
+    if discontinues {
+      try Backup.discontinue(location.openNode(isReadOnly: true), directory: location.resolve().path)
+      return Messages.note("no more snapshots are expected, until a node with --backup makes one")
+    }
     if isStandardOutput, hasSecrets {
       throw ToolError(
         .refused, "secrets are not written to standard output",
@@ -23,85 +28,50 @@ extension BackupCommand {
     let store = try location.openNode(isReadOnly: true)
     let directory = try location.resolve().path
     let remedy = try Remedy(location)
-    Self.allowManyOpenFiles()
     let inspector = Inspector(allowsDamage: allowsDamage, options) {
       ((try? Self.hints(forLostFilesOf: store)) ?? []) + remedy.hints(for: $0) + [
         "`registry-admin backup --allow-damage` saves what can be read"
       ]
     }
-    if let repository {
-      do { return try addSnapshot(to: repository, of: store, in: directory, inspector) } catch {
-        if case StoreError.corrupt(_, let detail) = error {
-          throw try inspector.unreadable(store, directory + "/store.db", detail)
-        }
-        throw Repository.explain(error, at: repository)
+    let backup = Backup(
+      store, directory: directory, hasSecrets: hasSecrets, allowsDamage: allowsDamage, MessageReporter(),
+      verdict: inspector.judge)
+    var snapshot: SnapshotRun?
+    do {
+      if let repository {
+        let age = keptAge.map { UInt64($0.milliseconds) }
+        snapshot = try SnapshotRun(backup, into: repository, keeping: age, scrubs: scrubs)
+      } else {
+        try writeFile(backup, inspector)
       }
+    } catch StoreError.corrupt(_, let detail) {
+      // The copy is as damaged as the store.
+      throw try inspector.unreadable(store, directory + "/store.db", detail)
     }
-    let writer = BackupWriter(
-      store, directory: directory, temporaryFolder: temporaryFolder(directory), hasSecrets: hasSecrets,
-      salvages: allowsDamage)
-    // The copy lacks the secrets from which the server's key is derived.
-    let server = try? RegistryNode.serverKey(in: store)
-    var (size, completeness) = (UInt64(0), Completeness?.none)
-    func write(to output: Output) throws -> BackupManifest {
-      do {
-        return try writer.write(
-          created: SystemClock.milliseconds(), software: "registry-admin \(Version.current)",
-          labels: { copy in
-            // A damaged store may not tell, and its backup is needed all the more.
-            completeness = try? Completeness(copy)
-            return try Self.labels(copy, server: server)
-          }, checksFirst: isStandardOutput,
-          verdict: { inspection in
-            // The audit was of the copy.
-            store.requestRepair(of: inspection.damage)
-            try inspector.judge(inspection)
-          }
-        ) { bytes in
-          try output.write(bytes)
-          size += UInt64(bytes.count)
-        }
-      } catch StoreError.corrupt(_, let detail) {
-        // The snapshot is as damaged as the store.
-        throw try inspector.unreadable(store, directory + "/store.db", detail)
-      }
-    }
-    let programs = (try? store.read { try KnownSchema(RegistryNode(store)) })?.own?.programFiles ?? []
-    let manifest: BackupManifest
-    if isStandardOutput {
-      let output = Output.standard()
-      manifest = try write(to: output)
-      try output.flush()
-    } else {
-      let target = try AtomicFile(file, mode: 0o600, isSecret: hasSecrets)
-      manifest = try write(to: target.output)
-      try target.output.flush()
-      // Check what is on disk before the file appears under its name.
-      if let path = target.temporaryPath { try Self.verify(path, manifest) }
-      if target.temporaryPath != nil, !isForced {
-        try Predecessor(path: file, temporaryFolder: temporaryFolder(directory), store: store)
-          .requireNoLoss(by: manifest, completeness, programs: programs)
-      }
-      try target.commit()
-    }
-    try report(manifest, size, inspector.damage, programs, completeness)
-    completeness?.warnOfBackup()
-    if case let missing = programs.filter({ !manifest.programs.contains($0) }), !missing.isEmpty {
-      Messages.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
-      Messages.hint("it takes the regular files of \(directory)/programs, and no links")
-    }
-    Self.warn(ofOutside: try store.cores().flatMap { try store.outsideFiles(of: $0.key) })
     // A damaged store may not tell its logs.
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
+    try snapshot.map(report)
+    try snapshot?.requireSuccess()
   }
 
-  /// The files of the store are held open, so that they can be read even if they are freed meanwhile.
-  private static func allowManyOpenFiles() {
-    var limit = rlimit()
-    let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
-    guard getrlimit(resource, &limit) == 0 else { return }
-    limit.rlim_cur = limit.rlim_max
-    setrlimit(resource, &limit)
+  private func writeFile(_ backup: Backup, _ inspector: Inspector) throws {
+    if isStandardOutput {
+      let output = Output.standard()
+      let written = try backup.write(as: nil) { try output.write($0) }
+      try output.flush()
+      try report(written, inspector.damage)
+      return backup.warn(of: written, at: nil)
+    }
+    var target = try AtomicFile(file, mode: 0o600, isSecret: hasSecrets)
+    let (output, path) = (target.output, target.temporaryPath == nil ? nil : file)
+    let written = try backup.write(as: path) { try output.write($0) }
+    try target.finishWriting()
+    if let temporary = target.temporaryPath {
+      try backup.check(written, at: temporary, replacing: isForced ? nil : file)
+    }
+    try target.commit()
+    try report(written, inspector.damage)
+    backup.warn(of: written, at: path)
   }
 
   /// What to do about the first file of the store's folder that is gone or cut, which is no damage to `hc-log`.
@@ -121,45 +91,27 @@ extension BackupCommand {
     return []
   }
 
-  /// Says which contents the backup does not have.
-  static func warn(ofOutside files: [Corestore.OutsideFile]) {
-    guard let first = files.first else { return }
-    let size = sizeText(files.reduce(0) { $0 + $1.byteCount })
-    let count = files.count == 1 ? "a file" : "\(files.count) files"
-    Messages.warning(
-      "\(size) of drives are not in the backup: they are in \(count) outside of the store, such as \(first.path)")
-    Messages.hint("save these files, too; then `hc-drive get --in-place` finds them for a restored store")
-  }
-
-  /// The folder for the snapshot: that of the backup, or one for temporary files.
-  private func temporaryFolder(_ directory: String) -> String {
-    var info = stat()
-    if !isStandardOutput, stat(file, &info) != 0 || info.st_mode & S_IFMT == S_IFREG {
-      let end = file.lastIndex(of: "/")
-      return end.map { $0 == file.startIndex ? "/" : String(file[..<$0]) } ?? "."
+  private func report(_ run: SnapshotRun) throws {
+    let (snapshot, added) = (run.snapshot, run.added)
+    let (output, size) = (Output.standard(), added.reduce(snapshot.size) { $0 + $1.size })
+    if options.json {
+      var object = snapshot.json(options)
+      (object["addedFiles"], object["addedSize"]) = (.integer(Int64(added.count)), .integer(Int64(size)))
+      object["thinned"] = run.thinning?.json ?? .null
+      try output.line(.object(object))
+    } else if let manifest = snapshot.manifest {
+      try output.line(
+        "snapshot \(snapshot.number): \(manifest.summary)\(manifest.hasSecrets ? ", with secrets" : ""), "
+          + "\(snapshot.flaw == nil ? "verified" : "incomplete"); added \(counted(added.count, "file")), \(sizeText(size))"
+      )
+      if let thinning = run.thinning, !thinning.isEmpty { try output.line("deleted " + thinning.text) }
     }
-    if let folder = getenv("TMPDIR"), folder.pointee != 0 { return String(cString: folder) }
-    return access(directory, W_OK) == 0 ? directory : "/tmp"
+    try output.flush()
   }
 
-  static func labels(_ copy: Corestore, server: Fixed32?) throws -> BackupWriter.Labels {
-    guard let base = try RegistryNode.baseKey(in: copy) else { return BackupWriter.Labels() }
-    let local = try copy.namespace(RegistryNode.namespace).get(name: "local", isReadOnly: true).key
-    return BackupWriter.Labels(base: base, local: local, server: server)
-  }
-
-  private static func verify(_ path: String, _ manifest: BackupManifest) throws {
-    let source = try ArchiveSource(path)
-    let reader = try BackupReader { try source.read(into: $0) }
-    guard reader.manifest == manifest else {
-      throw BackupError.unsound(detail: "the manifest differs from the one that was written")
-    }
-    try reader.read()
-  }
-
-  private func report(
-    _ manifest: BackupManifest, _ size: UInt64, _ damage: [String], _ programs: [String], _ completeness: Completeness?
-  ) throws {
+  private func report(_ written: Backup.File, _ damage: [String]) throws {
+    let (manifest, size) = (written.manifest, written.size)
+    let (programs, completeness) = (written.findings.programs, written.findings.completeness)
     let newCluster = completeness?.newCluster(hasSecrets: manifest.hasSecrets)
     if options.json, !isStandardOutput {
       let output = Output.standard()
@@ -174,6 +126,7 @@ extension BackupCommand {
         "damage": .array(damage.map { .string($0) }), "programs": .array(programs.map { .string($0) }),
         "complete": .bool(completeness?.isComplete != false), "newCluster": newCluster.map { .string($0) } ?? .null,
         "lackingVersions": .array((completeness?.lacking ?? []).map { .string($0) }),
+        "stale": .bool(written.findings.staleness != nil),
       ])
       return try output.flush()
     }

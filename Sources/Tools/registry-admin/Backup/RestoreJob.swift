@@ -1,6 +1,8 @@
 import Autobase
+import Backups
 import CompactEncoding
 import Corestore
+import Glibc
 import HypercoreArchive
 import HypercoreCrypto
 import JSON
@@ -11,169 +13,66 @@ import StoreToolKit
 import ToolKit
 
 extension RestoreCommand {
-  enum Mode {
-    /// A new node that only reads.
-    case reader
-    /// A new node that replaces the old one as a writer.
-    case writer
-    /// The old node itself.
-    case resurrect(beyond: UInt64?, isForced: Bool)
-    /// A new node that is the only member.
-    case newCluster
-  }
-
-  private var mode: Mode {
-    resurrect
-      ? .resurrect(beyond: beyond, isForced: isForced) : asWriter ? .writer : isNewCluster ? .newCluster : .reader
+  private var mode: StoreRestoration.Mode {
+    resurrect ? .resurrect(beyond: beyond) : asWriter ? .writer : isNewCluster ? .newCluster : .reader
   }
 
   func run() throws {
-    let path = try location.resolve().path
-    let snapshot = try Repository.snapshot(at: file, number: number)
+    let (path, reporter) = (try location.resolve().path, MessageReporter())
+    let isRepository = file != "-" && access(file + "/", F_OK) == 0
+    var snapshot = try number != nil || !isRepository ? SnapshotCatalog.named(file, number: number, reporter) : nil
+    if let model { return try restore(model, from: snapshot) }
+    if snapshot == nil, isRepository { snapshot = try SnapshotCatalog.newest(in: file, reporter) }
     // The repository stays locked against thinning.
     defer { withExtendedLifetime(snapshot) {} }
-    snapshot?.warnOfFlaws()
-    if let model {
-      guard let snapshot else { throw Repository.NotARepository(path: file) }
-      return try ModelRestoration.run(model, from: snapshot, self)
-    }
+    snapshot?.warnOfFlaws(reporter)
     let source = try ArchiveSource(snapshot?.path ?? file)
     let reader = try BackupReader { try source.read(into: $0) }
-    try check(reader.manifest)
+    var restoration = StoreRestoration(mode, reporter) { StorePrograms(of: $0) }
+    (restoration.isForced, restoration.allowsDamage, restoration.isDryRun) = (isForced, allowsDamage, isDryRun)
+    try restoration.check(reader.manifest, name: options.text, keepingKeys: WriteGuard.keepingKeys)
     let inspector = Inspector(allowsDamage: allowsDamage, options) { _ in
       [
         "another backup may be undamaged",
         "--allow-damage leaves out the damaged blocks; peers can send them again",
       ]
     }
-    func restoration(to path: String) throws -> Restoration {
-      var restoration = try Restoration(reader, to: path, verdict: inspector.judge)
-      if let snapshot { restoration.copyFile = { try copy($0, of: snapshot, to: $1) } }
-      return restoration
+    var ownLogs: OwnLogs?
+    restoration.inspect = { ownLogs = ownLogs ?? (try? OwnLogs($0)) }
+    let restored = try restoration.run(reader, of: snapshot?.repository, to: path, verdict: inspector.judge) {
+      try Restored($0, options)
     }
-    func restored() throws -> (Restored?, OwnLogs?) {
-      do { return try restore(restoration(to: path)) } catch let error as BackupError {
-        guard isDryRun, error.isTaken else { throw error }
-        // Check the archive anyway, next to the place that is taken.
-        _ = try restore(restoration(to: path + ".dry-run"))
-        Messages.note("the archive is sound, but cannot be restored to \(path)")
-        throw error
-      }
-    }
-    let (restored, ownLogs) = try restored()
     try report(reader.manifest, snapshot?.number, path, restored)
-    if isResurrection { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
+    if resurrect { ownLogs?.warnOfDoubt(at: path) } else { ownLogs?.warnOfLostKeys(at: path) }
     if !isDryRun, !inspector.logs.isEmpty {
       Messages.hint(Remedy(store: path).refetching(inspector.logs))
     }
   }
 
-  private func copy(_ file: LargeFile, of snapshot: StoredSnapshot, to path: String) throws {
-    if try file.copy(from: snapshot.repository, to: path) { return }
-    guard !allowsDamage else { return Messages.warning(snapshot.loss(of: file)) }
-    throw ToolError(
-      .integrity, snapshot.loss(of: file), hint: "--allow-damage leaves the file out; peers can send it again")
+  /// - Parameter snapshot: nil to search the repository.
+  private func restore(_ model: String, from snapshot: StoredSnapshot?) throws {
+    let source = try snapshot.map(ModelSource.snapshot) ?? .repository(Repository(file, .read, MessageReporter()))
+    let (found, restored) = try ModelRestoration.run(
+      model, from: source, into: location.openNode(isReadOnly: false), directory: location.resolve().path,
+      timeoutMilliseconds: UInt64(clamping: Settings.timeoutMilliseconds(nil)), isDryRun: isDryRun, MessageReporter())
+    let (name, ids, refs) = restored
+    let output = Output.standard()
+    if options.json {
+      try output.line([
+        "name": .string(name), "snapshot": .integer(Int64(found.number)), "restored": .bool(!isDryRun),
+        "versions": .array(ids.map { .string("\($0)") }), "refs": .array(refs.map { .string($0) }),
+      ])
+    } else {
+      try output.line(
+        "\(isDryRun ? "would restore" : "restored") \(counted(ids.count, "version")) of \(name) "
+          + "from snapshot \(found.number)" + (refs.isEmpty ? "" : ", with " + refs.joined(separator: ", ")))
+    }
+    try output.flush()
+    guard ids.isEmpty, refs.isEmpty else { return }
+    Messages.note("the cluster already has what was asked for from snapshot \(found.number)")
+    Messages.hint(
+      "for a version that was deleted before it, give --model \(SafeText.word(name))@ID or --snapshot NUMBER")
   }
-
-  private func restore(_ restoration: Restoration) throws -> (Restored?, OwnLogs?) {
-    switch mode {
-    case .reader, .writer:
-      try restoration.asNewNode(isRehearsal: isDryRun) { store in
-        let ownLogs = try? OwnLogs(store)
-        guard try RegistryNode.baseKey(in: store) != nil else { return (nil, ownLogs) }
-        let writers = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
-        let node = try RegistryNode.forTool(store)
-        if case .writer = mode { try node.follow(writers.old) }
-        return (try Restored(node, follows: writers.old, options), ownLogs)
-      }
-    case .newCluster:
-      try NewCluster.make(restoration, isRehearsal: isDryRun) { node, ownLogs, findings in
-        var restored = try Restored(node, follows: nil, options)
-        restored.newCluster = findings
-        return (restored, ownLogs)
-      }
-    case .resurrect:
-      try restoration.asItWas(isRehearsal: isDryRun) { store in
-        let ownLogs = try? OwnLogs(store)
-        guard try RegistryNode.baseKey(in: store) != nil else { return (nil, ownLogs) }
-        let node = try RegistryNode.forTool(store)
-        // Even with --force: if there are other writers, ask them before the node writes.
-        if try node.hasOtherWriters() {
-          try node.base.beginRecovery()
-        } else if (try? node.settings().stamp()) != nil {
-          // No other member can send later removals.
-          Messages.warning("grants and retention rules that were removed after the backup are in force again")
-          Messages.hint("check `registry-admin grants` and `registry-admin retention` before you start the node")
-        }
-        return (try Restored(node, follows: nil, options), ownLogs)
-      }
-    }
-  }
-
-  // MARK: Refusing
-
-  private func check(_ manifest: BackupManifest) throws {
-    switch mode {
-    case .reader: return
-    case .writer:
-      if manifest.base == nil {
-        throw ToolError(
-          .refused, "the backup holds no registry, so there is no writer to replace", hint: WriteGuard.keepingKeys)
-      }
-    case .newCluster:
-      guard manifest.base != nil else {
-        throw ToolError(.refused, "the backup holds no registry", hint: WriteGuard.keepingKeys)
-      }
-      guard isForced || isDryRun else {
-        throw ToolError(
-          .refused,
-          "a new cluster needs --force: it gives up all that was written after the backup, \(Age.text(since: manifest.created))",
-          hint: "if any node is left, `registry-admin recover-quorum` there loses less")
-      }
-    case .resurrect(let beyond, let isForced): try checkResurrection(manifest, beyond, isForced)
-    }
-  }
-
-  private func checkResurrection(_ manifest: BackupManifest, _ beyond: UInt64?, _ isForced: Bool) throws {
-    guard let log = manifest.localLog else {
-      guard manifest.hasSecrets else {
-        throw ToolError(.refused, "the backup holds no secrets, so its logs cannot be written again")
-      }
-      guard !isForced else { return }
-      throw ToolError(
-        .refused, "bringing back a store needs --force", hint: "give it only if the old store is never written again")
-    }
-    guard manifest.hasSecrets else {
-      throw ToolError(
-        .refused, "the backup holds no secrets: the writer \(options.text(log.key)) cannot be brought back",
-        hint: "restore it as a new node with --as-writer")
-    }
-    let length = "the backup has \(counted(log.length, "block")) of its log"
-    let advice = [
-      "if any peer has more of its log, the next block would fork the log, which ruins it permanently",
-      "`registry-admin status --json` on each other node shows how much it has: storedLength of \(options.text(log.key))",
-      "it is safer to restore a new node with --as-writer, which takes the old one's place",
-    ]
-    guard let beyond else {
-      throw ToolError(
-        .refused,
-        "bringing back a writer needs --beyond, the longest length of its log that any peer has; \(length)",
-        hints: advice)
-    }
-    guard beyond <= log.length else {
-      throw ToolError(
-        .refused, "a peer has \(counted(beyond, "block")) of the writer's log, but \(length)", hints: advice)
-    }
-    guard isForced else {
-      throw ToolError(
-        .refused, "bringing back a writer needs --force; \(length)",
-        hints: ["give it only after you asked all peers, and if the old node never runs again"] + advice)
-    }
-  }
-
-  // MARK: Telling
-
-  private var isResurrection: Bool { if case .resurrect = mode { true } else { false } }
 
   private func report(_ manifest: BackupManifest, _ number: UInt64?, _ path: String, _ restored: Restored?) throws {
     let output = Output.standard()
@@ -186,7 +85,7 @@ extension RestoreCommand {
           for name in ["viewKey", "systemKey"] + (findings.keepsKey ? [] : ["baseKey"]) { object[name] = .null }
         }
       }
-      if isDryRun, !isResurrection {
+      if isDryRun, !resurrect {
         // A new node gets new keys each time, so no node will ever have these.
         for name in ["localKey", "rpcKey"] { object[name] = .null }
       }
@@ -242,9 +141,13 @@ private struct Restored {
   let admission: String?
   /// Whether the replaced node was the only indexer.
   let isAlone: Bool
-  var newCluster: NewCluster?
+  let newCluster: NewCluster?
 
-  init(_ node: RegistryNode, follows old: Fixed32?, _ options: OutputOptions) throws {
+  /// Nil if the backup holds no database.
+  init?(_ outcome: StoreRestoration.Outcome, _ options: OutputOptions) throws {
+    guard let node = outcome.node else { return nil }
+    let old = outcome.predecessor
+    newCluster = outcome.newCluster
     keys = try Keys(node)
     standing = try Setup.Standing(node)
     admission = try node.admission(options.text)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import HypercoreArchive
 import JSON
 import ToolKit
@@ -16,12 +17,15 @@ struct SnapshotsCommand: ParsableCommand {
 
     func show(_ snapshots: [StoredSnapshot]) throws {
       let output = Output.standard()
-      var table = Table(("SNAPSHOT", .left), ("CREATED", .left), ("SIZE", .right), ("FILES", .right), ("STATE", .left))
+      var table = Table(
+        ("SNAPSHOT", .left), ("CREATED", .left), ("DATABASE", .left), ("NODE", .left), ("RECORDS", .right),
+        ("SIZE", .right), ("FILES", .right), ("STATE", .left))
       for snapshot in snapshots {
         if options.json { try output.line(.object(snapshot.json(options))) }
         let manifest = snapshot.manifest
         table.add(
-          "\(snapshot.number)", manifest.map { timeText(milliseconds: $0.created).prefix(19) + "Z" } ?? "-",
+          "\(snapshot.number)", snapshot.createdText ?? "-", snapshot.databaseText ?? "-", snapshot.nodeText ?? "-",
+          manifest?.snapshot?.recordCount.map { "\($0)" } ?? "-",
           manifest.map { sizeText($0.storeSize) } ?? "-", "\(snapshot.files.count)",
           SafeText.line(snapshot.flaw ?? "complete") + (manifest?.hasSecrets == true ? ", with secrets" : "")
             + (snapshot.isStale ? ", may be stale" : ""))
@@ -37,7 +41,7 @@ struct SnapshotsCommand: ParsableCommand {
 
     @OptionGroup var target: Target
 
-    func run() throws { try target.show(Repository(target.repository, .list).snapshots()) }
+    func run() throws { try target.show(Repository(target.repository, .list, MessageReporter()).snapshots()) }
   }
 
   struct Check: ParsableCommand {
@@ -46,24 +50,18 @@ struct SnapshotsCommand: ParsableCommand {
     @OptionGroup var target: Target
 
     func run() throws {
-      let repository = try Repository(target.repository, .read)
-      var (all, seen, lost) = (try repository.snapshots(), Set<LargeFile>(), Set<LargeFile>())
+      let repository = try Repository(target.repository, .read, MessageReporter())
       var progress = Progress("checked", unit: .bytes)
-      for position in all.indices {
-        all[position].verify()
-        for file in all[position].files where seen.insert(file).inserted {
-          if try file.read(in: repository, { progress.advance(by: UInt64($0.count)) }) { continue }
-          Messages.warning(all[position].loss(of: file))
-          repository.setAside(file)
-          lost.insert(file)
-        }
-        all[position].lostFiles = all[position].files.filter(lost.contains)
-      }
+      let check = try RepositoryCheck(repository) { progress.advance(by: UInt64($0)) }
+      let (all, count) = (check.snapshots, check.damaged.count)
+      let finding = count == 0 ? nil : "found damage in \(count) of \(counted(all.count, "snapshot"))"
+      repository.noteDamage(finding.map { "`registry-admin snapshots check` " + $0 })
+      for file in check.lostFiles { Messages.warning(repository.loss(of: file)) }
       try target.show(all)
-      if case let count = all.count(where: { $0.manifest == nil || !$0.lostFiles.isEmpty }), count > 0 {
+      if let finding {
         throw ToolError(
-          .integrity, "found damage in \(count) of \(counted(all.count, "snapshot"))",
-          hints: lost.isEmpty ? [] : ["the next backup replaces the files that the cluster still has"])
+          .integrity, finding,
+          hints: check.lostFiles.isEmpty ? [] : ["the next backup replaces the files that the cluster still has"])
       }
       guard all.contains(where: { $0.flaw == nil }) else {
         throw ToolError(.integrity, "\(repository.path) has no complete snapshot")
@@ -88,9 +86,11 @@ struct SnapshotsCommand: ParsableCommand {
 
     func run() throws {
       let thinning = try Thinning(
-        Repository(target.repository, isDryRun ? .read : .write), age: age, keepsCount: false, isDryRun: isDryRun)
+        Repository(target.repository, isDryRun ? .read : .write, MessageReporter()), age: UInt64(age.milliseconds),
+        isDryRun: isDryRun)
+      let text = (isDryRun ? "would delete " : "deleted ") + thinning.text
       let output = Output.standard()
-      if target.options.json { try output.line(thinning.json) } else { try output.line(thinning.text) }
+      if target.options.json { try output.line(thinning.json) } else { try output.line(text) }
       try output.flush()
       try thinning.requireSuccess()
     }

@@ -11,7 +11,7 @@ package struct TrashItem: Sendable, Hashable {
   /// In milliseconds since 1970.
   package let time, expiry: UInt64
   /// The record of the entry; empty if that has stayed.
-  let entry: [UInt8]
+  package let entry: [UInt8]
 
   package var isWholeModel: Bool { !entry.isEmpty }
   /// How long it stays once it is signed.

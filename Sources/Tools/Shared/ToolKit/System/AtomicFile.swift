@@ -19,7 +19,8 @@ public struct AtomicFile: ~Copyable {
   public var temporaryPath: String? { temporary }
   private let temporary: String?
   private let target: String
-  private let descriptor: Int32
+  private var descriptor: Int32
+  private var isSynced = false
   private var isCommitted = false
 
   /// Starts a file that will appear at `path`.
@@ -57,6 +58,19 @@ public struct AtomicFile: ~Copyable {
     if let temporary { unlink(temporary) }
   }
 
+  /// Ends ``output``, so that the file can be read back before the commit. A mounted bucket stores it only then.
+  package mutating func finishWriting() throws(ToolError) {
+    try output.flush()
+    guard let temporary else { return }
+    if fsync(descriptor) != 0 { throw .system("cannot write \(path)", errno) }
+    if close(exchange(&descriptor, with: -1)) != 0 { throw .system("cannot write \(path)", errno) }
+    descriptor = open(temporary, O_RDONLY | O_CLOEXEC)
+    if descriptor < 0 { throw .system("cannot read \(path)", errno) }
+    // A shared lock needs no write access, and also shows that the file is not abandoned.
+    flock(descriptor, LOCK_SH | LOCK_NB)
+    isSynced = true
+  }
+
   /// Makes the file appear at its path, and syncs it to disk.
   public consuming func commit() throws(ToolError) {
     try output.flush()
@@ -65,7 +79,9 @@ public struct AtomicFile: ~Copyable {
       close(descriptor)
       return
     }
-    if fsync(descriptor) != 0 { throw .system("cannot write \(path)", errno) }
+    if !isSynced, fsync(descriptor) != 0 { throw .system("cannot write \(path)", errno) }
+    // SMB cannot rename a file that is open.
+    if isSynced { close(exchange(&descriptor, with: -1)) }
     if rename(temporary, target) != 0 { throw .system("cannot create \(path)", errno) }
     isCommitted = true
     close(descriptor)

@@ -1,14 +1,14 @@
 import Autobase
+import Basics
 import ByteCoding
 import Corestore
 import Hypercore
 import NodeAdmin
 import Registry
 import RegistryNode
-import ToolKit
 
 /// What a store lacks of its registry. A backup of it is sound all the same, and only a disaster would show the difference.
-struct Completeness {
+package struct Completeness {
   /// After a fast-forward, blocks of the view can be missing.
   private(set) var hasRecords = true
   /// Whether the node is a member, whose secrets can keep the key of the registry.
@@ -42,9 +42,9 @@ struct Completeness {
     } catch  where error is LogError || error is RegistryNodeError { hasRecords = false }
   }
 
-  var isComplete: Bool { hasRecords && gaps.isEmpty }
+  package var isComplete: Bool { hasRecords && gaps.isEmpty }
   var lackingVersions: [ModelVersion] { gaps.compactMap(\.version) }
-  var lacking: [String] { gaps.map(\.name) }
+  package var lacking: [String] { gaps.map(\.name) }
 
   /// Those of the lacking versions that another store has, or that need one of some files of its folder.
   func lacking(storedIn other: Corestore, orAmong files: Set<String>) throws -> [String] {
@@ -59,21 +59,23 @@ struct Completeness {
   }
 
   /// What `restore --new-cluster` makes of a backup, in a word for programs; nil for nothing.
-  func newCluster(hasSecrets: Bool) -> String? { hasRecords ? hasSecrets && isMember ? "same-key" : "new-key" : nil }
-
-  func warnOfFiles(in subject: String) {
-    guard !lacking.isEmpty else { return }
-    let examples = Self.examples(lacking)
-    Messages.warning("\(subject) lacks files of \(lacking.count) of \(counted(versionCount, "version")): \(examples)")
+  package func newCluster(hasSecrets: Bool) -> String? {
+    hasRecords ? hasSecrets && isMember ? "same-key" : "new-key" : nil
   }
 
-  func warnOfBackup() {
-    warnOfFiles(in: "the backup")
+  package func warnOfFiles(in subject: String, _ reporter: any BackupReporter) {
+    guard !lacking.isEmpty else { return }
+    let examples = Self.examples(lacking)
+    reporter.warning("\(subject) lacks files of \(lacking.count) of \(counted(versionCount, "version")): \(examples)")
+  }
+
+  func warnOfBackup(_ reporter: any BackupReporter) {
+    warnOfFiles(in: "the backup", reporter)
     if !lacking.isEmpty {
-      Messages.hint("a node with --drives and without --keep has all files, once it has fetched them")
+      reporter.hint("a node with --drives and without --keep has all files, once it has fetched them")
     }
     guard !hasRecords else { return }
-    Messages.warning("the backup lacks records, so a node that is restored from it needs a peer that has them")
-    Messages.hint("back up again when `registry-admin status --wait-synced` has returned")
+    reporter.warning("the backup lacks records, so a node that is restored from it needs a peer that has them")
+    reporter.hint("back up again when `registry-admin status --wait-synced` has returned")
   }
 }

@@ -7,7 +7,6 @@ import Hyperdrive
 import Models
 import Registry
 import RegistryNode
-import ToolKit
 
 /// A model, or one of its versions, as a snapshot has it.
 struct SavedModel {
@@ -19,7 +18,7 @@ struct SavedModel {
   let refs: [VersionTable.Ref]
   /// The version of `main` comes first, since the first one makes the entry.
   let versions: [Version]
-  private let snapshot: StoredSnapshot
+  let snapshot: StoredSnapshot
   private let store: Corestore
 
   /// Nil if the snapshot has no such version.
@@ -30,32 +29,49 @@ struct SavedModel {
     let table = VersionTable(node.records.bee)
     let end = try table.has(text) ? nil : text.lastIndex(of: "@")
     let name = String(text[..<(end ?? text.endIndex)])
+    let revision = end.map { String(text[$0...].dropFirst()) }
+    // The trash has the notes of each deletion under another name. A snapshot need not have their files.
+    var (place, deletion) = (name, TrashItem?.none)
+    var found = try Self.versions(at: place, revision, in: table)
+    for item in try table.trash(of: name) where found.isEmpty && (revision != nil || item.isWholeModel) {
+      (place, deletion, found) = (item.place, item, try Self.versions(at: item.place, revision, in: table))
+      if try !found.allSatisfy({ try $0.version.isStored(in: store) }) { found = [] }
+    }
+    guard !found.isEmpty else { return nil }
+    let ids = found.map(\.id)
+    refs = try table.refs(of: place).filter { ids.contains($0.id) && !ModelRestoration.isTemporary($0) }
+    (self.name, self.snapshot, self.store, versions) = (name, snapshot, store, found)
+    entry = try deletion?.isWholeModel == true ? deletion.flatMap(Self.entry) : node.view.get(name)
+    isMirror = try table.isMirror(place) || deletion?.isWholeModel == false && table.isMirror(name)
+  }
+
+  private static func entry(of deletion: TrashItem) throws -> Entry? {
+    try Entry(RecordCollection.entries.record(decoding: deletion.entry))
+  }
+
+  private static func versions(at name: String, _ revision: String?, in table: VersionTable) throws -> [Version] {
     var ids = try table.standings(of: name).filter(\.standing.isFinished).map(\.id)
-    if let revision = end.map({ String(text[$0...].dropFirst()) }) {
+    if let revision {
       ids =
         try table.ref(name, revision).map { [$0.id] }
         ?? ids.filter { revision.count >= 7 && "\($0)".hasPrefix(revision) }
     }
-    guard !ids.isEmpty else { return nil }
     let main = try table.ref(name, ModelOperation.main)?.id
-    versions = try (ids.filter { $0 == main } + ids.filter { $0 != main }).map {
+    return try (ids.filter { $0 == main } + ids.filter { $0 != main }).map {
       ($0, try table.bytes(ofVersion: $0, name) ?? [], try table.requireVersion(name, $0))
     }
-    refs = try table.refs(of: name).filter { ids.contains($0.id) && !ModelRestoration.isTemporary($0) }
-    (self.name, self.snapshot, self.store) = (name, snapshot, store)
-    (entry, isMirror) = (try node.view.get(name), try table.isMirror(name))
   }
 
   func requireFiles(of saved: Version) throws {
     guard try !saved.version.isStored(in: store) else { return }
-    throw ToolError(
+    throw BackupFailure(
       .integrity, "snapshot \(snapshot.number) lacks files of \(name)@\(saved.id.short)",
       hint: "name another snapshot, or another version with --model NAME@REVISION")
   }
 
   /// Copies the files of a version into a node's store. The caller has the `LogLock` of its contents.
   func copyFiles(of version: ModelVersion, to target: Corestore) throws {
-    let conflict = ToolError(
+    let conflict = BackupFailure(
       .integrity, "the drive \(KeyIdentifier.encode(version.drive)) has another history here than in the snapshot",
       hint: "restore the snapshot into a new store, get the files there, and publish them")
     guard try LogCopy(version.drive, from: store, to: target)?.copyBlocks(0..<version.list.length) == true else {
@@ -78,7 +94,7 @@ struct SavedModel {
       try FileFolder.remove(folder.path(part))
       defer { try? FileFolder.remove(folder.path(part)) }
       guard try large.copy(from: snapshot.repository, to: folder.path(part)) else {
-        throw ToolError(.integrity, snapshot.loss(of: large))
+        throw BackupFailure(.integrity, snapshot.repository.loss(of: large))
       }
       try folder.syncPart(part)
       try target.write {

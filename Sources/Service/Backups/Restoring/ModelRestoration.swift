@@ -1,21 +1,21 @@
+import Autobase
 import ByteCoding
-import Corestore
-import Glibc
-import HypercoreArchive
+package import Corestore
+package import HypercoreArchive
 import HypercoreCrypto
 import JSON
-import ModelToolKit
 import Models
-import Registry
+package import Registry
 import RegistryClient
 import RegistryNode
-import StoreToolKit
-import ToolKit
 import Transport
 
 /// `restore --model`: publishes the versions of a ``SavedModel`` again, with their ids. It only adds, so a run that was
 /// interrupted can be repeated.
-struct ModelRestoration {
+package struct ModelRestoration {
+  /// The versions and refs that were added.
+  package typealias Restored = (name: String, ids: [VersionID], refs: [String])
+
   /// Temporary tags: one marks an entry that still lacks its saved fields, and the other finishes a version.
   private static let (entryTag, versionTag) = ("restoring-entry", "restoring-version")
 
@@ -23,69 +23,38 @@ struct ModelRestoration {
   private let access: RegistryAccess
   private let member: StoreMember
   private let store: Corestore
+  private let reporter: any BackupReporter
   private var name: String { model.name }
 
-  static func run(_ text: String, from snapshot: StoredSnapshot, _ command: RestoreCommand) throws {
-    let (store, directory) = (try command.location.openNode(isReadOnly: false), try command.location.resolve().path)
+  /// - Parameters:
+  ///   - text: `NAME` or `NAME@REVISION`.
+  ///   - store: that of a running member.
+  package static func run(
+    _ text: String, from source: ModelSource, into store: Corestore, directory: String, timeoutMilliseconds: UInt64,
+    isDryRun: Bool, _ reporter: any BackupReporter
+  ) throws -> (StoredSnapshot, Restored) {
     let member = try StoreMember(directory: directory)
     guard member.isRunning else {
-      throw ToolError(.temporary, "no node runs on \(directory)", hint: "--model needs the store of a running member")
+      throw BackupFailure(
+        .temporary, "no node runs on \(directory)", hint: "--model needs the store of a running member")
     }
-    let timeout = UInt64(clamping: try Settings.timeoutMilliseconds(nil))
-    let access = RegistryAccess(.store(member, client: StoreClients(timeoutMilliseconds: timeout).way(to: member)))
-    let searches = command.number == nil && Glibc.access(command.file + "/", F_OK) == 0
-    let earlier = try searches ? snapshot.repository.snapshots().filter { $0.number < snapshot.number } : []
-    for var candidate in [snapshot] + earlier.reversed() {
-      candidate.verify()
-      let isFirst = candidate.path == snapshot.path
-      if isFirst, candidate.manifest == nil { throw ToolError(.integrity, candidate.condition) }
-      guard candidate.manifest?.base != nil, isFirst || candidate.flaw == nil else { continue }
-      let result = try candidate.withStore(in: directory) { saved in
-        try SavedModel(text, in: saved, of: candidate).map {
-          try ModelRestoration(model: $0, access: access, member: member, store: store).restore(
-            isDryRun: command.isDryRun)
-        }
-      }
-      guard let (name, ids, refs) = result else { continue }
-      if !isFirst { candidate.warnOfFlaws() }
-      return try report(name, ids, refs, from: candidate, command)
+    let clients = StoreClients(timeoutMilliseconds: timeoutMilliseconds)
+    let access = RegistryAccess(.store(member, client: clients.way(to: member)))
+    return try source.withModel(text, for: member.node.base.key, WorkPlace(store: directory), reporter) { model in
+      let restoration = ModelRestoration(model: model, access: access, member: member, store: store, reporter: reporter)
+      return (model.snapshot, try restoration.restore(isDryRun: isDryRun))
     }
-    throw ToolError(
-      .negative,
-      (searches ? "no complete snapshot has a" : "snapshot \(snapshot.number) has no") + " version of \(text)",
-      hint: "--snapshot NUMBER names any snapshot; an id needs at least 7 digits")
   }
 
-  private static func report(
-    _ name: String, _ ids: [VersionID], _ refs: [String], from snapshot: StoredSnapshot, _ command: RestoreCommand
-  ) throws {
-    let output = Output.standard()
-    if command.options.json {
-      try output.line([
-        "name": .string(name), "snapshot": .integer(Int64(snapshot.number)), "restored": .bool(!command.isDryRun),
-        "versions": .array(ids.map { .string("\($0)") }), "refs": .array(refs.map { .string($0) }),
-      ])
-    } else {
-      try output.line(
-        "\(command.isDryRun ? "would restore" : "restored") \(counted(ids.count, "version")) of \(name) "
-          + "from snapshot \(snapshot.number)" + (refs.isEmpty ? "" : ", with " + refs.joined(separator: ", ")))
-    }
-    try output.flush()
-    guard ids.isEmpty, refs.isEmpty else { return }
-    Messages.note("the cluster already has what was asked for from snapshot \(snapshot.number)")
-    Messages.hint(
-      "for a version that was deleted before it, give --model \(SafeText.word(name))@ID or --snapshot NUMBER")
-  }
-
-  private func restore(isDryRun: Bool) throws -> (name: String, ids: [VersionID], refs: [String]) {
+  private func restore(isDryRun: Bool) throws -> Restored {
     let registry = try access.readToChange()
     let (table, isNewEntry) = (registry.notes, try registry.entries.get(name) == nil)
     guard try isNewEntry || !table.refs(of: name).isEmpty else {
-      throw ToolError(
+      throw BackupFailure(
         .refused, "the entry \(name) now names a drive without versions", hint: "delete that entry first")
     }
     if isNewEntry, let moved = try table.newName(of: name), !TrashItem.isPlace(moved), try registry.has(moved) {
-      Messages.warning("\(name) was renamed to \(moved); clients of the old name will get the restored model instead")
+      reporter.warning("\(name) was renamed to \(moved); clients of the old name will get the restored model instead")
     }
     try Publication.check(name, isMirror: model.isMirror, in: table)
     // Refuses a node that keeps no files.
@@ -126,7 +95,7 @@ struct ModelRestoration {
 
   private func lock(_ log: Fixed32) throws -> LogLock? {
     try LogLock(waitingFor: log, in: store.fileFolder().store) {
-      Messages.note("waiting for a download of \(name) to end; the node gives up after a minute without data")
+      reporter.note("waiting for a download of \(name) to end; the node gives up after a minute without data")
     }
   }
 
@@ -144,11 +113,11 @@ struct ModelRestoration {
     if case let others = nodes.filter({ trusted.contains($0.key) }), !others.isEmpty {
       let names = others.map { $0.name ?? KeyIdentifier.encode($0.key) }.sorted().joined(separator: ", ")
       guard others.allSatisfy({ $0.presence == .up }) else {
-        throw ToolError(
+        throw BackupFailure(
           .temporary, "only other nodes have some versions of \(name), and not all of them answer: \(names)",
           hint: "run this again when `registry-admin status` shows them as up or silent")
       }
-      Messages.note("the files of versions that only other nodes have were not checked: \(names)")
+      reporter.note("the files of versions that only other nodes have were not checked: \(names)")
     }
     return lost
   }
@@ -170,7 +139,7 @@ struct ModelRestoration {
       let present = try table.ref(name, ref.name)
       if present == nil { moves.append(.init(ref.name, isTag: ref.isTag, from: nil, to: ref.id)) }
       guard let present, present.id != ref.id else { continue }
-      Messages.warning("\(ref.name) stays at \(present.id.short); in the snapshot it is at \(ref.id.short)")
+      reporter.warning("\(ref.name) stays at \(present.id.short); in the snapshot it is at \(ref.id.short)")
     }
     if try table.refs(of: name).isEmpty, !model.isMirror, !moves.contains(where: { $0.ref == ModelOperation.main }),
       model.versions.count == 1
@@ -229,7 +198,7 @@ struct ModelRestoration {
 
   private func move(_ moves: [ModelOperation.Move]) throws {
     guard !moves.isEmpty, try !access.carryOut(.moveRefs(name: name, moves), name) else { return }
-    throw ToolError(.temporary, "\(name) has changed meanwhile", hint: "run the same command again")
+    throw BackupFailure(.temporary, "\(name) has changed meanwhile", hint: "run the same command again")
   }
 
   /// Gives a new entry its saved type, description and owner.

@@ -1,3 +1,4 @@
+import Basics
 import ByteCoding
 import Corestore
 import Hypercore
@@ -5,7 +6,6 @@ import Models
 import Registry
 import RegistryClient
 import RegistryNode
-import ToolKit
 
 /// Has the running node fetch blocks into its store for a moment. The node has the connections to its peers, and the
 /// permission to read from them.
@@ -14,14 +14,19 @@ final class BlockLender {
   static let windowByteCount: UInt64 = 16 << 20
 
   private let directory: String
+  private let reporter: any BackupReporter
   /// Nil if no node runs.
   private let client: NodeClient?
   /// The store of a node without `--drives`, which never deletes what it has fetched.
   private var unswept: Corestore?
   /// The fetched blocks that are still to be deleted from that store, by the key of their log.
   private var fetched: [Fixed32: [Range<UInt64>]] = [:]
+  /// The drives whose lists of files that store did not have. Each lease needs its list, so they are deleted last.
+  private var lists: Set<Fixed32> = []
+  private var hasFetched = false
 
-  init(directory: String) throws {
+  init(directory: String, _ reporter: any BackupReporter) throws {
+    self.reporter = reporter
     let member = try StoreMember(directory: directory)
     (self.directory, client) = (directory, member.isRunning ? try? member.client(timeoutMilliseconds: 60_000) : nil)
     do { _ = try client?.call(NodeMethod.holdVersion.rawValue, [0]) } catch {
@@ -33,9 +38,15 @@ final class BlockLender {
   /// Ends the lease, and warns of fetched blocks that stay in the node's store. The snapshot is sound all the same.
   func finish() {
     _ = try? client?.call(NodeMethod.lendBlocks.rawValue)
-    do { try freeFetched() } catch {
+    do {
+      guard let unswept, hasFetched else { return }
+      for key in lists { fetched[key] = try [0..<unswept.get(key: key).length] }
+      try freeFetched()
+      // All fetched blocks have passed through the write-ahead log, which keeps its size.
+      _ = try unswept.releaseSpace(mayTakeLong: false)
+    } catch {
       let count = fetched.values.joined().reduce(0) { $0 + $1.count }
-      Messages.warning("up to \(counted(count, "block")) that the node has fetched may stay in its store: \(error)")
+      reporter.warning("up to \(counted(count, "block")) that the node has fetched may stay in its store: \(error)")
     }
   }
 
@@ -55,6 +66,8 @@ final class BlockLender {
   ) throws -> Bool {
     if try take() { return true }
     guard let client else { return false }
+    hasFetched = true
+    if try unswept?.get(key: drive).has(0) == false { lists.insert(drive) }
     let log = try contents.flatMap { try unswept?.get(key: $0) }
     let absent = try blocks.joined().filter { try log?.has($0) == false }.sorted().map { $0..<$0 + 1 }
     if let log { fetched[log.key, default: []] += absent.joiningNeighbours() }

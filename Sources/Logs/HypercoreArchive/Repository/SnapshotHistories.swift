@@ -1,0 +1,74 @@
+package import ByteCoding
+
+/// Sorts the snapshots of a folder into histories. Snapshots are named by their position in ``summaries``.
+///
+/// A *history* has snapshots of one cluster whose signed views continue each other. The length of that view orders
+/// them, and then their time. Their numbers say nothing, since folders can be merged.
+package struct SnapshotHistories {
+  /// The tree hashes that a snapshot's view has at some lengths. Those that it cannot tell are left out.
+  package typealias Hashes = (_ snapshot: Int, _ lengths: Set<UInt64>) -> [UInt64: Fixed32]
+
+  package let summaries: [SnapshotSummary]
+  /// Each history from its oldest snapshot to its newest.
+  package private(set) var all: [[Int]] = []
+  private let hashes: Hashes
+
+  /// - Parameter hashes: may have to unpack the snapshot, so it is asked about few.
+  package init(_ summaries: [SnapshotSummary], hashes: @escaping Hashes) {
+    (self.summaries, self.hashes) = (summaries, hashes)
+    func rank(_ position: Int) -> (UInt64, UInt64, Int) {
+      (summaries[position].facts.signedLength, summaries[position].time, position)
+    }
+    var rest = summaries.indices.sorted { rank($0) < rank($1) }
+    while let newest = rest.last {
+      let cluster = rest.filter { summaries[$0].facts.cluster == summaries[newest].facts.cluster }
+      // After a compaction, the newest may not tell. Within a cluster, a divergence is the exception.
+      let history = zip(cluster, contains(newest, cluster)).filter { $1 != false }.map(\.0)
+      all.append(history)
+      let taken = Set(history)
+      rest.removeAll(where: taken.contains)
+    }
+  }
+
+  /// Whether the signed view of one snapshot begins with those of others; nil where that is unknown.
+  private func contains(_ longer: Int, _ others: [Int]) -> [Bool?] {
+    let length = summaries[longer].facts.signedLength
+    let shorter = Set(others.map { summaries[$0].facts.signedLength }.filter { $0 > 0 && $0 < length })
+    let found = shorter.isEmpty ? [:] : hashes(longer, shorter)
+    return others.map { position in
+      let (other, own) = (summaries[position], summaries[longer].signedHashes)
+      if other.facts.signedLength == 0 { return true }
+      if other.facts.signedLength > length { return false }
+      let candidates =
+        other.facts.signedLength == length ? own : Set([found[other.facts.signedLength]].compactMap(\.self))
+      return candidates.isEmpty || other.signedHashes.isEmpty ? nil : !candidates.isDisjoint(with: other.signedHashes)
+    }
+  }
+
+  /// What a restore can choose from, each from its newest snapshot to its oldest. More than one means that the histories
+  /// are unrelated or have diverged.
+  ///
+  /// A restored cluster continues a history if it has all that this has signed, and its snapshots began after those ended.
+  package func lines() -> [[Int]] {
+    func times(_ history: [Int]) -> [UInt64] { history.map { summaries[$0].created } }
+    var lines: [(snapshots: [Int], start: UInt64)] = []
+    for history in all.sorted(by: { times($0).max() ?? 0 > times($1).max() ?? 0 }) {
+      guard let newest = history.last, let start = times(history).min(), let end = times(history).max() else {
+        continue
+      }
+      let summary = summaries[newest]
+      let heir = lines.firstIndex { line in
+        let later = summaries[line.snapshots[0]]
+        return summary.database != nil && later.database == summary.database && line.start > end
+          && (later.facts.isRestored || later.facts.time == nil) && later.facts.cluster != summary.facts.cluster
+          && contains(line.snapshots[0], [newest]) == [true]
+      }
+      if let heir {
+        lines[heir] = (lines[heir].snapshots + history.reversed(), start)
+      } else {
+        lines.append((history.reversed(), start))
+      }
+    }
+    return lines.map(\.snapshots)
+  }
+}

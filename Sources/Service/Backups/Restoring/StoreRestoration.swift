@@ -1,0 +1,173 @@
+import Autobase
+import Basics
+package import ByteCoding
+package import Corestore
+package import HypercoreArchive
+package import Registry
+package import RegistryNode
+
+/// Makes a store of a backup file or a snapshot.
+package struct StoreRestoration {
+  package enum Mode {
+    /// A new node that only reads.
+    case reader
+    /// A new node that replaces the old one as a writer.
+    case writer
+    /// The old node itself.
+    ///
+    /// - Parameter beyond: the longest length of its log that any peer has.
+    case resurrect(beyond: UInt64?)
+    /// A new node that is the only member.
+    case newCluster
+  }
+
+  /// The restored store, before it is moved into place.
+  package struct Outcome {
+    /// Nil if the backup holds no database.
+    package var node: RegistryNode?
+    /// The log of the old node, if the new one has another and is no cluster of its own.
+    package var predecessor: Fixed32?
+    package var newCluster: NewCluster?
+  }
+
+  package let mode: Mode
+  package var isForced = false, allowsDamage = false, isDryRun = false
+  /// Gets the store before a node is opened on it: with its old keys if these are given up later, and with its final ones.
+  package var inspect: (Corestore) -> Void = { _ in }
+  private let reporter: any BackupReporter
+  private let programs: (Corestore) -> (any OperationPrograms)?
+
+  package init(
+    _ mode: Mode, _ reporter: any BackupReporter, programs: @escaping (Corestore) -> (any OperationPrograms)?
+  ) {
+    (self.mode, self.reporter, self.programs) = (mode, reporter, programs)
+  }
+
+  /// - Parameters:
+  ///   - repository: that of a snapshot.
+  ///   - verdict: decides whether to restore a store with damaged blocks.
+  package func run<R>(
+    _ reader: BackupReader, of repository: Repository?, to path: String, verdict: @escaping StoreInspection.Verdict,
+    describe: (Outcome) throws -> R
+  ) throws -> R {
+    func restore(to path: String) throws -> R {
+      var restoration = try Restoration(reader, to: path, verdict: verdict)
+      if let repository {
+        restoration.repository = repository
+        restoration.onLoss = { [allowsDamage, reporter] file in
+          if allowsDamage { return reporter.warning(repository.loss(of: file)) }
+          throw BackupFailure(
+            .integrity, repository.loss(of: file), hint: "--allow-damage leaves the file out; peers can send it again")
+        }
+      }
+      return try finish(restoration, describe)
+    }
+    do { return try restore(to: path) } catch let error as BackupError where isDryRun && error.isTaken {
+      // Check the archive anyway, next to the place that is taken.
+      _ = try restore(to: path + ".dry-run")
+      reporter.note("the archive is sound, but cannot be restored to \(path)")
+      throw error
+    }
+  }
+
+  private func finish<R>(_ restoration: Restoration, _ describe: (Outcome) throws -> R) throws -> R {
+    switch mode {
+    case .reader, .writer:
+      try restoration.asNewNode(isRehearsal: isDryRun) { store in
+        inspect(store)
+        guard try RegistryNode.baseKey(in: store) != nil else { return try describe(Outcome()) }
+        let writers = try Autobase.renewLocalWriter(in: store.namespace(RegistryNode.namespace))
+        let node = try open(store)
+        if case .writer = mode { try node.follow(writers.old) }
+        return try describe(Outcome(node: node, predecessor: writers.old))
+      }
+    case .newCluster:
+      try NewCluster.make(restoration, by: self) { try describe(Outcome(node: $0, newCluster: $1)) }
+    case .resurrect:
+      try restoration.asItWas(isRehearsal: isDryRun) { store in
+        inspect(store)
+        guard try RegistryNode.baseKey(in: store) != nil else { return try describe(Outcome()) }
+        let node = try open(store)
+        // Even with --force: if there are other writers, ask them before the node writes.
+        if try node.hasOtherWriters() {
+          try node.base.beginRecovery()
+        } else if (try? node.settings().stamp()) != nil {
+          // No other member can send later removals.
+          reporter.warning("grants and retention rules that were removed after the backup are in force again")
+          reporter.hint("check `registry-admin grants` and `registry-admin retention` before you start the node")
+        }
+        return try describe(Outcome(node: node))
+      }
+    }
+  }
+
+  func programs(of store: Corestore) -> (any OperationPrograms)? { programs(store) }
+
+  func open(_ store: Corestore) throws -> RegistryNode {
+    try RegistryNode(store, bootstrap: nil, founding: nil, programs: programs(store), applier: .rule)
+  }
+
+  /// Refuses a backup that does not fit the mode, or a mode that needs the operator's word. Call this first.
+  ///
+  /// - Parameters:
+  ///   - name: formats a key.
+  ///   - keepingKeys: how to restore a store without a database so that it can write its logs.
+  package func check(_ manifest: BackupManifest, name: (Fixed32) -> String, keepingKeys: String) throws {
+    switch mode {
+    case .reader: return
+    case .writer:
+      if manifest.base == nil {
+        throw BackupFailure(
+          .refused, "the backup holds no registry, so there is no writer to replace", hint: keepingKeys)
+      }
+    case .newCluster:
+      guard manifest.base != nil else {
+        throw BackupFailure(.refused, "the backup holds no registry", hint: keepingKeys)
+      }
+      guard isForced || isDryRun else {
+        throw BackupFailure(
+          .refused,
+          "a new cluster needs --force: it gives up all that was written after the backup, \(Age.text(since: manifest.created))",
+          hint: "if any node is left, `registry-admin recover-quorum` there loses less")
+      }
+    case .resurrect(let beyond): try checkResurrection(manifest, beyond, name)
+    }
+  }
+
+  private func checkResurrection(_ manifest: BackupManifest, _ beyond: UInt64?, _ name: (Fixed32) -> String) throws {
+    guard let log = manifest.localLog else {
+      guard manifest.hasSecrets else {
+        throw BackupFailure(.refused, "the backup holds no secrets, so its logs cannot be written again")
+      }
+      guard !isForced else { return }
+      throw BackupFailure(
+        .refused, "bringing back a store needs --force", hint: "give it only if the old store is never written again")
+    }
+    guard manifest.hasSecrets else {
+      throw BackupFailure(
+        .refused, "the backup holds no secrets: the writer \(name(log.key)) cannot be brought back",
+        hint: "restore it as a new node with --as-writer")
+    }
+    let length = "the backup has \(counted(log.length, "block")) of its log"
+    let advice = [
+      "if any peer has more of its log, the next block would fork the log, which ruins it permanently",
+      "`registry-admin status --json` on each other node shows how much it has: storedLength of \(name(log.key))",
+      "it is safer to restore a new node with --as-writer, which takes the old one's place",
+    ]
+    guard let beyond else {
+      throw BackupFailure(
+        .refused,
+        "bringing back a writer needs --beyond, the longest length of its log that any peer has; \(length)",
+        hints: advice)
+    }
+    guard beyond <= log.length else {
+      throw BackupFailure(
+        .refused, "a peer has \(counted(beyond, "block")) of the writer's log, but \(length)", hints: advice)
+    }
+    guard isForced else {
+      throw BackupFailure(
+        .refused, "bringing back a writer needs --force; \(length)",
+        hints: ["give it only after you asked all peers, and if the old node never runs again"] + advice)
+    }
+  }
+}

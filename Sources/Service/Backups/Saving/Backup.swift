@@ -1,0 +1,167 @@
+import Basics
+import ByteCoding
+package import Corestore
+import Glibc
+import Hypercore
+package import HypercoreArchive
+import NodeAdmin
+import RegistryNode
+
+/// One backup of a store, whose node may run.
+package struct Backup {
+  /// A backup in one file.
+  package struct File {
+    package let manifest: BackupManifest
+    package let findings: BackupFindings
+    package let size: UInt64
+  }
+
+  let store: Corestore
+  let directory: String
+  let hasSecrets, allowsDamage: Bool
+  let reporter: any BackupReporter
+  private let verdict: StoreInspection.Verdict
+
+  static let software = "registry-admin \(Version.current)"
+
+  /// - Parameter verdict: decides whether to save a damaged store anyway.
+  package init(
+    _ store: Corestore, directory: String, hasSecrets: Bool, allowsDamage: Bool, _ reporter: any BackupReporter,
+    verdict: @escaping StoreInspection.Verdict
+  ) {
+    (self.store, self.directory, self.hasSecrets, self.allowsDamage) = (store, directory, hasSecrets, allowsDamage)
+    (self.reporter, self.verdict) = (reporter, verdict)
+    // The files of the store are held open, so that they can be read even if they are freed meanwhile.
+    var limit = rlimit()
+    let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+    guard getrlimit(resource, &limit) == 0 else { return }
+    limit.rlim_cur = limit.rlim_max
+    setrlimit(resource, &limit)
+  }
+
+  /// Writes the backup as one archive.
+  ///
+  /// - Parameter path: the file that gets its name afterward; nil if `sink` cannot discard what it has got.
+  package func write(as path: String?, to sink: @escaping ([UInt8]) throws -> Void) throws -> File {
+    let staleness = catchUp()
+    var (size, findings) = (UInt64(0), BackupFindings?.none)
+    let manifest = try withWriter(beside: path.map(Folder.parent), needing: databaseSize) { writer in
+      try writer.write(
+        created: SystemClock.milliseconds(), software: Self.software,
+        labels: { copy in
+          findings = BackupFindings(of: copy, from: store, staleness: staleness)
+          return try labels(of: copy)
+        }, checksFirst: path == nil, verdict: judge
+      ) { bytes in
+        try sink(bytes)
+        size += UInt64(bytes.count)
+      }
+    }
+    guard let findings else { preconditionFailure("the writer asks for the labels") }
+    return File(manifest: manifest, findings: findings, size: size)
+  }
+
+  /// Reads a file back before it gets its name, and refuses to replace a backup that has more.
+  package func check(_ file: File, at temporaryPath: String, replacing path: String?) throws {
+    let reader = try BackupReader(path: temporaryPath)
+    guard reader.manifest == file.manifest else {
+      throw BackupError.unsound(detail: "the manifest differs from the one that was written")
+    }
+    try reader.read()
+    guard let path else { return }
+    let place = WorkPlace(store: directory, target: Folder.parent(of: path))
+    try Predecessor(path: path, place: place, store: store, reporter: reporter).requireNoLoss(by: file)
+  }
+
+  /// Says what a finished file lacks, and what is wrong with its place.
+  ///
+  /// - Parameter path: nil for a stream.
+  package func warn(of file: File, at path: String?) {
+    file.findings.completeness?.warnOfBackup(reporter)
+    if case let missing = file.findings.missingPrograms(in: file.manifest), !missing.isEmpty {
+      reporter.warning("programs that the database needs are not in the backup: \(missing.joined(separator: ", "))")
+      reporter.hint("it takes the regular files of \(directory)/programs, and no links")
+    }
+    file.findings.warn(of: "backup", reporter)
+    guard let path else { return }
+    if let risk = risk(ofPlace: path) { reporter.warning(risk) }
+    warnOfExposure([path])
+  }
+
+  // MARK: What files and snapshots share
+
+  var databaseSize: UInt64 {
+    ["", "-wal"].reduce(0) { $0 + Room.taken(by: directory + "/" + SQLiteStorage.fileName + $1) }
+  }
+
+  /// Has the node fetch what a majority has signed. Returns why it could not.
+  func catchUp() -> FreshRead.Obstacle? {
+    let live = LiveStatus.ask(directory: directory, timeoutMilliseconds: max(2_000, TimeScale.scaled(2_000))).status
+    // This fails for a store without a database, which has no peers to be behind.
+    return try? FreshRead.perform(on: store, directory: directory, live: live, isForced: false)
+  }
+
+  /// Runs `body` with a writer whose temporary folder has room, and blames that folder for its own failures.
+  ///
+  /// - Parameter target: the folder of the backup.
+  func withWriter<R>(beside target: String?, needing byteCount: UInt64, _ body: (BackupWriter) throws -> R) throws -> R
+  {
+    let folder = WorkPlace(store: directory, target: target).folder(for: byteCount)
+    let hint = "set TMPDIR to a folder of a local disk with \(sizeText(byteCount)) free"
+    do {
+      return try body(
+        BackupWriter(
+          store, directory: directory, temporaryFolder: folder, hasSecrets: hasSecrets, salvages: allowsDamage))
+    } catch let error as StoreError where folder == target && error.fullPath == nil {
+      throw BackupFailure(
+        .localIO, "only \(folder) has room for a temporary copy of the database, which failed there: \(error)",
+        hint: hint)
+    } catch {
+      guard folder != target, let path = error.fullPath, WorkPlace.isCopy(path, in: folder) else { throw error }
+      throw BackupFailure(.localIO, "no space left in \(folder) for a temporary copy of the database", hint: hint)
+    }
+  }
+
+  func judge(_ inspection: StoreInspection) throws {
+    // The audit was of the copy.
+    store.requestRepair(of: inspection.damage)
+    try verdict(inspection)
+  }
+
+  func labels(of copy: Corestore) throws -> BackupWriter.Labels {
+    guard let base = try RegistryNode.baseKey(in: copy) else { return BackupWriter.Labels() }
+    let local = try copy.namespace(RegistryNode.namespace).get(name: "local", isReadOnly: true).key
+    // The copy lacks the secrets from which the server's key is derived.
+    return BackupWriter.Labels(base: base, local: local, server: try? RegistryNode.serverKey(in: store))
+  }
+
+  func risk(ofPlace path: String) -> String? {
+    guard let place = Folder.resolved(path) ?? Folder.resolved(Folder.parent(of: path)),
+      let own = Folder.resolved(directory), (place + "/").hasPrefix(own + "/")
+    else { return nil }
+    return "\(path) is inside the store, and would be lost with it"
+  }
+
+  /// - Parameter paths: the backup, after those of its folders that could keep others out.
+  func warnOfExposure(_ paths: [String]) {
+    func isOpen(_ path: String) -> Bool {
+      var status = stat()
+      return stat(path, &status) == 0 && status.st_mode & 0o044 != 0
+    }
+    guard hasSecrets, let first = paths.first, paths.allSatisfy(isOpen) else { return }
+    reporter.warning("the file system of \(first) does not keep the secrets private: other users may read them")
+    reporter.hint("mount it for one user alone, as with umask=077, or back up without secrets")
+  }
+}
+
+extension Error {
+  /// The file or folder that could not be written because its disk is full.
+  var fullPath: String? {
+    switch self as any Error {
+    case StoreError.diskFull(let path), BackupError.system(let path, _, ENOSPC),
+      BackupError.system(let path, _, EDQUOT):
+      path
+    default: nil
+    }
+  }
+}

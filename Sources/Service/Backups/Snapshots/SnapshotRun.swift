@@ -1,0 +1,127 @@
+import Basics
+import ByteCoding
+import Corestore
+package import HypercoreArchive
+import RegistryNode
+
+/// Adds a snapshot to a repository, and tends the folder: reads a part back, thins it, and reports what is amiss.
+package final class SnapshotRun {
+  package let snapshot: StoredSnapshot
+  /// The files that were new to the repository.
+  package let added: [LargeFile]
+  /// Nil if nothing was to be thinned.
+  private let thinned: Result<Thinning, any Error>?
+  private let draft: SnapshotMaker.Outcome
+
+  /// - Parameters:
+  ///   - age: how long to keep snapshots, in milliseconds; nil to keep all.
+  ///   - scrubs: whether to read a part of the folder back first, so that this snapshot replaces what is damaged.
+  package init(_ backup: Backup, into path: String, keeping age: UInt64?, scrubs: Bool) throws {
+    if let risk = backup.risk(ofPlace: path) {
+      throw BackupFailure(.usage, risk, hint: "choose a folder on another disk")
+    }
+    let (reporter, directory) = (backup.reporter, backup.directory)
+    let repository = try Self.blaming(path) { try Repository(path, .create, reporter) }
+    var folders = BackupFolders(of: directory)
+    var entry = folders[path] ?? .init(mountPoint: "/")
+    var notice = try Self.checkMount(of: repository, &entry, wasUsed: folders[path] != nil, reporter)
+    let hadDamage = try repository.hasDamageNote || scrubs && Self.scrub(repository, &entry, reporter)
+    let (maker, place) = (SnapshotMaker(backup, repository), WorkPlace(store: directory, target: path))
+    func thin(_ age: UInt64, makingRoomFor wanted: Set<Fixed32>? = nil) throws -> Thinning {
+      try Thinning(repository, age: age, of: (backup.store, maker.presentState()), place, makingRoomFor: wanted)
+    }
+    draft = try Self.blaming(path) {
+      do { return try maker.make() } catch {
+        guard error.fullPath != nil, let age, case let room = try thin(age, makingRoomFor: maker.wantedFiles),
+          !room.isEmpty
+        else { throw error }
+        reporter.warning("the disk of \(path) was full, so the backup first deleted \(room.text)")
+        return try maker.make()
+      }
+    }
+    (snapshot, added) = (draft.snapshot, maker.added)
+    draft.findings.warn(of: "snapshot", reporter)
+    let lacksDrives = !draft.findings.lackingDrives.isEmpty
+    if lacksDrives, age != nil {
+      reporter.warning("nothing is thinned, since an older snapshot may have the last copy")
+    }
+    backup.warnOfExposure([path, snapshot.path])
+    if let other = draft.displaced {
+      let text = "this database is new, and \(Folder.absolute(path)) has the snapshots of another one (\(other.origin))"
+      let remedy = "if this node should have those records, restore them; otherwise move those snapshots away"
+      reporter.warning(text)
+      reporter.hint(remedy)
+      notice = text + ": " + remedy
+    }
+    folders.save(entry, of: path)
+    BackupNotice.leave(notice, in: directory)
+    let isComplete = snapshot.flaw == nil
+    if isComplete, let manifest = snapshot.manifest {
+      if let base = manifest.base { LastBackup.noteSnapshot(begunAt: manifest.created, of: base, in: directory) }
+      repository.noteDamage(nil)
+    }
+    thinned = age.flatMap { age in isComplete && !lacksDrives ? Result { try thin(age) } : nil }
+    guard hadDamage, case let left = try repository.snapshots().filter({ !$0.lostFiles.isEmpty }),
+      let first = left.first
+    else { return }
+    reporter.warning(
+      "\(counted(left.count, "snapshot still needs", "snapshots still need")) files that the backup could not replace, "
+        + "such as snapshot \(first.number)")
+    reporter.hint("a copy of the folder may have \(first.lostFiles[0].name)")
+  }
+
+  package var thinning: Thinning? { try? thinned?.get() }
+
+  /// Throws if the snapshot is incomplete, or the thinning has failed.
+  package func requireSuccess() throws {
+    try thinned?.get().requireSuccess()
+    guard let flaw = snapshot.flaw else { return }
+    let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
+    throw BackupFailure(
+      draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) is kept, but \(flaw)",
+      hints: lacksFiles ? ["back up again while this node runs, and reaches a peer that has them"] : [])
+  }
+
+  /// Warns if the folder may be the empty place of a disk that is not mounted.
+  ///
+  /// - Returns: the warning, if it holds until the disk is back.
+  private static func checkMount(
+    of repository: Repository, _ entry: inout BackupFolders.Entry, wasUsed: Bool, _ reporter: any BackupReporter
+  ) throws -> String? {
+    let (path, point) = (repository.path, BackupFolders.mountPoint(of: repository.path))
+    guard entry.mountPoint.hasPrefix(point == "/" ? point : point + "/"), entry.mountPoint != point else {
+      entry.mountPoint = point
+      if wasUsed, try repository.snapshots().isEmpty {
+        reporter.warning("\(path) had snapshots, and is empty now: its disk may not be mounted")
+      }
+      return nil
+    }
+    let text = "no disk is mounted at \(entry.mountPoint) any more, so the snapshots of \(path) go to the disk beneath"
+    let remedy = "mount it; if it is gone for good, run `registry-admin backup --discontinue`, and back up again"
+    reporter.warning(text)
+    reporter.hint(remedy)
+    return text + ": " + remedy
+  }
+
+  /// Returns whether it has found damage.
+  private static func scrub(
+    _ repository: Repository, _ entry: inout BackupFolders.Entry, _ reporter: any BackupReporter
+  )
+    throws -> Bool
+  {
+    let check = try RepositoryCheck(repository, part: .init(after: entry.scrubEnd))
+    entry.scrubEnd = check.end
+    for file in check.lostFiles.prefix(3) { reporter.warning(repository.loss(of: file)) }
+    for snapshot in check.snapshots.filter({ $0.manifest == nil }).prefix(3) { reporter.warning(snapshot.condition) }
+    return !check.damaged.isEmpty
+  }
+
+  /// Blames a full disk on the repository. The temporary copy's folder was blamed before.
+  private static func blaming<R>(_ path: String, _ body: () throws -> R) throws -> R {
+    do { return try body() } catch  where error.fullPath != nil {
+      throw BackupFailure(
+        .localIO, "the disk of \(path) is full, so no snapshot was added",
+        hint: "`registry-admin snapshots thin --keep-within 7d \(SafeText.word(path))` keeps only the last week")
+    }
+  }
+}
