@@ -1,0 +1,238 @@
+import Autobase
+import Corestore
+import Glibc
+import Hypercore
+import Registry
+import RegistryNode
+
+/// Takes a store through the steps of a ``Compaction``, beside its node or without it, and also on a full disk.
+package struct CompactionRun {
+  package enum Goal: Equatable {
+    /// Keep so many changes, and erase older values wherever they are.
+    case keepChanges(UInt64)
+    /// Keep every state of the view from this length on. This only frees space, without disturbing the node.
+    case keepStates(from: UInt64)
+  }
+
+  /// Something that the operator may expect to be erased, but that stays.
+  package enum Caution {
+    case trash(count: Int, newestName: String)
+    case unsignedChanges
+  }
+
+  package enum Failure: Error {
+    case beyondView(firstState: UInt64, length: UInt64)
+    /// The indexers have changed meanwhile, or another compaction has gone further.
+    case overtaken
+    case diskFull(neededByteCount: UInt64)
+    /// The node has not fetched all blocks that must stay.
+    case lacksBlocks
+  }
+
+  /// The bytes of the keys in one operation.
+  private static let keyByteCount = 32 << 10
+
+  private let host: any CompactionHost
+  private let directory: String
+  private let goal: Goal
+  private let isDryRun: Bool
+  private let isTight: Bool
+  private let spaceBefore: UInt64
+  private var node: RegistryNode
+
+  /// - Parameter directory: the folder of the store that the host opens.
+  /// - Throws: a ``Failure``, or an error of the host or the store.
+  package static func perform(
+    _ goal: Goal, in directory: String, isDryRun: Bool, host: any CompactionHost
+  ) throws -> CompactionReport {
+    if !isDryRun { Room(store: directory).useReserve() }
+    let store = try host.openStore(isReadOnly: isDryRun)
+    do {
+      var run = try Self(goal, store, directory, host)
+      return try run.perform()
+    } catch is Compaction.Overtaken {
+      throw Failure.overtaken
+    } catch StoreError.diskFull {
+      // The log's checkpoint may need as much again, if an earlier release has written it or the file system keeps no space.
+      throw Failure.diskFull(neededByteCount: Room.taken(by: directory + "/store.db-wal") + 2 << 20)
+    } catch LogError.blockNotAvailable(let index, _) where DamagedBlock.last?.index != index {
+      throw Failure.lacksBlocks
+    }
+  }
+
+  private init(_ goal: Goal, _ store: Corestore, _ directory: String, _ host: any CompactionHost) throws {
+    (self.goal, self.directory, self.host, isDryRun) = (goal, directory, host, store.isReadOnly)
+    (spaceBefore, isTight) = (Self.space(directory), !store.isReadOnly && Room.isTight(directory))
+    // Opening a node applies what its peers have sent, for which a full disk has no room. A stage leaves that to others.
+    node = try Self.open(store, applier: isTight ? .stage : .rule, host)
+  }
+
+  private var erases: Bool { if case .keepChanges = goal { true } else { false } }
+  private var erasesReplies: Bool { goal == .keepChanges(0) }
+
+  private mutating func perform() throws -> CompactionReport {
+    try checkGoal()
+    guard var plan = try makePlan(node) else {
+      return CompactionReport(cut: try node.look { try node.base.view(RegistryView.name).cut })
+    }
+    if isDryRun { return CompactionReport(cut: plan.cut, blockCount: try plan.blockCount()) }
+    try host.confirm(plan.cut)
+    var (count, hasRoom) = (0, true)
+    // The operations below need space, so first delete what can go without them.
+    if erases, isTight {
+      try retrying(plan.announce)
+      count = try carryOut(plan)
+      _ = try node.store.releaseSpace(mayTakeLong: false)
+      hasRoom = try applyBacklog(renewing: &plan)
+    }
+    var obstacle: CompactionReport.Obstacle? = node.store.tendReserve() || !hasRoom ? .lackOfRoom : nil
+    var replies = try erases ? node.look(plan.outdatedReplies) : []
+    if obstacle == nil, erasesReplies, !replies.isEmpty {
+      obstacle = try append(DatabaseOperation.eraseReplies, replies)
+      plan = try makePlan(node) ?? plan
+      replies = try node.look(plan.outdatedReplies)
+    }
+    try node.look { try plan.review() }
+    // The second one makes the votes on the first one final, which then are the last entries of the other indexers.
+    for _ in 0..<2 where erases && obstacle == nil && (!plan.staleKeys.isEmpty || plan.keptWriteCount > 0) {
+      obstacle = try append(DatabaseOperation.rewrite, plan.staleKeys)
+      try node.look { try plan.review() }
+    }
+    try retrying(plan.announce)
+    if erases { deleteQueryIndex() }
+    count += try carryOut(plan)
+    // A node that was still downloading its history may have stored more before it saw the cut.
+    if count > 0, NodeLock.holder(directory: directory) != nil {
+      usleep(500_000)
+      count += try carryOut(plan)
+    }
+    let isFreed = try node.store.releaseSpace(mayTakeLong: erases) || node.store.releaseSpace(mayTakeLong: erases)
+    if erasesReplies, !replies.isEmpty { obstacle = obstacle ?? .newerReplies }
+    return CompactionReport(
+      cut: plan.cut, blockCount: count, freedByteCount: spaceBefore - min(spaceBefore, Self.space(directory)),
+      staleCount: plan.staleCount, keptWriteCount: erases ? plan.keptWriteCount : 0, outdatedReplyCount: replies.count,
+      obstacle: plan.staleCount + plan.keptWriteCount + replies.count > 0 ? obstacle : nil, filesKeepSpace: !isFreed)
+  }
+
+  private func checkGoal() throws {
+    if case .keepStates(let first) = goal {
+      let length = try node.look { try node.base.view(RegistryView.name).length }
+      if first > length { throw Failure.beyondView(firstState: first, length: length) }
+    }
+    if erases, let trash = try? node.look({ try VersionTable(node.records.bee).trash() }), let newest = trash.first {
+      host.notice(.trash(count: trash.count, newestName: newest.name))
+    }
+    if erasesReplies, (try? node.look(node.hasUnsignedChanges)) == true { host.notice(.unsignedChanges) }
+  }
+
+  private func makePlan(_ node: RegistryNode) throws -> Compaction? {
+    try node.look {
+      switch goal {
+      case .keepChanges(let count): try Compaction(node, keeping: count)
+      case .keepStates(let first): try Compaction(node, keeping: 0, statesFrom: first)
+      }
+    }
+  }
+
+  /// Opens the node again, now with what its peers have sent. A plan follows only the node that it was made for, so both
+  /// are replaced, or neither.
+  ///
+  /// - Returns: false if the disk has no room for that.
+  private mutating func applyBacklog(renewing plan: inout Compaction) throws -> Bool {
+    do {
+      let current = try Self.open(host.openStore(isReadOnly: false), applier: .rule, host)
+      if let newer = try makePlan(current) { (node, plan) = (current, newer) }
+      return true
+    } catch StoreError.diskFull {
+      plan = try makePlan(node) ?? plan
+      return false
+    }
+  }
+
+  /// The files of the index hold overwritten values, too. The node makes them again.
+  private func deleteQueryIndex() {
+    // Root must not delete other files where the store's owner has put a link.
+    for name in Folder.names(in: directory + "/index") ?? []
+    where name.split(separator: "-").compactMap({ UInt64($0) }).count == 2 {
+      unlink("\(directory)/index/\(name)")
+    }
+  }
+
+  /// - Returns: how many blocks were deleted.
+  private func carryOut(_ plan: Compaction) throws -> Int {
+    guard isTight else { return try plan.carryOut() }
+    let count = try plan.blockCount()
+    var rest = count
+    // A long history has many steps that can find the disk full, so give up only when no block goes any more.
+    while true {
+      do {
+        try retrying { _ = try plan.carryOut() }
+        return count
+      } catch StoreError.diskFull(let path) {
+        guard try exchange(&rest, with: plan.blockCount()) > rest else { throw StoreError.diskFull(path: path) }
+      }
+    }
+  }
+
+  /// On a full disk, a step relies on the space of the write-ahead log. A running node that reads or writes at that
+  /// moment keeps the log from restarting, so a lack of space can pass.
+  private func retrying(_ body: () throws -> Void) throws {
+    for _ in 0..<5 {
+      do { return try body() } catch StoreError.diskFull { usleep(200_000) }
+    }
+    try body()
+  }
+
+  /// Appends operations with all the keys, and waits for their signatures.
+  ///
+  /// - Returns: why they are not signed; nil when they are.
+  private func append(
+    _ operation: ([[UInt8]]) -> DatabaseOperation, _ keys: [[UInt8]]
+  ) throws -> CompactionReport.Obstacle? {
+    let gate = FeatureGate(node)
+    if let doubt = try node.look({ try gate.doubt(about: operation([])) }) { return .membersInDoubt(doubt) }
+    guard node.base.isWritable, !node.base.withholdsFirstNode else { return .notAWriter }
+    var rest = keys[...]
+    repeat {
+      var size = 0
+      let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.keyByteCount }
+      rest = rest.dropFirst(part.count)
+      if node.store.tendReserve() { return .lackOfRoom }
+      do { try WriteBatch.commit([operation(Array(part))], at: node, gate: gate) } catch StoreError.diskFull {
+        return .lackOfRoom
+      }
+    } while !rest.isEmpty
+    let wait = try host.beginWaiting()
+    // Only a node that cannot write follows the order of another process.
+    let (progress, reader) = (CallState(), try RegistryNode(host.openStore(isReadOnly: true)))
+    func isSigned() throws -> Bool {
+      try reader.base.reload()
+      try reader.base.refresh()
+      return try progress.isSigned(by: reader)
+    }
+    while try !reader.store.read(isSigned) {
+      guard NodeLock.holder(directory: directory) != nil, wait() else { return .notSigned }
+    }
+    return nil
+  }
+
+  private static func open(_ store: Corestore, applier: Applier, _ host: any CompactionHost) throws -> RegistryNode {
+    func open() throws -> RegistryNode { try host.openNode(in: store, applier: applier) }
+    return try store.isReadOnly ? store.read(open) : store.write(open)
+  }
+
+  /// What the database takes on the disk, where it may have holes.
+  private static func space(_ directory: String) -> UInt64 {
+    Room.taken(by: directory + "/store.db") + Room.taken(by: directory + "/store.db-wal")
+  }
+}
+
+extension RegistryNode {
+  /// Runs `body` on the newest state, which another process may have written.
+  fileprivate func look<R>(_ body: () throws -> R) throws -> R {
+    try store.read {
+      try base.refresh()
+      return try body()
+    }
+  }
+}
