@@ -33,6 +33,8 @@ package struct Joining {
 
   /// - Parameter findDHT: attaches a DHT to the loop, if there is one in which to look for the inviting node.
   package func perform(for node: RegistryNode, findDHT: (TransportLoop) throws -> Void = { _ in }) throws {
+    // The first node of a restored cluster is a member already, and the invitation would lead it to the old cluster.
+    if try node.beganRestoredCluster(), (try? node.isWriter()) == true { return try node.rememberDHT(of: invitation) }
     guard try !node.hasUsed(invitation), let local = node.localKey, let keyPair = node.serverKeyPair else { return }
     guard keyPair.publicKey != invitation.server else { throw Failure.ownInvitation }
     let loop = try TransportLoop.start()

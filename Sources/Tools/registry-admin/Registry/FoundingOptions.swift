@@ -1,4 +1,5 @@
 import ArgumentParser
+import Autobase
 import Glibc
 import NodeToolKit
 import RegistryNode
@@ -38,11 +39,19 @@ struct FoundingOptions: ParsableArguments {
     throw ValidationError("only one of \(all[0].0) and \(all[1].0) can be given")
   }
 
-  /// - Parameter hasJoined: whether the store has used an invitation. Its file may then be gone.
-  func invitation(hasJoined: () -> Bool) throws(ToolError) -> Invitation? {
+  var joinOption: String { joinFile == nil ? "--join" : "--join-file" }
+
+  /// - Parameter existing: opens the node of the store, if there is one. The file of an invitation that it has used may
+  ///   be gone.
+  func invitation(existing: () -> RegistryNode?) throws(ToolError) -> Invitation? {
     var token = join
     if let joinFile {
-      if joinFile != "-", access(joinFile, F_OK) != 0, hasJoined() { return nil }
+      if joinFile != "-", access(joinFile, F_OK) != 0, case let code = errno, let node = existing() {
+        if (try? node.joined()) != nil { return nil }
+        if node.base.info.members > 0 {
+          throw .system("cannot open \(joinFile)", code, hint: Invitation.needlessHint(joinOption))
+        }
+      }
       var reader = try RecordReader(path: joinFile, framing: .text)
       token = String(decoding: try reader.next() ?? [], as: UTF8.self)
     }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Autobase
 import NodeServer
 import RegistryNode
 import ToolKit
@@ -6,7 +7,8 @@ import Transport
 import TransportToolKit
 
 extension Invitation {
-  func join(_ node: RegistryNode) throws {
+  /// - Parameter option: the one that has given the invitation.
+  func join(_ node: RegistryNode, option: String) throws {
     do {
       try Joining(self).perform(for: node) { loop in
         guard !dht.isEmpty, case let options = try DHTOptions.parse([]).or(dht), try !options.nodes().isEmpty else {
@@ -26,9 +28,15 @@ extension Invitation {
         case .notAdded(_, isFinal: false): (.temporary, ["run the same command again"])
         case .notAdded: (.refused, ["`registry-admin invite` on a member prints a new invitation"])
         }
-      throw ToolError(status, "\(failure)", hints: hints)
+      // A restored store often finds the options of the machine's former node.
+      let needless = node.base.info.members > 0 ? [Self.needlessHint(option)] : []
+      throw ToolError(status, "\(failure)", hints: needless + hints)
     } catch let error as TransportError {
       throw ToolError(.localIO, "\(error)", hint: OpenFiles.hint)
     }
+  }
+
+  static func needlessHint(_ option: String) -> String {
+    "the store has a database already, and starts with that if you leave out \(option)"
   }
 }

@@ -20,7 +20,7 @@ struct Setup {
 
   /// Leaves nothing open, since `run` then replaces this process with another program.
   func perform() throws {
-    let invitation = try founding.invitation { (try? RegistryNode(location.open(isReadOnly: true)).joined()) != nil }
+    let invitation = try founding.invitation { try? RegistryNode(location.open(isReadOnly: true)) }
     var bootstrap = founding.bootstrap?.key ?? invitation?.registry
     guard bootstrap == nil || founding.schema == nil else {
       throw ToolError(
@@ -38,9 +38,15 @@ struct Setup {
     bootstrap = found?.registry ?? bootstrap
     // A new database has no second history of any log.
     if try RegistryNode.baseKey(in: store) == nil { _ = RefusedClone(directory: try location.resolve().path).forget() }
-    let node = try RegistryNode.forTool(
-      store, bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
-    try invitation?.join(node)
+    let node: RegistryNode
+    do {
+      node = try .forTool(store, bootstrap: bootstrap, founding: setup.founding, waitsForPrograms: false)
+    } catch RegistryNodeError.otherRegistry(let expected, let found) where invitation != nil {
+      var error = RegistryNodeError.otherRegistry(expected: expected, found: found).toolError
+      error.hints = [Invitation.needlessHint(founding.joinOption), "to join, choose another folder with --store"]
+      throw error
+    }
+    try invitation?.join(node, option: founding.joinOption)
     try found.map(node.remember)
     let standing = try Standing(node)
     let schema = standing.schema
@@ -49,6 +55,11 @@ struct Setup {
       throw ToolError(
         .usage, "--system needs the key of a system core",
         hint: "`registry-admin status` on a member calls it system key")
+    }
+    if let checkpoint, try node.cannotReach(checkpoint: checkpoint) {
+      throw ToolError(
+        .refused, "--system names a checkpoint of another cluster: this node has begun its own, and is its only member",
+        hint: Invitation.needlessHint("--system"))
     }
     try perform(setup, on: node, holding: schema.definition)
     try checkpoint.map(node.base.setCheckpoint)

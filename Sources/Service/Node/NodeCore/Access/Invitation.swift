@@ -91,4 +91,20 @@ extension RegistryNode {
       try adopt(invitation.privacy)
     }
   }
+
+  /// Remembers an invitation without the way to its node, which belongs to the cluster from before a restore.
+  private func keepDetached(secretHash: [UInt8], dht: String) throws {
+    let kept = Invitation(
+      registry: base.key, checkpoint: base.systemKey, server: serverKeyPair?.publicKey ?? Fixed32(), addresses: [],
+      dht: dht, privacy: try privacy(), secret: secretHash)
+    try store.write { try keep(kept, as: Self.joinedKey) }
+  }
+
+  /// Keeps a restored cluster from looking for the node and the DHT of the invitation in its backup.
+  func forgetInviter() throws { try joined().map { try keepDetached(secretHash: $0.secret, dht: "") } }
+
+  /// Takes only the DHT of an invitation, as if its operator had named that with `--dht`.
+  package func rememberDHT(of invitation: Invitation) throws {
+    try keepDetached(secretHash: Blake2b.hash(invitation.secret).bytes, dht: invitation.dht)
+  }
 }

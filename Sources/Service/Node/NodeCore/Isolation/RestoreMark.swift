@@ -57,5 +57,23 @@ extension RegistryNode {
       throw AutobaseError.notWritable
     }
     try adopt(RestoreMark(core, source: source, signedBy: keyPair))
+    try forgetInviter()
+    // A checkpoint that the backup had yet to reach lies in the old cluster.
+    try base.setCheckpoint(base.systemKey)
+  }
+
+  /// Whether this is the node that `restore --new-cluster` has made, with the key of the old registry.
+  package func beganRestoredCluster() throws -> Bool {
+    try restoreMark().map { $0.core.signers[0].publicKey == base.local?.keyPair?.publicKey } ?? false
+  }
+
+  /// Whether no peer can ever lead the node to a checkpoint. The node has then begun its cluster and is alone in it, so
+  /// it has been on every core of that cluster itself.
+  package func cannotReach(checkpoint: Fixed32) throws -> Bool {
+    guard checkpoint != base.systemKey, isOnlyIndexer, try !hasOtherWriters(),
+      try beganRestoredCluster()
+        ? restoreMark()?.core.key == base.systemKey : localKey == base.key && members().count == 1
+    else { return false }
+    return try !base.offer().checkedLinks.contains { $0.key == checkpoint }
   }
 }
