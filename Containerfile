@@ -23,8 +23,9 @@ RUN tar --strip-components=1 -xf /packages/*.tar.gz && ./install.sh /installed
 FROM ${BASE_IMAGE}
 # curl is the health check, and brings libcurl and libcrypto, which the tools load when they need them.
 # The group gets no name, so that secrets may be open to it: see docs/reference/access.md.
+# A new volume gets the owner of the folder on which it is mounted.
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/* \
-  && echo 'hypertools:*:9737:9737::/data:/bin/sh' >>/etc/passwd && install -d -o 9737 -g 9737 /data
+  && echo 'hypertools:*:9737:9737::/data:/bin/sh' >>/etc/passwd && install -d -o 9737 -g 9737 /data /backups
 COPY --from=installed /installed /usr/local
 ENV HOME=/data HYPERTOOLS_STORE=/data/store
 USER 9737:9737

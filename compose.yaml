@@ -41,7 +41,11 @@ services:
   a:
     <<: *node
     hostname: a
-    volumes: ["data-a:/data", "secret:/secret:ro"]
+    # One node backs up the whole cluster. With its secrets, a restored cluster keeps its key, history and trash.
+    command: >-
+      registry-admin run --cluster a,b,c --cluster-secret /secret/cluster --private --drives --http 0.0.0.0:8080
+      --backup /backups/hub --backup-secrets --keep-backups 30d
+    volumes: ["data-a:/data", "secret:/secret:ro", "backups:/backups"]
   b:
     <<: *node
     hostname: b
@@ -64,4 +68,5 @@ volumes:
   data-a:
   data-b:
   data-c:
+  backups:
   caddy:

@@ -47,6 +47,10 @@ spec:
             - --private
             - --drives
             - --http=0.0.0.0:8080
+            - --backup=/backups/hub
+            # With them, a restored cluster keeps its key, history and trash.
+            - --backup-secrets
+            - --keep-backups=30d
           ports:
             - {name: http, containerPort: 8080}
             - {name: peers, containerPort: 9737}
@@ -64,6 +68,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: secret, mountPath: /secret, readOnly: true}
+            - {name: backups, mountPath: /backups}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: secret
@@ -77,6 +82,13 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: {storage: 100Gi}
+    # A storageClassName can put these on other disks than the stores.
+    - metadata:
+        name: backups
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 150Gi}
 ---
 apiVersion: v1
 kind: Service
