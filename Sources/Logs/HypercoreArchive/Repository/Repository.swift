@@ -92,7 +92,9 @@ package final class Repository {
 
   /// All snapshots, oldest first. Reads only their manifests.
   package func snapshots() throws -> [StoredSnapshot] {
-    let all = try Self.names(in: snapshotFolder).compactMap { StoredSnapshot(name: $0, in: self) }
+    var all = try Self.names(in: snapshotFolder).compactMap { StoredSnapshot(name: $0, in: self) }
+    let missing = Set(all.flatMap(\.sharedFiles)).filter { !has($0) }
+    for position in all.indices { all[position].noteLoss(of: missing) }
     // In folders that were merged, the numbers repeat, and the times in the names say more.
     let isMerged = Set(all.map(\.number)).count < all.count
     func order(_ snapshot: StoredSnapshot) -> (Substring, UInt64) {
@@ -109,7 +111,9 @@ package final class Repository {
     try TemporaryFolder.sync(fileFolder + "/.", isDeep: false)
     try admit(temporary, as: snapshotFolder + "/" + name)
     try TemporaryFolder.sync(snapshotFolder + "/.", isDeep: false)
-    return StoredSnapshot(number, name: name, in: self)
+    var snapshot = StoredSnapshot(number, name: name, in: self)
+    snapshot.noteLoss(of: Set(snapshot.sharedFiles.filter { !has($0) }))
+    return snapshot
   }
 
   package func remove(_ snapshots: [StoredSnapshot]) throws {

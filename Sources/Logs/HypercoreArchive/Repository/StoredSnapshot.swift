@@ -1,5 +1,6 @@
 internal import Basics
 package import Corestore
+internal import Glibc
 internal import SystemPackage
 
 /// A snapshot in a ``Repository``, and its condition when it was listed.
@@ -27,7 +28,6 @@ package struct StoredSnapshot {
   init(_ number: UInt64, name: String, in repository: Repository) {
     (self.repository, self.number, path) = (repository, number, repository.snapshotFolder + "/" + name)
     do { manifest = try reader().manifest } catch { failure = "\(error)" }
-    lostFiles = sharedFiles.filter { !repository.has($0) }
   }
 
   package var files: [LargeFile] { manifest?.snapshot?.files ?? [] }
@@ -63,7 +63,12 @@ package struct StoredSnapshot {
   package func withStore<R>(in place: WorkPlace, hasContents: Bool = true, _ body: (Corestore) throws -> R) throws -> R
   {
     let reader = try reader()
-    return try reader.preview(in: place.folder(for: reader.manifest.databaseSize)) { folder in
+    let parent = place.folder(for: reader.manifest.databaseSize)
+    // A disk that is filled in vain would disturb other programs.
+    guard Room.free(parent) ?? .max > reader.manifest.databaseSize else {
+      throw BackupError.system(path: parent, operation: "unpack a database into", code: ENOSPC)
+    }
+    return try reader.preview(in: parent) { folder in
       guard hasContents else { return }
       try repository.link(files, into: folder)
       let lost = try BlockPacks.restore(reader.manifest.snapshot?.packs ?? [], from: repository, into: folder)

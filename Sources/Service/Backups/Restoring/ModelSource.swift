@@ -43,7 +43,7 @@ package enum ModelSource {
       guard let result = try take(snapshot, use) else { throw lack("snapshot \(snapshot.number) has no") }
       return result
     case .repository(let repository):
-      let catalog = try SnapshotCatalog(repository, place)
+      let catalog = try SnapshotCatalog(repository, place, reporter)
       catalog.warnOfUnreadable(reporter)
       guard catalog.readable.contains(where: { $0.flaw == nil }) else { throw catalog.lackOfSnapshots }
       var lines = catalog.lines()

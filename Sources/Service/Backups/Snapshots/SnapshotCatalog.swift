@@ -17,7 +17,10 @@ package struct SnapshotCatalog {
   private let repository: Repository
 
   /// - Parameter own: a store that is being backed up, and its state. That becomes the last summary, without a snapshot.
-  init(_ repository: Repository, _ place: WorkPlace, own: (store: Corestore, state: SnapshotSummary)? = nil) throws {
+  init(
+    _ repository: Repository, _ place: WorkPlace, _ reporter: any BackupReporter,
+    own: (store: Corestore, state: SnapshotSummary)? = nil
+  ) throws {
     let all = try repository.snapshots()
     let readable = all.filter { $0.manifest != nil }
     (self.repository, self.readable, unreadable) = (repository, readable, all.filter { $0.manifest == nil })
@@ -30,7 +33,15 @@ package struct SnapshotCatalog {
         }
       }
       guard position < readable.count else { return own.flatMap { try? hashes(in: $0.store) } ?? [:] }
-      return (try? readable[position].withStore(in: place, hasContents: false, hashes)) ?? [:]
+      // A backup asks only about its own cluster.
+      guard own == nil || own?.state.facts.cluster == readable[position].summary?.facts.cluster else { return [:] }
+      do { return try readable[position].withStore(in: place, hasContents: false, hashes) } catch {
+        if let path = error.fullPath {
+          reporter.warning("diverged histories are not noticed, since \(path) has no room for a database")
+          reporter.hint("set TMPDIR to a folder that has")
+        }
+        return [:]
+      }
     }
   }
 
@@ -56,8 +67,14 @@ package struct SnapshotCatalog {
   }
 
   /// The newest complete snapshot of a repository, if it has only one history to choose from.
-  package static func newest(in path: String, _ reporter: any BackupReporter) throws -> StoredSnapshot {
-    let catalog = try SnapshotCatalog(Repository(path, .read, reporter), WorkPlace(store: nil))
+  ///
+  /// - Parameter store: where it is going to be restored, which has room for its database.
+  package static func newest(
+    in path: String, for store: String, _ reporter: any BackupReporter
+  ) throws -> StoredSnapshot {
+    let catalog = try SnapshotCatalog(
+      Repository(path, .read, reporter),
+      WorkPlace(store: nil, target: Folder.resolved(store) ?? Folder.parent(of: store)), reporter)
     let lines = catalog.lines()
     catalog.warnOfUnreadable(reporter)
     guard lines.count < 2 else { throw catalog.choice(among: lines.map { $0.first { $0.flaw == nil } ?? $0[0] }) }

@@ -28,7 +28,8 @@ package final class SnapshotRun {
     let hadDamage = try repository.hasDamageNote || scrubs && Self.scrub(repository, &entry, reporter)
     let (maker, place) = (SnapshotMaker(backup, repository), WorkPlace(store: directory, target: path))
     func thin(_ age: UInt64, makingRoomFor wanted: Set<Fixed32>? = nil) throws -> Thinning {
-      try Thinning(repository, age: age, of: (backup.store, maker.presentState()), place, makingRoomFor: wanted)
+      try Thinning(
+        repository, age: age, of: (backup.store, maker.presentState()), place, makingRoomFor: wanted, reporter)
     }
     draft = try Self.blaming(path) {
       do { return try maker.make() } catch {

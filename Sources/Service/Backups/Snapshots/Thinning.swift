@@ -11,8 +11,9 @@ package struct Thinning {
   private var unreadable: StoredSnapshot?
 
   /// Thins each history of a repository.
-  package init(_ repository: Repository, age: UInt64, isDryRun: Bool) throws {
-    let catalog = try SnapshotCatalog(repository, WorkPlace(store: nil))
+  package init(_ repository: Repository, age: UInt64, isDryRun: Bool, _ reporter: any BackupReporter) throws {
+    let catalog = try SnapshotCatalog(
+      repository, WorkPlace(store: nil, target: isDryRun ? nil : repository.path), reporter)
     let rule = ThinningRule(age: age, now: SystemClock.milliseconds(), keepsCount: false)
     try run(catalog, catalog.histories.all, rule, in: repository, isDryRun: isDryRun)
   }
@@ -23,9 +24,9 @@ package struct Thinning {
   ///   for the files, so they are read back, too.
   init(
     _ repository: Repository, age: UInt64, of own: (store: Corestore, state: SnapshotSummary), _ place: WorkPlace,
-    makingRoomFor wanted: Set<Fixed32>?
+    makingRoomFor wanted: Set<Fixed32>?, _ reporter: any BackupReporter
   ) throws {
-    let catalog = try SnapshotCatalog(repository, place, own: own)
+    let catalog = try SnapshotCatalog(repository, place, reporter, own: own)
     let state = catalog.readable.count
     let history = catalog.histories.all.first { $0.contains(state) }?.filter { $0 != state } ?? []
     // An older snapshot may have the last copy of such a drive.

@@ -22,7 +22,7 @@ extension RestoreCommand {
     let isRepository = file != "-" && access(file + "/", F_OK) == 0
     var snapshot = try number != nil || !isRepository ? SnapshotCatalog.named(file, number: number, reporter) : nil
     if let model { return try restore(model, from: snapshot) }
-    if snapshot == nil, isRepository { snapshot = try SnapshotCatalog.newest(in: file, reporter) }
+    if snapshot == nil, isRepository { snapshot = try SnapshotCatalog.newest(in: file, for: path, reporter) }
     // The repository stays locked against thinning.
     defer { withExtendedLifetime(snapshot) {} }
     snapshot?.warnOfFlaws(reporter)

@@ -87,7 +87,7 @@ struct SnapshotsCommand: ParsableCommand {
     func run() throws {
       let thinning = try Thinning(
         Repository(target.repository, isDryRun ? .read : .write, MessageReporter()), age: UInt64(age.milliseconds),
-        isDryRun: isDryRun)
+        isDryRun: isDryRun, MessageReporter())
       let text = (isDryRun ? "would delete " : "deleted ") + thinning.text
       let output = Output.standard()
       if target.options.json { try output.line(thinning.json) } else { try output.line(text) }

@@ -30,6 +30,25 @@ import Testing
     #expect(result.text == "7 1\n[1]\n0\n0\n")
   }
 
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func fullStoreIsBackedUpAndAMissingMountIsReported() throws {
+    let result = try Store().shell(
+      """
+      mkdir own usb
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=16m none own; mount -t tmpfs none usb; export HYPERTOOLS_STORE=own/store
+        { registry-admin init; hc-log create log; seq 20000 | hc-log append log; } >/dev/null 2>&1
+        head -c $(($(df --output=avail own | tail -n 1) - 200))K /dev/zero >own/filler
+        backup() { TMPDIR=own registry-admin backup --with-secrets --repository usb/r 2>&1 | grep -c "no disk is mounted"; }
+        problems() { registry-admin status --check 2>&1 >/dev/null | grep -c "no disk is mounted"; }
+        backup; ls usb/r/snapshots | wc -l
+        umount usb; backup; backup; problems
+        mount -t tmpfs none usb; backup; problems
+      '
+      """)
+    #expect(result.text == "0\n1\n1\n1\n1\n0\n0\n", "\(result.messages)")
+  }
+
   /// The database would fit, but not the files of the store.
   @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
   func backupAndRestoreLeaveNothingOnAFullDisk() throws {

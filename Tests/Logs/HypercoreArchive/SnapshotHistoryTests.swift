@@ -1,0 +1,149 @@
+import CompactEncoding
+import HypercoreArchive
+import HypercoreCrypto
+import TestSupport
+import Testing
+
+/// The rules for keeping and restoring, over made-up lives of a folder.
+@Suite struct SnapshotHistoryTests {
+  private static let day: UInt64 = 86_400_000
+
+  /// A node and the folder that it backs up to. A view is the list of its tree hashes, one for each length.
+  private struct World {
+    var generator: SeededGenerator
+    var (database, cluster, isRestored) = (Fixed32(), "", false)
+    var view: [Fixed32] = []
+    var time: UInt64 = 0
+    var saved: [(summary: SnapshotSummary, view: [Fixed32])] = []
+
+    init(seed: UInt64) {
+      generator = SeededGenerator(seed: seed)
+      found()
+    }
+
+    mutating func number(below limit: Int) -> Int { Int.random(in: 0..<limit, using: &generator) }
+
+    mutating func found() {
+      (database, isRestored, view) = (.random(using: &generator), false, [])
+      cluster = "\(database)"
+    }
+
+    mutating func write(_ count: Int) { for _ in 0..<count { view.append(.random(using: &generator)) } }
+
+    mutating func backUp(isComplete: Bool = true, hasSecrets: Bool = false) {
+      time += day
+      var facts = SnapshotFacts()
+      (facts.cluster, facts.isRestored, facts.time) = (cluster, isRestored, time)
+      (facts.signedLength, facts.signedHash, facts.recordCount) = (UInt64(view.count), view.last, UInt64(view.count))
+      var summary = SnapshotSummary(database: database, created: time, facts)
+      (summary.isComplete, summary.hasSecrets) = (isComplete, hasSecrets)
+      summary.facts.isNewcomer = summary.displaced(among: saved.map(\.summary)) != nil
+      saved.append((summary, view))
+    }
+
+    /// A night with writes, and now and then a disaster.
+    mutating func live() {
+      let (event, old) = (number(below: 12), saved.randomElement(using: &generator))
+      if event == 0 { found() }
+      if event < 3, event > 0, let old, let key = old.summary.database {
+        (database, cluster, isRestored, view) = (key, old.summary.facts.cluster, old.summary.facts.isRestored, old.view)
+        if event == 1 { (cluster, isRestored) = ("\(time)", true) }
+      }
+      write(number(below: 3))
+      backUp(isComplete: number(below: 5) > 0, hasSecrets: number(below: 3) == 0)
+    }
+
+    var histories: SnapshotHistories {
+      SnapshotHistories(saved.map(\.summary)) { [saved] position, lengths in
+        Dictionary(uniqueKeysWithValues: lengths.map { ($0, saved[position].view[Int($0) - 1]) })
+      }
+    }
+  }
+
+  private func world(_ seed: UInt64) -> World {
+    var world = World(seed: seed)
+    for _ in 0..<25 { world.live() }
+    // The order of a merged folder says nothing.
+    world.saved.shuffle(using: &world.generator)
+    return world
+  }
+
+  @Test func restoreOffersEverySignedChange() {
+    for seed in UInt64(0)..<60 {
+      let world = world(seed)
+      let lines = world.histories.lines()
+      #expect(lines.joined().sorted() == Array(world.saved.indices), "seed \(seed)")
+      for line in lines {
+        let newest = world.saved[line[0]]
+        for other in line.map({ world.saved[$0] }) {
+          #expect(
+            other.summary.database == newest.summary.database && newest.view.starts(with: other.view), "seed \(seed)")
+        }
+      }
+    }
+  }
+
+  @Test func thinningLosesNoSignedChangeAndNoLastSecrets() {
+    var deletedCount = 0
+    for seed in UInt64(0)..<60 {
+      let world = world(seed)
+      let (histories, rule) = (world.histories, ThinningRule(age: 0, now: .max, keepsCount: false))
+      let expired = Set(histories.all.flatMap { rule.expired($0, of: histories.summaries) })
+      let kept = world.saved.indices.filter { !expired.contains($0) }.map { world.saved[$0] }
+      deletedCount += expired.count
+      for gone in expired.map({ world.saved[$0] }) {
+        let heirs = kept.filter {
+          $0.summary.facts.cluster == gone.summary.facts.cluster && $0.view.starts(with: gone.view)
+        }
+        #expect(heirs.contains { $0.summary.isComplete || !gone.summary.isComplete }, "seed \(seed)")
+        #expect(
+          heirs.contains { $0.summary.hasSecrets || !gone.summary.hasSecrets || !gone.summary.isComplete },
+          "seed \(seed)")
+      }
+    }
+    #expect(deletedCount > 300)
+  }
+
+  @Test func restoredClusterContinuesItsOriginalUnlessThatWentOn() {
+    var world = World(seed: 1)
+    world.write(3)
+    world.backUp()
+    let original = world.cluster
+    (world.cluster, world.isRestored) = ("restored", true)
+    world.write(1)
+    world.backUp()
+    #expect(world.histories.lines() == [[1, 0]])
+    (world.cluster, world.isRestored, world.view) = (original, false, world.saved[0].view)
+    world.backUp()
+    #expect(world.histories.lines() == [[2, 0], [1]])
+  }
+
+  @Test func newDatabaseIsReportedUntilTheOtherGoesOn() {
+    var world = World(seed: 1)
+    world.write(3)
+    world.backUp()
+    let first = world
+    world.found()
+    for _ in 0..<2 { world.backUp() }
+    var other = first
+    (other.saved, other.time) = (world.saved, world.time)
+    other.backUp()
+    (world.saved, world.time) = (other.saved, other.time)
+    world.backUp()
+    #expect(world.saved.map(\.summary.facts.isNewcomer) == [false, true, true, false, false])
+  }
+
+  @Test func dailyPartsReadEverythingWithinThirtyDays() {
+    var generator = SeededGenerator(seed: 1)
+    let sizes = Dictionary(
+      uniqueKeysWithValues: (0..<500).map { ("\($0)", UInt64.random(in: 0...1 << 30, using: &generator)) })
+    var (end, read) = ("", Set<String>())
+    for _ in 0..<30 {
+      let names = RepositoryCheck.Part(after: end).names(among: sizes)
+      #expect(names.count < 40)
+      read.formUnion(names)
+      end = names.last ?? ""
+    }
+    #expect(read.count == sizes.count)
+  }
+}
