@@ -55,7 +55,7 @@ struct JobCommands: ScheduledJobs {
   }
 
   func backUp(store: String) -> JobResult {
-    run(["backup", "--store=\(store)", "--repository=\(folder)"] + backupOptions)
+    run(["backup", "--store=\(store)", "--repository=\(folder)", "--scrub"] + backupOptions)
   }
 
   func compact(store: String, before length: UInt64) -> JobResult {
