@@ -93,7 +93,12 @@ final class SnapshotMaker {
   }
 
   private static func contentLogs(in store: Corestore) -> Set<Fixed32> {
-    Set(((try? store.cores()) ?? []).compactMap { try? Drive.contentKey(of: store.get(key: $0.key), in: store) })
+    ((try? store.cores()) ?? []).reduce(into: []) { contents, record in
+      // To ask a log of contents would read its first block, which may be in a large file.
+      guard !contents.contains(record.key), let key = try? Drive.contentKey(of: store.get(key: record.key), in: store)
+      else { return }
+      contents.insert(key)
+    }
   }
 
   /// A copy that gets small files from peers or from the previous snapshot is made twice, beside that snapshot's.

@@ -1,3 +1,4 @@
+import Corestore
 import Glibc
 import JSON
 import NodeServer
@@ -17,17 +18,9 @@ struct JobCommands: ScheduledJobs {
     guard !options.given.isEmpty else { return nil }
     let secrets = options.includesSecrets ? ["--with-secrets"] : []
     folder = options.folder ?? ""
-    backupTarget = options.folder.map { (Self.absolute($0), options.includesSecrets) }
+    backupTarget = options.folder.map { (Folder.absolute($0), options.includesSecrets) }
     backupOptions = secrets + (options.backupAge.map { ["--keep-within=\($0)"] } ?? [])
     historyMilliseconds = options.historyAge.map { UInt64($0.milliseconds) }
-  }
-
-  /// One spelling for each path. Links are not resolved, since they may lead to a disk that is missing or hangs.
-  private static func absolute(_ path: String) -> String {
-    let current = path.hasPrefix("/") ? nil : getcwd(nil, 0)
-    defer { free(current) }
-    let whole = (current.map { String(cString: $0) } ?? "") + "/" + path
-    return "/" + whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
   }
 
   func checkBackupFolder(store: String, wasUsed: Bool) -> JobResult? {
@@ -39,8 +32,7 @@ struct JobCommands: ScheduledJobs {
     var code = error(folder)
     if code == ENOENT {
       // The first backup creates the folder.
-      code = error(
-        (folder.hasPrefix("/") ? "/" : "./") + folder.split(separator: "/").dropLast().joined(separator: "/"))
+      code = error(Folder.parent(of: folder))
     }
     guard code == 0 else {
       let remedy = "; under systemd, add ReadWritePaths=\(folder) to the unit"
@@ -51,7 +43,7 @@ struct JobCommands: ScheduledJobs {
       return nil
     }
     return "the earlier snapshots are not in \(folder): mount its disk, or start again with "
-      + "`registry-admin backup --store \(SafeText.word(Self.absolute(store))) --repository \(SafeText.word(Self.absolute(folder)))`"
+      + "`registry-admin backup --store \(SafeText.word(Folder.absolute(store))) --repository \(SafeText.word(Folder.absolute(folder)))`"
   }
 
   func backUp(store: String) -> JobResult {

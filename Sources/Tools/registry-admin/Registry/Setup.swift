@@ -189,9 +189,5 @@ struct Setup {
   }
 
   /// The absolute path without links; `path` itself when the system cannot resolve it.
-  static func absolute(_ path: String) -> String {
-    guard let found = realpath(path, nil) else { return path }
-    defer { free(found) }
-    return String(cString: found)
-  }
+  static func absolute(_ path: String) -> String { Folder.resolved(path) ?? path }
 }
