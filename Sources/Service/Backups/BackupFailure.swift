@@ -6,6 +6,8 @@ package struct BackupFailure: Error {
   package let kind: Kind
   package let message: String
   package let hints: [String]
+  /// Whether no folder had room for a temporary copy of the database.
+  var lacksWorkPlace = false
 
   init(_ kind: Kind, _ message: String, hints: [String] = []) {
     (self.kind, self.message, self.hints) = (kind, message, hints)

@@ -33,11 +33,11 @@ import Testing
     mutating func backUp(isComplete: Bool = true, hasSecrets: Bool = false) {
       time += day
       var facts = SnapshotFacts()
-      (facts.cluster, facts.isRestored, facts.time) = (cluster, isRestored, time)
+      (facts.cluster, facts.isRestored) = (cluster, isRestored)
       (facts.signedLength, facts.signedHash, facts.recordCount) = (UInt64(view.count), view.last, UInt64(view.count))
       var summary = SnapshotSummary(database: database, created: time, facts)
       (summary.isComplete, summary.hasSecrets) = (isComplete, hasSecrets)
-      summary.facts.isNewcomer = summary.displaced(among: saved.map(\.summary)) != nil
+      _ = summary.follow(saved.map(\.summary))
       saved.append((summary, view))
     }
 
@@ -116,21 +116,36 @@ import Testing
     (world.cluster, world.isRestored, world.view) = (original, false, world.saved[0].view)
     world.backUp()
     #expect(world.histories.lines() == [[2, 0], [1]])
+    // The drill's first snapshot is thinned.
+    (world.cluster, world.isRestored, world.view) = ("restored", true, world.saved[1].view)
+    world.backUp()
+    world.saved.remove(at: 1)
+    #expect(world.histories.lines() == [[2], [1, 0]])
   }
 
   @Test func newDatabaseIsReportedUntilTheOtherGoesOn() {
     var world = World(seed: 1)
     world.write(3)
+    world.time = 10 * Self.day
     world.backUp()
     let first = world
     world.found()
+    // The new node's clock is behind.
+    world.time = 0
     for _ in 0..<2 { world.backUp() }
     var other = first
-    (other.saved, other.time) = (world.saved, world.time)
+    other.saved = world.saved
     other.backUp()
-    (world.saved, world.time) = (other.saved, other.time)
+    world.saved = other.saved
     world.backUp()
-    #expect(world.saved.map(\.summary.facts.isNewcomer) == [false, true, true, false, false])
+    #expect(world.saved.map { $0.summary.facts.displacedTime != nil } == [false, true, true, false, false])
+  }
+
+  @Test func secretsOfAReplicaDoNotDisplaceThoseOfAMember() {
+    var world = World(seed: 1)
+    for _ in 0..<3 { world.backUp(hasSecrets: true) }
+    world.saved[2].summary.facts.isMember = false
+    #expect(ThinningRule.protected([0, 1, 2], of: world.histories.summaries) == [1, 2])
   }
 
   @Test func dailyPartsReadEverythingWithinThirtyDays() {

@@ -87,6 +87,11 @@ public struct BackupWriter {
     return manifest
   }
 
+  /// The most that a copy of a store's database takes.
+  package static func copySize(ofStoreIn directory: String) -> UInt64 {
+    ["", "-wal"].reduce(0) { $0 + Room.taken(by: directory + "/" + SQLiteStorage.fileName + $1) }
+  }
+
   /// The files of the archive, for the copy of the database in `folder`.
   func sources(in folder: String, contents: [BackupSource]) throws -> [BackupSource] {
     let database = folder + "/" + BackupManifest.storeName
@@ -173,7 +178,9 @@ public struct BackupWriter {
   func blamingFolder<R>(_ temporary: String, _ body: () throws -> R) throws -> R {
     do { return try body() } catch StoreError.diskFull(let path) {
       // SQLite also reports a full disk for some damaged pages.
-      guard !TemporaryFolder.hasSpace(temporary) else {
+      // It has given the space of the unfinished copy back by now.
+      guard Room.free(temporary) ?? .max < Self.copySize(ofStoreIn: directory) || !TemporaryFolder.hasSpace(temporary)
+      else {
         throw StoreError.corrupt(path: path, detail: "it cannot be copied")
       }
       throw BackupError.system(

@@ -27,6 +27,11 @@ package struct WorkPlace {
       ?? folders.max { Room.free($0) ?? 0 < Room.free($1) ?? 0 } ?? "/tmp"
   }
 
+  /// The first folder with more room than one that has turned out too small.
+  package func folder(after full: String) -> String? {
+    folders.first { Room.spare($0) ?? 0 > Room.free(full) ?? .max }
+  }
+
   /// Whether a path is a temporary copy in a folder, or in one.
   package static func isCopy(_ path: String, in folder: String) -> Bool {
     path.isExactly(folder) || path.hasPrefix(folder + "/" + BackupWriter.snapshotPrefix)

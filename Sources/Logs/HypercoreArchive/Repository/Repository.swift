@@ -30,12 +30,12 @@ package final class Repository {
   }
 
   static let marker = "hypertools-repository"
-  private static let damageSuffix = ".damaged"
+  static let damageSuffix = ".damaged"
   /// What an empty disk or share can have.
   private static let systemNames = ["lost+found", "System Volume Information", "$RECYCLE.BIN", "#recycle", "@eaDir"]
 
   package let path: String
-  let isWritable: Bool
+  private let isWritable: Bool
   private var lock: Int32 = -1
 
   var snapshotFolder: String { path + "/snapshots" }
@@ -117,12 +117,12 @@ package final class Repository {
   }
 
   package func remove(_ snapshots: [StoredSnapshot]) throws {
-    for snapshot in snapshots { try Self.call("remove", snapshot.path) { unlink(snapshot.path) } }
+    for snapshot in snapshots {
+      try Self.call("remove", snapshot.path) { unlink(snapshot.path) }
+      unlink(snapshot.markPath)
+    }
     try TemporaryFolder.sync(snapshotFolder + "/.", isDeep: false)
   }
-
-  /// Whether a check has found damage since the last complete snapshot.
-  package var hasDamageNote: Bool { Self.size(path + "/damage") != nil }
 
   /// Tells the node that backs up to this folder of damage; nil withdraws that. Does nothing in a read-only folder.
   package func noteDamage(_ text: String?) {

@@ -39,13 +39,11 @@ package struct RepositoryCheck {
     let sizes = files.mapValues(\.size).merging(positions.mapValues { snapshots[$0].size }) { first, _ in first }
     for name in part?.names(among: sizes) ?? sizes.keys.sorted() {
       end = name
-      if let position = positions[name] { snapshots[position].verify() }
+      if let position = positions[name] { snapshots[position].check() }
       guard let file = files[name], try !file.read(in: repository, { progress($0.count) }) else { continue }
       repository.setAside(file)
       lostFiles.append(file)
     }
     for position in snapshots.indices { snapshots[position].noteLoss(of: Set(lostFiles)) }
   }
-
-  package var damaged: [StoredSnapshot] { snapshots.filter { $0.manifest == nil || !$0.lostFiles.isEmpty } }
 }

@@ -16,6 +16,12 @@ package struct SnapshotFacts: Sendable, Equatable {
   /// Tells databases apart, and a restored cluster from its original.
   package var cluster = ""
   package var isRestored = false
+  /// Tells stores without a database apart, whose first log may be the same.
+  package var store: String?
+  /// When the cluster's first snapshot in the folder was made, which may be gone.
+  package var since: UInt64?
+  /// Whether the node is a member, whose secrets keep the key of a restored cluster.
+  package var isMember: Bool?
   /// The length and the tree hash of the signed view.
   package var signedLength: UInt64 = 0
   package var signedHash: Fixed32?
@@ -23,8 +29,8 @@ package struct SnapshotFacts: Sendable, Equatable {
   package var time: UInt64?
   package var nodeName: String?
   package var recordCount: UInt64?
-  /// See ``SnapshotSummary/displaced(among:)``.
-  package var isNewcomer = false
+  /// The time of the last snapshot of a database that this one has displaced; see ``SnapshotSummary``.
+  package var displacedTime: UInt64?
 
   package init() {}
 
@@ -36,7 +42,8 @@ package struct SnapshotFacts: Sendable, Equatable {
     signedLength = json["signedLength"]?.unsigned ?? 0
     signedHash = (json["signedHash"]?.string).flatMap { Hex.decode($0) }.flatMap { Fixed32($0) }
     (time, nodeName, recordCount) = (json["time"]?.unsigned, json["node"]?.string, json["records"]?.unsigned)
-    isNewcomer = json["newcomer"] == true
+    (store, since, isMember) = (json["store"]?.string, json["since"]?.unsigned, json["member"]?.bool)
+    displacedTime = json["displaced"]?.unsigned
   }
 
   private static func list(_ json: JSON?) -> [LargeFile]? {
@@ -56,7 +63,8 @@ package struct SnapshotFacts: Sendable, Equatable {
       "files": list(files), "packs": list(packs), "lacks": text(lacks), "lacksDrives": .bool(lacksDrives),
       "fresh": .bool(isFresh), "cluster": .string(cluster), "restored": .bool(isRestored),
       "signedLength": number(signedLength), "signedHash": text(signedHash?.description), "time": number(time),
-      "node": text(nodeName), "records": number(recordCount), "newcomer": .bool(isNewcomer),
+      "node": text(nodeName), "records": number(recordCount), "store": text(store), "since": number(since),
+      "member": isMember.map { .bool($0) } ?? .null, "displaced": number(displacedTime),
     ]
   }
 }

@@ -22,7 +22,7 @@ package struct SnapshotHistories {
     var rest = summaries.indices.sorted { rank($0) < rank($1) }
     while let newest = rest.last {
       let cluster = rest.filter { summaries[$0].facts.cluster == summaries[newest].facts.cluster }
-      // After a compaction, the newest may not tell. Within a cluster, a divergence is the exception.
+      // A node that has fast-forwarded may not tell. Within a cluster, a divergence is the exception.
       let history = zip(cluster, contains(newest, cluster)).filter { $1 != false }.map(\.0)
       all.append(history)
       let taken = Set(history)
@@ -37,6 +37,7 @@ package struct SnapshotHistories {
     let found = shorter.isEmpty ? [:] : hashes(longer, shorter)
     return others.map { position in
       let (other, own) = (summaries[position], summaries[longer].signedHashes)
+      if let store = other.facts.store, store != summaries[longer].facts.store ?? store { return false }
       if other.facts.signedLength == 0 { return true }
       if other.facts.signedLength > length { return false }
       let candidates =
@@ -52,8 +53,14 @@ package struct SnapshotHistories {
   package func lines() -> [[Int]] {
     func times(_ history: [Int]) -> [UInt64] { history.map { summaries[$0].created } }
     var lines: [(snapshots: [Int], start: UInt64)] = []
-    for history in all.sorted(by: { times($0).max() ?? 0 > times($1).max() ?? 0 }) {
-      guard let newest = history.last, let start = times(history).min(), let end = times(history).max() else {
+    // An empty snapshot is no choice beside others.
+    let hasData = summaries.contains { !$0.isEmpty }
+    for history in all.map({ $0.filter { !hasData || !summaries[$0].isEmpty } }).sorted(by: {
+      times($0).max() ?? 0 > times($1).max() ?? 0
+    }) {
+      guard let newest = history.last, let start = history.map({ summaries[$0].since }).min(),
+        let end = times(history).max()
+      else {
         continue
       }
       let summary = summaries[newest]

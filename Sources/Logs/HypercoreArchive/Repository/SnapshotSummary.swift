@@ -8,6 +8,8 @@ package struct SnapshotSummary: Sendable {
   package var facts: SnapshotFacts
   package var isComplete = true
   package var hasSecrets = false
+  /// Whether it was made before its node had got anything of a database.
+  package var isEmpty = false
   /// The tree hash of the signed view is one of these; empty if it is unknown.
   package var signedHashes: Set<Fixed32>
 
@@ -19,6 +21,8 @@ package struct SnapshotSummary: Sendable {
   init(_ manifest: BackupManifest, isComplete: Bool) {
     self.init(database: manifest.base, created: manifest.created, manifest.snapshot ?? SnapshotFacts())
     (self.isComplete, hasSecrets) = (isComplete, manifest.hasSecrets)
+    isEmpty =
+      database == nil ? manifest.logs.allSatisfy { $0.length == 0 } : facts.signedLength == 0 && facts.lacks != nil
     // A snapshot of 0.4.0 does not say which of its logs is the view.
     guard facts.time == nil else { return }
     signedHashes = Set(manifest.logs.filter { $0.length == facts.signedLength }.map(\.treeHash))
@@ -26,21 +30,32 @@ package struct SnapshotSummary: Sendable {
 
   package var time: UInt64 { facts.time ?? created }
 
-  /// A snapshot of the database whose place this one has taken, as when a node has lost its disk and starts anew: that
-  /// database has more records, and its snapshots ended before these began. Once that is not so, it is nil for good.
+  package var since: UInt64 { facts.since ?? created }
+
+  /// Fills in the facts that follow from the other snapshots of the folder.
   ///
-  /// - Parameter earlier: the other snapshots of the folder.
-  package func displaced(among earlier: [SnapshotSummary]) -> SnapshotSummary? {
-    let own = earlier.filter { $0.database == database }.sorted { $0.time < $1.time }
-    guard database != nil, own.last?.facts.isNewcomer != false else { return nil }
-    return Dictionary(grouping: earlier.filter { $0.database != nil && $0.database != database }, by: \.database).values
-      .compactMap { $0.max { $0.time < $1.time } }
-      .filter { other in
-        guard other.created < own.first?.created ?? .max else { return false }
-        guard let theirs = other.facts.recordCount, let ours = facts.recordCount else {
-          return other.facts.signedLength > facts.signedLength
-        }
-        return theirs > ours
-      }.max { $0.time < $1.time }
+  /// - Returns: the position of the last snapshot of a database that this one has displaced, as when a node has lost its
+  ///   disk and starts anew: that database has more records, and no snapshot since these began.
+  package mutating func follow(_ earlier: [SnapshotSummary]) -> Int? {
+    let cluster = earlier.filter { $0.facts.cluster == facts.cluster && !$0.isEmpty }
+    facts.time = max(created, (cluster.map(\.time).max() ?? 0) &+ 1)
+    facts.since = cluster.map(\.since).min() ?? created
+    let last = earlier.filter { $0.database == database && !$0.isEmpty }.max { $0.time < $1.time }
+    // Each time is compared only with those of its own database, since the clocks may differ.
+    guard database != nil, let limit = last == nil ? .max : last?.facts.displacedTime else { return nil }
+    let others = earlier.indices.filter { earlier[$0].database != nil && earlier[$0].database != database }
+    let displaced = Dictionary(grouping: others) { earlier[$0].database }.values
+      .compactMap { $0.max { earlier[$0].time < earlier[$1].time } }
+      .filter { earlier[$0].time <= limit && earlier[$0].holdsMore(than: self) }
+      .max { earlier[$0].time < earlier[$1].time }
+    facts.displacedTime = displaced.map { earlier[$0].time }
+    return displaced
+  }
+
+  private func holdsMore(than other: SnapshotSummary) -> Bool {
+    guard let own = facts.recordCount, let theirs = other.facts.recordCount else {
+      return facts.signedLength > other.facts.signedLength
+    }
+    return own > theirs
   }
 }

@@ -14,6 +14,8 @@ package struct StoredSnapshot {
   package private(set) var manifest: BackupManifest?
   /// The files that the repository lacks, or that are known to be damaged.
   package private(set) var lostFiles: [LargeFile] = []
+  /// Whether a check has found the archive damaged behind its manifest. It then still expires like any other.
+  private var isMarked = false
   private var failure: String?
 
   static func number(inName name: String) -> UInt64? {
@@ -28,7 +30,10 @@ package struct StoredSnapshot {
   init(_ number: UInt64, name: String, in repository: Repository) {
     (self.repository, self.number, path) = (repository, number, repository.snapshotFolder + "/" + name)
     do { manifest = try reader().manifest } catch { failure = "\(error)" }
+    isMarked = Repository.size(markPath) != nil
   }
+
+  var markPath: String { path + Repository.damageSuffix }
 
   package var files: [LargeFile] { manifest?.snapshot?.files ?? [] }
   /// The large files and the packs.
@@ -43,9 +48,12 @@ package struct StoredSnapshot {
     lostFiles = sharedFiles.filter(files.union(lostFiles).contains)
   }
 
+  package var isDamaged: Bool { manifest == nil || isMarked || !lostFiles.isEmpty }
+
   /// Why the snapshot is not complete, as the predicate of a sentence; nil if it is.
   package var flaw: String? {
     if let failure { return "is unreadable: \(failure)" }
+    if isMarked { return "has a damaged archive" }
     if !lostFiles.isEmpty { return "needs \(counted(lostFiles.count, "missing or damaged file"))" }
     return manifest?.snapshot?.lacks.map { "lacks \($0)" }
   }
@@ -57,11 +65,19 @@ package struct StoredSnapshot {
     do { try reader().read() } catch { (manifest, failure) = (nil, "\(error)") }
   }
 
+  /// The same, and leaves the result in the repository, unless that is read-only.
+  mutating func check() {
+    verify()
+    isMarked = failure != nil
+    if isMarked { try? Repository.makeFile(markPath).close() } else { unlink(markPath) }
+  }
+
   /// Opens the store of the snapshot for reading. Only its database is unpacked.
   ///
-  /// - Parameter hasContents: whether the contents of drives are needed.
-  package func withStore<R>(in place: WorkPlace, hasContents: Bool = true, _ body: (Corestore) throws -> R) throws -> R
-  {
+  /// - Parameter onLoss: gets the packs that are missing or damaged; nil if the contents of drives are not needed.
+  package func withStore<R>(
+    in place: WorkPlace, onLoss: (([LargeFile]) -> Void)?, _ body: (Corestore) throws -> R
+  ) throws -> R {
     let reader = try reader()
     let parent = place.folder(for: reader.manifest.databaseSize)
     // A disk that is filled in vain would disturb other programs.
@@ -69,11 +85,11 @@ package struct StoredSnapshot {
       throw BackupError.system(path: parent, operation: "unpack a database into", code: ENOSPC)
     }
     return try reader.preview(in: parent) { folder in
-      guard hasContents else { return }
+      guard let onLoss else { return }
       try repository.link(files, into: folder)
       let lost = try BlockPacks.restore(reader.manifest.snapshot?.packs ?? [], from: repository, into: folder)
       guard !lost.isEmpty else { return }
-      if repository.isWritable { lost.forEach(repository.setAside) }
+      onLoss(lost)
       try Corestore.repair(directory: folder)
     } _: {
       try body($0)

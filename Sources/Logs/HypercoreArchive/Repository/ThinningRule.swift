@@ -19,7 +19,9 @@ package struct ThinningRule {
       [history, byTime(history, all)].flatMap { order -> [Int] in
         let complete = order.filter { all[$0].isComplete }
         let withSecrets = complete.last { all[$0].hasSecrets } ?? order.last { all[$0].hasSecrets }
-        return [order.last, complete.last, complete.last { all[$0].facts.isFresh }, withSecrets].compactMap(\.self)
+        let ofMember = complete.last { all[$0].hasSecrets && all[$0].facts.isMember != false }
+        return [ofMember, order.last, complete.last, complete.last { all[$0].facts.isFresh }, withSecrets].compactMap(
+          \.self)
       })
   }
 

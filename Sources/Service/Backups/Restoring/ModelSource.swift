@@ -12,16 +12,25 @@ package enum ModelSource {
     _ text: String, for database: Fixed32, _ place: WorkPlace, _ reporter: any BackupReporter,
     _ body: (SavedModel) throws -> R
   ) throws -> R {
-    func take<T>(_ snapshot: StoredSnapshot, _ body: (SavedModel) throws -> T) throws -> T? {
+    func take<T>(_ snapshot: StoredSnapshot, mayPass: Bool = false, _ body: (SavedModel) throws -> T) throws -> T? {
       guard snapshot.manifest?.base != nil else { return nil }
-      return try snapshot.withStore(in: place) { try SavedModel(text, in: $0, of: snapshot).map(body) }
+      var lost: [LargeFile] = []
+      return try snapshot.withStore(in: place, onLoss: { lost = $0 }) { store in
+        for pack in lost.prefix(3) { reporter.warning(snapshot.repository.loss(of: pack)) }
+        guard let model = try SavedModel(text, in: store, of: snapshot) else { return nil }
+        guard mayPass, !lost.isEmpty, (try? model.versions.forEach(model.requireFiles)) == nil else {
+          return try body(model)
+        }
+        reporter.warning("skipping snapshot \(snapshot.number), which needs that for \(text)")
+        return nil
+      }
     }
     func search<T>(_ line: [StoredSnapshot], _ body: (SavedModel) throws -> T) throws -> T? {
       for var snapshot in line {
         if snapshot.flaw == nil { snapshot.verify() }
         if let flaw = snapshot.flaw {
           reporter.warning("skipping snapshot \(snapshot.number), which \(flaw)")
-        } else if let result = try take(snapshot, body) {
+        } else if let result = try take(snapshot, mayPass: true, body) {
           return result
         }
       }
@@ -46,11 +55,14 @@ package enum ModelSource {
       let catalog = try SnapshotCatalog(repository, place, reporter)
       catalog.warnOfUnreadable(reporter)
       guard catalog.readable.contains(where: { $0.flaw == nil }) else { throw catalog.lackOfSnapshots }
-      var lines = catalog.lines()
+      var lines = catalog.lines
       if lines.count > 1 {
         let found = try lines.compactMap { try search($0, \.snapshot) }
         let own = found.filter { $0.manifest?.base == database }
         guard found.count < 2 || own.count == 1 else { throw catalog.choice(among: found) }
+        if own.isEmpty, let other = found.first {
+          reporter.warning("only another database has \(text): \(other.origin)")
+        }
         lines = [own.isEmpty ? found : own]
       }
       guard let result = try search(lines[0], use) else { throw lack("no complete snapshot has a") }

@@ -90,9 +90,7 @@ package struct Backup {
 
   // MARK: What files and snapshots share
 
-  var databaseSize: UInt64 {
-    ["", "-wal"].reduce(0) { $0 + Room.taken(by: directory + "/" + SQLiteStorage.fileName + $1) }
-  }
+  var databaseSize: UInt64 { BackupWriter.copySize(ofStoreIn: directory) }
 
   /// Has the node fetch what a majority has signed. Returns why it could not.
   func catchUp() -> FreshRead.Obstacle? {
@@ -103,22 +101,35 @@ package struct Backup {
 
   /// Runs `body` with a writer whose temporary folder has room, and blames that folder for its own failures.
   ///
-  /// - Parameter target: the folder of the backup.
+  /// - Parameters:
+  ///   - target: the folder of the backup.
+  ///   - byteCount: an estimate. If it is too low, `body` runs again with a larger folder.
   func withWriter<R>(beside target: String?, needing byteCount: UInt64, _ body: (BackupWriter) throws -> R) throws -> R
   {
-    let folder = WorkPlace(store: directory, target: target).folder(for: byteCount)
-    let hint = "set TMPDIR to a folder of a local disk with \(sizeText(byteCount)) free"
-    do {
-      return try body(
-        BackupWriter(
-          store, directory: directory, temporaryFolder: folder, hasSecrets: hasSecrets, salvages: allowsDamage))
-    } catch let error as StoreError where folder == target && error.fullPath == nil {
-      throw BackupFailure(
-        .localIO, "only \(folder) has room for a temporary copy of the database, which failed there: \(error)",
-        hint: hint)
-    } catch {
-      guard folder != target, let path = error.fullPath, WorkPlace.isCopy(path, in: folder) else { throw error }
-      throw BackupFailure(.localIO, "no space left in \(folder) for a temporary copy of the database", hint: hint)
+    let place = WorkPlace(store: directory, target: target)
+    var (folder, tried) = (place.folder(for: byteCount), Set<String>())
+    while true {
+      let hint = "set TMPDIR to a folder of a local disk with more than \(sizeText(byteCount)) free"
+      do {
+        return try body(
+          BackupWriter(
+            store, directory: directory, temporaryFolder: folder, hasSecrets: hasSecrets, salvages: allowsDamage))
+      } catch let error as StoreError where folder == target && error.fullPath == nil {
+        throw BackupFailure(
+          .localIO, "only \(folder) has room for a temporary copy of the database, which failed there: \(error)",
+          hint: hint)
+      } catch {
+        guard let path = error.fullPath, WorkPlace.isCopy(path, in: folder) else { throw error }
+        if let larger = place.folder(after: folder), tried.insert(larger).inserted {
+          folder = larger
+          continue
+        }
+        if folder == target { throw error }
+        var failure = BackupFailure(
+          .localIO, "no space left in \(folder) for a temporary copy of the database", hint: hint)
+        failure.lacksWorkPlace = true
+        throw failure
+      }
     }
   }
 

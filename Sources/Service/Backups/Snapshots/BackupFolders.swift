@@ -13,6 +13,8 @@ struct BackupFolders {
     var mountPoint: String
     /// Up to which name the folder was read back.
     var scrubEnd = ""
+    /// What `status` reports until the next snapshot to this folder.
+    var notice: String?
   }
 
   private let path: String
@@ -27,13 +29,19 @@ struct BackupFolders {
 
   subscript(folder: String) -> Entry? {
     entries[Folder.absolute(folder)].map {
-      Entry(mountPoint: $0["mountPoint"]?.string ?? "/", scrubEnd: $0["scrubEnd"]?.string ?? "")
+      Entry(
+        mountPoint: $0["mountPoint"]?.string ?? "/", scrubEnd: $0["scrubEnd"]?.string ?? "",
+        notice: $0["notice"]?.string)
     }
   }
 
   mutating func save(_ entry: Entry, of folder: String) {
-    entries[Folder.absolute(folder)] = ["mountPoint": .string(entry.mountPoint), "scrubEnd": .string(entry.scrubEnd)]
+    entries[Folder.absolute(folder)] = [
+      "mountPoint": .string(entry.mountPoint), "scrubEnd": .string(entry.scrubEnd),
+      "notice": entry.notice.map { .string($0) } ?? .null,
+    ]
     replaceStateFile(path, with: JSON.object(entries).utf8())
+    BackupNotice.leave(entries.lazy.compactMap { $0.value["notice"]?.string }.first, in: Folder.parent(of: path))
   }
 
   func forget() { unlink(path) }

@@ -16,7 +16,7 @@ final class BlockLender {
   private let directory: String
   private let reporter: any BackupReporter
   /// Nil if no node runs.
-  private let client: NodeClient?
+  private var client: NodeClient?
   /// The store of a node without `--drives`, which never deletes what it has fetched.
   private var unswept: Corestore?
   /// The fetched blocks that are still to be deleted from that store, by the key of their log.
@@ -31,7 +31,12 @@ final class BlockLender {
     (self.directory, client) = (directory, member.isRunning ? try? member.client(timeoutMilliseconds: 60_000) : nil)
     do { _ = try client?.call(NodeMethod.holdVersion.rawValue, [0]) } catch {
       guard (error as? NodeClient.Refusal)?.code == .noDrives else { return }
-      unswept = try Corestore(directory: directory, options: StoreOptions(create: false))
+      do { unswept = try Corestore(directory: directory, options: StoreOptions(create: false)) } catch StoreError
+        .diskFull
+      {
+        // The snapshot still saves the records, and says what it lacks.
+        client = nil
+      }
     }
   }
 

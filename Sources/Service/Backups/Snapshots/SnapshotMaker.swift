@@ -14,7 +14,7 @@ final class SnapshotMaker {
     let snapshot: StoredSnapshot
     let findings: BackupFindings
     let isDamaged: Bool
-    /// See ``SnapshotSummary/displaced(among:)``.
+    /// The last snapshot of a database whose place this one has taken.
     let displaced: StoredSnapshot?
   }
 
@@ -36,7 +36,8 @@ final class SnapshotMaker {
   func make() throws -> Outcome {
     let (staleness, created) = (backup.catchUp(), SystemClock.milliseconds())
     let (earlier, base) = (try repository.snapshots(), try? RegistryNode.baseKey(in: backup.store))
-    let previous = earlier.last { base != nil && $0.manifest?.base == base }
+    let readable = earlier.filter { $0.manifest != nil }
+    let previous = readable.last { base != nil && $0.manifest?.base == base && $0.summary?.isEmpty == false }
     return try backup.withWriter(beside: repository.path, needing: temporarySize(after: previous)) { writer in
       let draft = try SnapshotDraft(writer, in: repository)
       defer { added += draft.added }
@@ -44,18 +45,15 @@ final class SnapshotMaker {
       try fillGaps(of: draft, from: previous)
       let copy = try draft.open()
       let findings = BackupFindings(of: copy, from: backup.store, staleness: staleness)
-      var own = try Self.state(of: copy, created: created)
-      let summaries = earlier.compactMap(\.summary)
+      var own = try state(of: copy, created: created)
       let node = own.database == nil ? nil : try? RegistryNode(copy)
       let labels = (try? backup.labels(of: copy)) ?? .init()
-      own.facts.time = max(
-        created, (summaries.filter { $0.facts.cluster == own.facts.cluster }.map(\.time).max() ?? 0) &+ 1)
       own.facts.nodeName = labels.local.flatMap { StoredNodeNames.all(in: copy)[$0] }
       own.facts.recordCount = (try? node?.recordCounts()).map { UInt64($0.reduce(0) { $0 + $1.count }) }
-      let displaced = own.displaced(among: summaries)
+      let displaced = own.follow(readable.compactMap(\.summary)).map { readable[$0] }
       var (facts, isDamaged) = (own.facts, false)
       (facts.isFresh, facts.lacksDrives) = (staleness == nil, !findings.lackingDrives.isEmpty)
-      facts.isNewcomer = displaced != nil
+      facts.isMember = findings.completeness?.isMember
       let snapshot = try draft.commit(
         created: created, software: Backup.software, labels: labels, contentLogs: Self.contentLogs(in: copy)
       ) {
@@ -65,27 +63,25 @@ final class SnapshotMaker {
         facts.lacks = isDamaged ? "blocks that were damaged" : findings.lack(of: manifest)
         return facts
       }
-      let other = earlier.last {
-        $0.manifest?.base == displaced?.database && $0.manifest?.created == displaced?.created
-      }
-      return Outcome(
-        snapshot: snapshot, findings: findings, isDamaged: isDamaged, displaced: displaced == nil ? nil : other)
+      return Outcome(snapshot: snapshot, findings: findings, isDamaged: isDamaged, displaced: displaced)
     }
   }
 
   /// The state of the store, as the latest of its history.
   func presentState() throws -> SnapshotSummary {
-    try backup.store.read { try Self.state(of: backup.store, created: .max) }
+    try backup.store.read { try state(of: backup.store, created: .max) }
   }
 
   /// The cluster and the signed state of a store. A damaged one may tell only a part.
-  private static func state(of store: Corestore, created: UInt64) throws -> SnapshotSummary {
+  private func state(of store: Corestore, created: UInt64) throws -> SnapshotSummary {
     let base = try? RegistryNode.baseKey(in: store)
     let node = base == nil ? nil : try? RegistryNode(store)
     let mark = (try? node?.restoreMark())?.encoded() ?? []
     var facts = SnapshotFacts()
     facts.cluster = SHA256.hash((try (base ?? store.cores().first?.key)?.bytes ?? []) + mark).description
     facts.isRestored = !mark.isEmpty
+    // The copy lacks the secrets.
+    if base == nil { facts.store = try? backup.store.keyPair(named: "snapshots").publicKey.description }
     if let view = try? node?.base.view(RegistryView.name) {
       (facts.signedLength, facts.signedHash) = (view.signedLength, try? view.treeHash(at: view.signedLength))
     }
@@ -125,6 +121,10 @@ final class SnapshotMaker {
     var previous = previous
     previous?.verify()
     guard let previous, previous.manifest != nil else { return try fill(nil) }
-    try previous.withStore(in: WorkPlace(store: backup.directory, target: repository.path), fill)
+    func setAside(_ packs: [LargeFile]) {
+      packs.forEach(repository.setAside)
+      for pack in packs.prefix(3) { backup.reporter.warning(repository.loss(of: pack)) }
+    }
+    try previous.withStore(in: WorkPlace(store: backup.directory, target: repository.path), onLoss: setAside, fill)
   }
 }

@@ -12,6 +12,7 @@ package final class SnapshotRun {
   /// Nil if nothing was to be thinned.
   private let thinned: Result<Thinning, any Error>?
   private let draft: SnapshotMaker.Outcome
+  private let directory: String
 
   /// - Parameters:
   ///   - age: how long to keep snapshots, in milliseconds; nil to keep all.
@@ -21,25 +22,30 @@ package final class SnapshotRun {
       throw BackupFailure(.usage, risk, hint: "choose a folder on another disk")
     }
     let (reporter, directory) = (backup.reporter, backup.directory)
-    let repository = try Self.blaming(path) { try Repository(path, .create, reporter) }
+    let repository = try Self.blaming(path, backup) { try Repository(path, .create, reporter) }
     var folders = BackupFolders(of: directory)
     var entry = folders[path] ?? .init(mountPoint: "/")
-    var notice = try Self.checkMount(of: repository, &entry, wasUsed: folders[path] != nil, reporter)
-    let hadDamage = try repository.hasDamageNote || scrubs && Self.scrub(repository, &entry, reporter)
+    entry.notice = try Self.checkMount(of: repository, &entry, wasUsed: folders[path] != nil, reporter)
+    if scrubs {
+      let check = try RepositoryCheck(repository, part: .init(after: entry.scrubEnd))
+      entry.scrubEnd = check.end
+      for file in check.lostFiles.prefix(3) { reporter.warning(repository.loss(of: file)) }
+    }
     let (maker, place) = (SnapshotMaker(backup, repository), WorkPlace(store: directory, target: path))
     func thin(_ age: UInt64, makingRoomFor wanted: Set<Fixed32>? = nil) throws -> Thinning {
       try Thinning(
         repository, age: age, of: (backup.store, maker.presentState()), place, makingRoomFor: wanted, reporter)
     }
-    draft = try Self.blaming(path) {
+    draft = try Self.blaming(path, backup) {
       do { return try maker.make() } catch {
-        guard error.fullPath != nil, let age, case let room = try thin(age, makingRoomFor: maker.wantedFiles),
-          !room.isEmpty
+        guard Self.isFull(path, backup, after: error), let age,
+          case let room = try thin(age, makingRoomFor: maker.wantedFiles), !room.isEmpty
         else { throw error }
         reporter.warning("the disk of \(path) was full, so the backup first deleted \(room.text)")
         return try maker.make()
       }
     }
+    self.directory = directory
     (snapshot, added) = (draft.snapshot, maker.added)
     draft.findings.warn(of: "snapshot", reporter)
     let lacksDrives = !draft.findings.lackingDrives.isEmpty
@@ -49,26 +55,30 @@ package final class SnapshotRun {
     backup.warnOfExposure([path, snapshot.path])
     if let other = draft.displaced {
       let text = "this database is new, and \(Folder.absolute(path)) has the snapshots of another one (\(other.origin))"
-      let remedy = "if this node should have those records, restore them; otherwise move those snapshots away"
+      let remedy =
+        "if this node should have those records, restore them; otherwise move those snapshots away and back up again, "
+        + "or give the folder up with `registry-admin backup --discontinue`"
       reporter.warning(text)
       reporter.hint(remedy)
-      notice = text + ": " + remedy
+      entry.notice = text + ": " + remedy
+    }
+    if snapshot.summary?.isEmpty == true, snapshot.flaw == nil {
+      reporter.warning("the snapshot is empty: the store has no data")
     }
     folders.save(entry, of: path)
-    BackupNotice.leave(notice, in: directory)
     let isComplete = snapshot.flaw == nil
     if isComplete, let manifest = snapshot.manifest {
       if let base = manifest.base { LastBackup.noteSnapshot(begunAt: manifest.created, of: base, in: directory) }
       repository.noteDamage(nil)
     }
     thinned = age.flatMap { age in isComplete && !lacksDrives ? Result { try thin(age) } : nil }
-    guard hadDamage, case let left = try repository.snapshots().filter({ !$0.lostFiles.isEmpty }),
-      let first = left.first
-    else { return }
-    reporter.warning(
-      "\(counted(left.count, "snapshot still needs", "snapshots still need")) files that the backup could not replace, "
-        + "such as snapshot \(first.number)")
-    reporter.hint("a copy of the folder may have \(first.lostFiles[0].name)")
+    // A thinning names an unreadable snapshot itself.
+    let isThinned = thinned != nil
+    let left = try repository.snapshots().filter { $0.isDamaged && ($0.manifest != nil || !isThinned) }
+    guard let first = left.first else { return }
+    reporter.warning("the backup could not mend \(counted(left.count, "earlier snapshot")): \(first.condition)")
+    reporter.hint(
+      "replace \(first.lostFiles.first?.name ?? first.name) from a copy of the folder, or remove \(first.path)")
   }
 
   package var thinning: Thinning? { try? thinned?.get() }
@@ -78,9 +88,13 @@ package final class SnapshotRun {
     try thinned?.get().requireSuccess()
     guard let flaw = snapshot.flaw else { return }
     let lacksFiles = draft.findings.completeness?.lacking.isEmpty == false
+    let remedy =
+      Room.isTight(directory)
+      ? "free some space in \(directory), through which the node fetches them"
+      : "back up again while this node runs, and reaches a peer that has them"
     throw BackupFailure(
       draft.isDamaged ? .integrity : .temporary, "snapshot \(snapshot.number) is kept, but \(flaw)",
-      hints: lacksFiles ? ["back up again while this node runs, and reaches a peer that has them"] : [])
+      hints: lacksFiles ? [remedy] : [])
   }
 
   /// Warns if the folder may be the empty place of a disk that is not mounted.
@@ -104,22 +118,14 @@ package final class SnapshotRun {
     return text + ": " + remedy
   }
 
-  /// Returns whether it has found damage.
-  private static func scrub(
-    _ repository: Repository, _ entry: inout BackupFolders.Entry, _ reporter: any BackupReporter
-  )
-    throws -> Bool
-  {
-    let check = try RepositoryCheck(repository, part: .init(after: entry.scrubEnd))
-    entry.scrubEnd = check.end
-    for file in check.lostFiles.prefix(3) { reporter.warning(repository.loss(of: file)) }
-    for snapshot in check.snapshots.filter({ $0.manifest == nil }).prefix(3) { reporter.warning(snapshot.condition) }
-    return !check.damaged.isEmpty
+  /// Whether more room in the repository would help. It is also the last place for the temporary copy.
+  private static func isFull(_ path: String, _ backup: Backup, after error: any Error) -> Bool {
+    if (error as? BackupFailure)?.lacksWorkPlace == true { return Room.spare(path) ?? .max <= backup.databaseSize }
+    return error.fullPath.map { (Folder.absolute($0) + "/").hasPrefix(Folder.absolute(path) + "/") } == true
   }
 
-  /// Blames a full disk on the repository. The temporary copy's folder was blamed before.
-  private static func blaming<R>(_ path: String, _ body: () throws -> R) throws -> R {
-    do { return try body() } catch  where error.fullPath != nil {
+  private static func blaming<R>(_ path: String, _ backup: Backup, _ body: () throws -> R) throws -> R {
+    do { return try body() } catch  where isFull(path, backup, after: error) {
       throw BackupFailure(
         .localIO, "the disk of \(path) is full, so no snapshot was added",
         hint: "`registry-admin snapshots thin --keep-within 7d \(SafeText.word(path))` keeps only the last week")

@@ -16,7 +16,12 @@ package func replaceStateFile(_ path: String, with bytes: [UInt8]) -> Bool {
   // A short write sets no error number.
   errno = ENOSPC
   let isWritten = write(file, bytes, bytes.count) == bytes.count
-  guard close(file) == 0, isWritten else { return false }
+  guard close(file) == 0, isWritten else {
+    let code = errno
+    unlink(draft)
+    errno = code
+    return false
+  }
   StoreOwner.handOver(draft)
   return rename(draft, path) == 0
 }

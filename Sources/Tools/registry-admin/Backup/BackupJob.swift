@@ -25,8 +25,8 @@ extension BackupCommand {
     if isStandardOutput, isatty(1) == 1 {
       throw ToolError(.usage, "a backup is not written to a terminal", hint: "name a file, or use a pipe")
     }
-    let store = try location.openNode(isReadOnly: true)
     let directory = try location.resolve().path
+    let store = try openStore(directory)
     let remedy = try Remedy(location)
     let inspector = Inspector(allowsDamage: allowsDamage, options) {
       ((try? Self.hints(forLostFilesOf: store)) ?? []) + remedy.hints(for: $0) + [
@@ -52,6 +52,13 @@ extension BackupCommand {
     if !hasSecrets { try? OwnLogs(store)?.warnOfBackupWithoutKeys() }
     try snapshot.map(report)
     try snapshot?.requireSuccess()
+  }
+
+  /// Even a reader needs a little space for SQLite's index.
+  private func openStore(_ directory: String) throws -> Corestore {
+    if let store = try? location.openNode(isReadOnly: true) { return store }
+    Room(store: directory).useReserve()
+    return try location.openNode(isReadOnly: true)
   }
 
   private func writeFile(_ backup: Backup, _ inspector: Inspector) throws {

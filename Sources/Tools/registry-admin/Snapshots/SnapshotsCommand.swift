@@ -53,7 +53,7 @@ struct SnapshotsCommand: ParsableCommand {
       let repository = try Repository(target.repository, .read, MessageReporter())
       var progress = Progress("checked", unit: .bytes)
       let check = try RepositoryCheck(repository) { progress.advance(by: UInt64($0)) }
-      let (all, count) = (check.snapshots, check.damaged.count)
+      let (all, count) = (check.snapshots, check.snapshots.count(where: \.isDamaged))
       let finding = count == 0 ? nil : "found damage in \(count) of \(counted(all.count, "snapshot"))"
       repository.noteDamage(finding.map { "`registry-admin snapshots check` " + $0 })
       for file in check.lostFiles { Messages.warning(repository.loss(of: file)) }

@@ -49,6 +49,25 @@ import Testing
     #expect(result.text == "0\n1\n1\n1\n1\n0\n0\n", "\(result.messages)")
   }
 
+  /// No other folder has room for the temporary copy.
+  @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
+  func oneFullDiskForEverythingIsThinnedAndNoDamageIsClaimed() throws {
+    let result = try Store().shell(
+      """
+      mkdir disk
+      \(Self.mount!) bash -c '
+        mount -t tmpfs -o size=40m none disk; cd disk; export HYPERTOOLS_STORE=store
+        { hc-log create log; head -c 3M /dev/urandom | base64 -w 9999 | hc-log append log; } >/dev/null 2>&1
+        backup() { TMPDIR=. registry-admin backup -q --repository r "$@" 2>&1 | grep -o "is full\\|verified\\|damaged"; }
+        for night in 1 2 3 4; do backup >/dev/null; done
+        for place in /dev/shm /var/tmp /tmp; do mount --rbind $place $place && mount -o remount,bind,ro $place; done
+        cat /dev/zero >filler 2>/dev/null; truncate -s -1500K filler
+        backup; backup --keep-within 1ms
+      '
+      """)
+    #expect(result.text == "is full\nverified\n", "\(result.messages)")
+  }
+
   /// The database would fit, but not the files of the store.
   @Test(.enabled(if: mount != nil, "mounting needs root or user name spaces"))
   func backupAndRestoreLeaveNothingOnAFullDisk() throws {
