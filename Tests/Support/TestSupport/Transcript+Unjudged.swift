@@ -8,8 +8,15 @@ extension Transcript.Step {
       text.replace(part) { $0.0.contains("$?") ? "$?" : "…" }
     }
     text.replace(#/(&&|\|) *\n/#) { $0.1 }
+    var isFunction: [Bool] = []
     let lists = text.replacing(";;", with: ";esac;").split { $0 == ";" || $0 == "\n" }
       .map { $0.trimmingPrefix { $0 == " " } }
+      .filter { list in
+        defer { isFunction += list.matches(of: #/(\(\) *)?\{( |$)/#).map { $0.1 != nil } }
+        let endsFunction = list.hasPrefix("}") && isFunction.popLast() == true
+        // The end of a block only passes the status on. That of a function is judged where it is called.
+        return endsFunction || !["}", "fi"].contains(list)
+      }
     return zip(lists, lists.dropFirst()).first { list, next in
       list.contains(#/&&|(^|[{(] *|(do|then|else) +)! /#) && !list.contains("||") && !next.contains("$?")
         && !list.contains(#/\(.*&&.*\)$/#) && !next.starts(with: #/[})]|(then|do|else|elif|fi|esac)( |$)/#)

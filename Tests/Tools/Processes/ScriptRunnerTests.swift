@@ -75,7 +75,10 @@ import Testing
     #expect(try text(of: script(steps).failures()) == "")
   }
 
-  @Test(arguments: ["a && b; c", "! a; b", "a &&\n> b\n> c", "for x in 1 2; do ! a; done", "f() { ! a; b; }"])
+  @Test(arguments: [
+    "a && b; c", "! a; b", "a &&\n> b\n> c", "for x in 1 2; do ! a; done", "f() { ! a; b; }", "{ a && b; }; c",
+    "if x; then a && b; fi; c",
+  ])
   func listsThatBashDoesNotWatchAreRefused(step: String) {
     #expect(throws: CommandError.self) { try script("== case\n$ \(step)") }
   }
