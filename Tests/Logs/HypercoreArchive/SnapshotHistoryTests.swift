@@ -104,6 +104,29 @@ import Testing
     #expect(deletedCount > 300)
   }
 
+  @Test func backupThinsOnlyWhatItsStoreContinues() {
+    for seed in UInt64(0)..<60 {
+      let world = world(seed)
+      let (histories, own) = (world.histories, world.saved[0])
+      let expected = world.saved.indices.dropFirst().filter {
+        world.saved[$0].summary.facts.cluster == own.summary.facts.cluster
+          && own.view.starts(with: world.saved[$0].view)
+      }
+      #expect(histories.ancestors(of: 0).sorted() == expected, "seed \(seed)")
+    }
+  }
+
+  @Test func withoutHashesTheSnapshotBeforeARollbackStays() {
+    var world = World(seed: 1)
+    for length in [2, 3, 1, 5] {
+      world.view = []
+      world.write(length)
+      world.backUp()
+    }
+    let histories = SnapshotHistories(world.saved.map(\.summary)) { _, _ in [:] }
+    #expect(ThinningRule.beforeRollbacks(histories.all[0], of: histories.summaries) == [1])
+  }
+
   @Test func restoredClusterContinuesItsOriginalUnlessThatWentOn() {
     var world = World(seed: 1)
     world.write(3)

@@ -16,9 +16,6 @@ package struct SnapshotHistories {
   /// - Parameter hashes: may have to unpack the snapshot, so it is asked about few.
   package init(_ summaries: [SnapshotSummary], hashes: @escaping Hashes) {
     (self.summaries, self.hashes) = (summaries, hashes)
-    func rank(_ position: Int) -> (UInt64, UInt64, Int) {
-      (summaries[position].facts.signedLength, summaries[position].time, position)
-    }
     var rest = summaries.indices.sorted { rank($0) < rank($1) }
     while let newest = rest.last {
       let cluster = rest.filter { summaries[$0].facts.cluster == summaries[newest].facts.cluster }
@@ -28,6 +25,18 @@ package struct SnapshotHistories {
       let taken = Set(history)
       rest.removeAll(where: taken.contains)
     }
+  }
+
+  /// The other snapshots of a cluster that one of them continues, oldest first. Only that one is asked for hashes.
+  package func ancestors(of position: Int) -> [Int] {
+    let cluster = summaries.indices.filter {
+      $0 != position && summaries[$0].facts.cluster == summaries[position].facts.cluster
+    }
+    return zip(cluster, contains(position, cluster)).filter { $1 != false }.map(\.0).sorted { rank($0) < rank($1) }
+  }
+
+  private func rank(_ position: Int) -> (UInt64, UInt64, Int) {
+    (summaries[position].facts.signedLength, summaries[position].time, position)
   }
 
   /// Whether the signed view of one snapshot begins with those of others; nil where that is unknown.
@@ -63,13 +72,7 @@ package struct SnapshotHistories {
       else {
         continue
       }
-      let summary = summaries[newest]
-      let heir = lines.firstIndex { line in
-        let later = summaries[line.snapshots[0]]
-        return summary.database != nil && later.database == summary.database && line.start > end
-          && (later.facts.isRestored || later.facts.time == nil) && later.facts.cluster != summary.facts.cluster
-          && contains(line.snapshots[0], [newest]) == [true]
-      }
+      let heir = lines.firstIndex { $0.start > end && isRestored($0.snapshots[0], from: newest) }
       if let heir {
         lines[heir] = (lines[heir].snapshots + history.reversed(), start)
       } else {
@@ -77,5 +80,14 @@ package struct SnapshotHistories {
       }
     }
     return lines.map(\.snapshots)
+  }
+
+  private func isRestored(_ position: Int, from original: Int) -> Bool {
+    let (later, earlier) = (summaries[position], summaries[original])
+    guard later.database == earlier.database else { return false }
+    if later.database == nil { return earlier.logLengths.allSatisfy { later.logLengths[$0] ?? 0 >= $1 } }
+    // A snapshot of 0.4.0 does not say whether its cluster was restored.
+    return (later.facts.isRestored || later.facts.time == nil) && later.facts.cluster != earlier.facts.cluster
+      && contains(position, [original]) == [true]
   }
 }

@@ -12,6 +12,8 @@ package struct SnapshotSummary: Sendable {
   package var isEmpty = false
   /// The tree hash of the signed view is one of these; empty if it is unknown.
   package var signedHashes: Set<Fixed32>
+  /// The state of a store without a database, which has no view.
+  var logLengths: [Fixed32: UInt64] = [:]
 
   package init(database: Fixed32?, created: UInt64, _ facts: SnapshotFacts) {
     (self.database, self.created, self.facts) = (database, created, facts)
@@ -23,6 +25,7 @@ package struct SnapshotSummary: Sendable {
     (self.isComplete, hasSecrets) = (isComplete, manifest.hasSecrets)
     isEmpty =
       database == nil ? manifest.logs.allSatisfy { $0.length == 0 } : facts.signedLength == 0 && facts.lacks != nil
+    if database == nil { logLengths = Dictionary(manifest.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max) }
     // A snapshot of 0.4.0 does not say which of its logs is the view.
     guard facts.time == nil else { return }
     signedHashes = Set(manifest.logs.filter { $0.length == facts.signedLength }.map(\.treeHash))
@@ -37,7 +40,9 @@ package struct SnapshotSummary: Sendable {
   /// - Returns: the position of the last snapshot of a database that this one has displaced, as when a node has lost its
   ///   disk and starts anew: that database has more records, and no snapshot since these began.
   package mutating func follow(_ earlier: [SnapshotSummary]) -> Int? {
-    let cluster = earlier.filter { $0.facts.cluster == facts.cluster && !$0.isEmpty }
+    let cluster = earlier.filter {
+      $0.facts.cluster == facts.cluster && $0.facts.store ?? facts.store == facts.store && !$0.isEmpty
+    }
     facts.time = max(created, (cluster.map(\.time).max() ?? 0) &+ 1)
     facts.since = cluster.map(\.since).min() ?? created
     let last = earlier.filter { $0.database == database && !$0.isEmpty }.max { $0.time < $1.time }

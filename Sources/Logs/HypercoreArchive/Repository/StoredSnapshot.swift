@@ -30,7 +30,8 @@ package struct StoredSnapshot {
   init(_ number: UInt64, name: String, in repository: Repository) {
     (self.repository, self.number, path) = (repository, number, repository.snapshotFolder + "/" + name)
     do { manifest = try reader().manifest } catch { failure = "\(error)" }
-    isMarked = Repository.size(markPath) != nil
+    // The archive may have been replaced since, or be a sound copy that has got the mark with the rest of the folder.
+    isMarked = Repository.size(markPath) != nil && (try? reader().read()) == nil
   }
 
   var markPath: String { path + Repository.damageSuffix }

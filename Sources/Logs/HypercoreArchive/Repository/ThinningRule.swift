@@ -31,6 +31,12 @@ package struct ThinningRule {
     return history.filter { !kept.contains($0) && all[$0].created < cutoff }
   }
 
+  /// The snapshots after which the signed view became shorter. If no hashes tell, each may be the end of another history.
+  package static func beforeRollbacks(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
+    let order = byTime(history, all)
+    return zip(order, order.dropFirst()).filter { all[$0].facts.signedLength > all[$1].facts.signedLength }.map(\.0)
+  }
+
   private static func byTime(_ history: [Int], _ all: [SnapshotSummary]) -> [Int] {
     history.sorted { (all[$0].time, $0) < (all[$1].time, $1) }
   }

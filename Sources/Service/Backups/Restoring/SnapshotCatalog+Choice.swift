@@ -72,8 +72,12 @@ extension SnapshotCatalog {
 
   /// - Parameter newest: a snapshot of each history.
   func choice(among newest: [StoredSnapshot]) -> BackupFailure {
-    let databases = Set(newest.map { $0.manifest?.base }).count
-    let kind = databases > 1 ? "\(databases) databases" : "\(newest.count) histories of a database, which have diverged"
+    let databases = Set(newest.map { $0.manifest?.base })
+    let kind =
+      databases.contains(nil)
+      ? "\(newest.count) stores"
+      : databases.count > 1
+        ? "\(databases.count) databases" : "\(newest.count) histories of a database, which have diverged"
     return Self.choice(among: newest, "\(repository.path) has snapshots of \(kind)", all: readable + unreadable)
   }
 

@@ -21,7 +21,7 @@ final class BlockLender {
   private var unswept: Corestore?
   /// The fetched blocks that are still to be deleted from that store, by the key of their log.
   private var fetched: [Fixed32: [Range<UInt64>]] = [:]
-  /// The drives whose lists of files that store did not have. Each lease needs its list, so they are deleted last.
+  /// The drives whose lists of files that store had no block of. Each lease needs its list, so they are deleted last.
   private var lists: Set<Fixed32> = []
   private var hasFetched = false
 
@@ -71,9 +71,14 @@ final class BlockLender {
   ) throws -> Bool {
     if try take() { return true }
     guard let client else { return false }
+    let log: Hypercore?
+    do {
+      if let list = try unswept?.get(key: drive), try list.storedBlockIndexes(in: 0..<list.length, limit: 1).isEmpty {
+        lists.insert(drive)
+      }
+      log = try contents.flatMap { try unswept?.get(key: $0) }
+    } catch StoreError.diskFull { return false }
     hasFetched = true
-    if try unswept?.get(key: drive).has(0) == false { lists.insert(drive) }
-    let log = try contents.flatMap { try unswept?.get(key: $0) }
     let absent = try blocks.joined().filter { try log?.has($0) == false }.sorted().map { $0..<$0 + 1 }
     if let log { fetched[log.key, default: []] += absent.joiningNeighbours() }
     // After a failure, the next call tries again, and at last ``finish()``.

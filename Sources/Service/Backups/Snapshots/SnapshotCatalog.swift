@@ -16,6 +16,8 @@ package struct SnapshotCatalog {
   /// What a restore can choose from, each from its newest snapshot to its oldest. Empty for a backup.
   let lines: [[StoredSnapshot]]
   let repository: Repository
+  /// Whether histories that have diverged may have been taken for one.
+  let isUncertain: Bool
 
   /// - Parameter own: a store that is being backed up, and its state. That becomes the last summary, without a snapshot.
   init(
@@ -31,8 +33,8 @@ package struct SnapshotCatalog {
         guard position < readable.count else {
           return own.flatMap { try? Self.hashes(at: lengths, in: $0.store) } ?? [:]
         }
-        // A backup asks only about its own cluster.
-        guard own == nil || own?.state.facts.cluster == summaries[position].facts.cluster else { return [:] }
+        // A backup thins only what its own store continues.
+        guard own == nil else { return [:] }
         do {
           return try all[readable[position]].withStore(in: place, onLoss: nil) { try Self.hashes(at: lengths, in: $0) }
         } catch {
@@ -46,8 +48,9 @@ package struct SnapshotCatalog {
       (self.readable, self.lines) = (readable.map { all[$0] }, lines.map { $0.map { all[readable[$0]] } })
       break
     }
+    isUncertain = fullPath != nil
     guard let fullPath else { return }
-    reporter.warning("diverged histories are not noticed, since \(fullPath) has no room for a database")
+    reporter.warning("diverged histories may go unnoticed, since \(fullPath) has no room for a database")
     reporter.hint("set TMPDIR to a folder that has")
   }
 

@@ -27,8 +27,7 @@ package struct Thinning {
     makingRoomFor wanted: Set<Fixed32>?, _ reporter: any BackupReporter
   ) throws {
     let catalog = try SnapshotCatalog(repository, place, reporter, own: own)
-    let state = catalog.readable.count
-    let history = catalog.histories.all.first { $0.contains(state) }?.filter { $0 != state } ?? []
+    let history = catalog.histories.ancestors(of: catalog.readable.count)
     // An older snapshot may have the last copy of such a drive.
     if wanted != nil, history.last.map({ catalog.histories.summaries[$0].facts.lacksDrives }) == true { return }
     let rule = ThinningRule(age: age, now: SystemClock.milliseconds(), keepsCount: true)
@@ -55,7 +54,8 @@ package struct Thinning {
         history.removeAll { all[$0].manifest == nil }
         for other in history { summaries[other].isComplete = all[other].flaw == nil }
       }
-      expired.formUnion(rule.expired(history, of: summaries))
+      let doubtful = catalog.isUncertain ? ThinningRule.beforeRollbacks(history, of: summaries) : []
+      expired.formUnion(Set(rule.expired(history, of: summaries)).subtracting(doubtful))
     }
     let gone = expired.sorted().map { all[$0] }
     let needed = Set(all.indices).subtracting(expired).flatMap { all[$0].sharedFiles.map(\.hash) }
