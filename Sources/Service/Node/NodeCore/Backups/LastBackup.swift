@@ -3,8 +3,9 @@ package import ByteCoding
 /// When any node of a cluster last made a good snapshot, and whether more are expected. Members pass it on in their
 /// cards (docs/reference/formats/members.md). Times are in milliseconds since 1970.
 package struct LastBackup: Hashable, Sendable {
-  /// When something happened, and its place among the events of its kind.
-  private struct Event: Hashable, Comparable {
+  /// When something happened, and its place among the events of its kind. The description of a private type has a memory
+  /// address, which would make the traces of equal simulations differ.
+  struct Event: Hashable, Comparable {
     /// Above that of every event that its node had heard of, so a clock that was ahead cannot hide later events. It is
     /// also at least `time`, which orders the events of nodes that had not heard of each other.
     var rank: UInt64 = 0
