@@ -44,7 +44,7 @@ import Testing
     }
   }
 
-  /// The message names the full disk, even if it is the one with the temporary snapshot.
+  /// The message names the full disk. One that is too small only for the temporary copy is no obstacle.
   @Test(.enabled(if: Store.mount != nil, "mounting needs root or user name spaces"))
   func fullDiskIsNamed() throws {
     let small = store.folder.file("small")
@@ -54,13 +54,17 @@ import Testing
       registry-admin backup '\(small)/node.backup' 2>&1; echo $?
       TMPDIR='\(small)' registry-admin backup - 2>&1 >/dev/null; echo $?
       registry-admin restore --store '\(small)/new' --dry-run '\(file)' 2>&1; echo $?
-      ls -A '\(small)'
+      cat /dev/zero >'\(small)/filler' 2>/dev/null
+      registry-admin backup '\(small)/second.backup' 2>&1; echo $?
+      ls -A '\(small)' | xargs
       """
     try store.folder.write("script", Array(script.utf8))
     let result = try store.shell("\(Store.mount!) bash script")
     let errors = result.lines.filter { $0.contains("error: ") }
     #expect(
-      errors.count == 3 && errors.allSatisfy { $0.contains("\(small): no space left on device") }, "\(result.text)")
-    #expect(result.lines.filter { $0 == "7" }.count == 3 && result.lines.last == "7")
+      errors.count == 2 && errors.allSatisfy { $0.contains(small) && $0.contains(": no space left on device") },
+      "\(result.text)")
+    #expect(result.lines.filter { Int($0) != nil } == ["0", "0", "7", "7"], "\(result.text)")
+    #expect(result.lines.last == "filler node.backup")
   }
 }
