@@ -14,6 +14,15 @@ Process = subprocess.Popen[str]
 TOOLS = "ab-linearize hc-drive hc-log hdb-view registry-admin rpc-call rpc-serve".split()
 
 
+def faketime_library() -> str:
+    """faketime fails if a killed process with the same id has left its semaphore. The next try has another id."""
+    for _ in range(50):
+        result = subprocess.run(["faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"], capture_output=True, text=True)
+        if result.returncode == 0:
+            return result.stdout.strip()
+    raise RuntimeError(f"faketime does not run: {result.stderr}")
+
+
 class Ended(Exception):
     """The run is over, so nothing is started any more."""
 
@@ -72,7 +81,7 @@ class Processes:
         """Each user has a home, since the tools remember there what they have seen. `clock` is how far it is off, as +8d."""
         environment = {**self._environment, "HOME": os.path.abspath(f"homes/{user}")}
         if clock:
-            library = subprocess.check_output(["faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"], text=True).strip()
+            library = faketime_library()
             environment.update(LD_PRELOAD=library, FAKETIME=clock, FAKETIME_DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
         os.makedirs(environment["HOME"], exist_ok=True)
         with self._lock:
