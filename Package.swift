@@ -453,7 +453,7 @@ let package = Package(
       dependencies: [
         "TestSupport", "CompactEncoding", "HypercoreCrypto", "Hypercore", "Corestore", "Autobase", "Protomux",
         "Replication", "Registry", "RegistryNode", "UDX", "DHTRPC", "HyperDHT", "Hyperswarm", "Hyperdrive", "JSON",
-        "RegistryClient",
+        "RegistryClient", "NodeAdmin",
       ], path: "Tests/Simulation/SimulationKit", swiftSettings: settings),
     .executableTarget(
       name: "simulate", dependencies: ["SimulationKit"], path: "Tests/Simulation/simulate", swiftSettings: settings),

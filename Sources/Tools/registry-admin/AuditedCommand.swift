@@ -3,6 +3,7 @@ import Glibc
 import JSON
 import RegistryCalls
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -23,6 +24,9 @@ extension AuditedCommand {
     if !line("STARTED").leave(in: directory) { Messages.warning("the node's audit log will lack this command") }
     var result = "FAILED"
     defer { line(result).leave(in: directory) }
+    if NodeLock.holder(directory: directory) != nil, let store = try? location.openNode(isReadOnly: true) {
+      LogState.awaitConfirmation(in: store)
+    }
     try perform()
     result = "OK"
   }

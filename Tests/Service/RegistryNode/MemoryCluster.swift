@@ -107,6 +107,9 @@ final class MemoryCluster {
   /// The programs of the nodes that start from now on.
   var programs: (any OperationPrograms)?
 
+  /// The run of the nodes that start from now on.
+  var nextRun: NodeRun?
+
   init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
   /// Adds a node; the first one creates the registry.
@@ -152,6 +155,7 @@ final class MemoryCluster {
 
   private func start(_ store: Corestore, bootstrap: Fixed32?, name: String = "node") throws -> Member {
     let node = try RegistryNode(store, bootstrap: bootstrap, founding: definition, programs: programs)
+    if let nextRun { node.run = nextRun }
     return Member([driver(of: node, name: name, notes: nil)], now: now)
   }
 

@@ -28,6 +28,15 @@ import Glibc
     run(WorldSettings(seed: 310, minutes: 1, dhtNodeCount: 10))
   }
 
+  @Test func anOlderDiskForksItsLogOnlyWithoutTheGuard() throws {
+    let settings = WorldSettings(seed: 3, minutes: 0.2, faults: .rollback)
+    #expect(try World(settings).run().faultCounts == ["rollback:1"])
+    let unguarded = World(settings)
+    unguarded.noticesReboots = false
+    let violation = #expect(throws: (any Error).self) { try unguarded.run() }
+    #expect(violation.map { "\($0)" }?.contains("hold different heads") == true)
+  }
+
   @Test func signingAdvancesDuringTheLoad() {
     #expect(throws: Never.self, "scripts/simulate --steady --seed 17 --minutes 0.08") {
       try SteadyWorld(seed: 17, minutes: 0.08).run()

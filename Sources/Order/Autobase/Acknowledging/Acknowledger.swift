@@ -1,18 +1,18 @@
 import Hypercore
 
-/// Lets an indexer acknowledge the nodes of other writers, at random times (docs/reference/formats/autobase.md §10.2–10.3).
+/// Lets an indexer acknowledge the entries of other writers, at random times (docs/reference/formats/autobase.md §10.2–10.3).
 ///
 /// The rules for answering can leave values open for good: after a burst of writes by several indexers, each may
 /// have seen all votes of the others. No vote is then missing by the rules, yet no majority has confirmed the
 /// oldest value, and every indexer stays silent until a new value is written. So an indexer that finds nothing to
 /// answer several times in a row, while values are open and nothing changes, votes anyway if the others lack any
-/// vote of its own. Nodes without a value are always allowed, so other implementations accept this one. If it does
+/// vote of its own. Entries without a value are always allowed, so other implementations accept this one. If it does
 /// not help, for example because a majority is offline, the number of checks before the next attempt doubles.
 ///
 /// Call ``update(now:)`` after every use of the base, ``bump(now:)`` after storing blocks of other writers, and
 /// ``run(now:)`` when ``nextDeadline`` has come.
 public final class Acknowledger {
-  /// The base whose nodes are acknowledged.
+  /// The base whose entries are acknowledged.
   public let base: Autobase
   /// The timer that schedules the checks.
   public private(set) var timer: AckTimer
@@ -27,7 +27,7 @@ public final class Acknowledger {
   /// Counts checks that found nothing to answer although values are open.
   private struct Silence {
     /// Number of such checks in a row.
-    var looks: UInt64 = 0
+    var checkCount: UInt64 = 0
     /// Number of checks after which to vote anyway.
     var limit = Self.firstLimit
     /// The indexed length and the number of open values at the last check.
@@ -68,14 +68,14 @@ public final class Acknowledger {
   /// Starts anew after a ``Lockstep`` has taken the place of the checks.
   package func resume(now: UInt64) { timer.forgetFruitless(now: now, using: &generator) }
 
-  /// Takes note of changes in the base since the last call. A new indexer appends its first node at once, and so
+  /// Takes note of changes in the base since the last call. A new indexer appends its first entry at once, and so
   /// does one that has moved to another system core.
   ///
   /// - Returns: whether the local writer appended something.
   @discardableResult
   public func update(now: UInt64) throws -> Bool {
     observe(now)
-    guard base.isPendingIndexer || base.isMoveUntold, base.needsAck() else { return false }
+    guard base.isPendingIndexer || base.owesLinkToNewCore, base.needsAck() else { return false }
     let isAppended = try base.acknowledge()
     observe(now)
     return isAppended
@@ -105,16 +105,16 @@ public final class Acknowledger {
 
   private func answer(_ now: UInt64) throws -> Bool {
     if try base.acknowledge() {
-      silence.looks = 0
+      silence.checkCount = 0
       timer.answered(hasProgress: base.indexedLength != answeredLength, now: now)
       answeredLength = base.indexedLength
       return true
     }
     silence.note(base.indexedLength, base.openValueCount)
     guard silence.openValues > 0, base.isIndexer else { return false }
-    silence.looks += 1
-    guard silence.looks > silence.limit else { return false }
-    silence.looks = 0
+    silence.checkCount += 1
+    guard silence.checkCount > silence.limit else { return false }
+    silence.checkCount = 0
     silence.limit = min(silence.limit * 2, Silence.lastLimit)
     return try base.acknowledge(isStalled: true)
   }
@@ -130,7 +130,7 @@ public final class Acknowledger {
       now: now, indexers: indexers, unindexed: base.length - min(base.indexedLength, base.length), using: &generator)
     if indexers != seenIndexers { timer.setIndexers(indexers, now: now, using: &generator) }
     if changes != seenChanges || length != seenLength {
-      silence.looks = 0
+      silence.checkCount = 0
       timer.advanced(
         isAppended: length != seenLength, isBehind: base.isIndexerBehind, now: now, using: &generator)
     }

@@ -1,40 +1,41 @@
 package import AutobaseOrder
 package import ByteCoding
 
-/// Makes the moment of silence without which no value becomes final (docs/internals/adr/0040-indexers-take-turns.md).
+/// Lets the indexers take turns at appending, so that values become final under load
+/// (docs/internals/adr/0040-indexers-take-turns.md).
 ///
-/// A node becomes final only if no indexer has written beside it, which never happens while they write more often than
-/// blocks travel. That shows in the graph: all indexers have seen a value, and it is still open. They then take turns
-/// until it is final, and while several of them have open values or just had. The first of them *leads*:
+/// A log entry becomes final only if no indexer has appended concurrently, which never happens while they append more often
+/// than blocks travel. That shows in the graph: all indexers have seen a value, and it is still open. They then take turns
+/// until it is final, and while several of them have open values or just had. The first of them is the *leader*:
 ///
-/// * Each other one appends once, when the leader's newest node has seen all of its log.
-/// * The leader appends when each other one has a node that the leader's newest has not seen, and so waits.
+/// * Each other one appends once, when the leader's newest entry has seen all of its log.
+/// * The leader appends when each other one has an entry that the leader's newest has not seen, and so waits.
 ///
-/// From any state, one of the two may append, and after one round trip the leader writes a node with nothing beside it. The logs
-/// are the only messages, and the links set the pace. A wrong guess about who takes part only delays votes.
+/// From any state, one of the two may append, and after one round trip the leader appends an entry with no concurrent one. The
+/// logs are the only messages, and the links set the pace. A wrong guess about who takes part only delays votes.
 ///
-/// A *stranger* is an indexer that takes no turns. If the others are a majority, they keep its nodes out of theirs for a
-/// while, as a slower link would: see ``followed``. If they need it, it leads, since following asks nothing of the leader.
-/// ``SlowIndexers`` count as strangers if the others are a majority.
+/// A *non-participant* is an indexer that takes no turns, such as a JavaScript node. If the others are a majority, they
+/// postpone ordering its entries, as a slower link would: see ``followed``. If they need it, it leads, since a leader need
+/// not know the protocol. ``SlowIndexers`` count as non-participants if the others are a majority.
 package struct Lockstep {
   package enum Turn: Equatable {
     /// The local writer may append at any time.
     case free
-    /// The same, and the others wait to learn that it has seen a value.
+    /// The local writer may append at any time, and the others wait to learn that it has seen a value.
     case owed
-    /// It must append once.
+    /// The local writer must append once.
     case own
-    /// It must be silent.
+    /// The local writer must not append.
     case others
   }
 
   package private(set) var turn = Turn.free
-  /// The writers whose new nodes the local one may take in, with all that these refer to; nil for all writers.
+  /// The writers whose new entries the local one may order, with all that these refer to; nil for all writers.
   ///
-  /// Only the leader takes in a stranger's nodes, and only once those that it has linked are final. Until then, no node of those
-  /// who take turns sees one that competes with the leader's.
+  /// Only the leader orders a non-participant's entries, and only once those that it has linked are final. Until then, no
+  /// participant links an entry that competes with the leader's.
   package private(set) var followed: Set<Fixed32>?
-  /// When ``note(_:now:isStranger:)`` may come to another result even if no log grows.
+  /// When ``update(_:now:takesTurns:)`` may come to another result even if no log grows.
   package private(set) var nextDeadline: UInt64?
 
   /// How long the turns outlast the open values of several indexers. Beginning again would take the grace and several rounds.
@@ -43,7 +44,7 @@ package struct Lockstep {
   private let (grace, patience): (UInt64, UInt64)
   /// Until when the turns go on, because several indexers have had open values during them.
   private var contentionEnd: UInt64 = 0
-  private var last: Sightings?
+  private var last: IndexerClocks?
   /// Since when each indexer that takes part has written nothing although values were open.
   private var quietTimes: [Fixed32: UInt64] = [:]
   /// When something last became final, or values became open.
@@ -54,7 +55,7 @@ package struct Lockstep {
 
   /// - Parameters:
   ///   - graceMilliseconds: how long ordinary votes get to make something final.
-  ///   - patienceMilliseconds: how long to wait for an indexer. It takes part again with its next node.
+  ///   - patienceMilliseconds: how long to wait for an indexer. It takes part again with its next entry.
   package init(graceMilliseconds: UInt64, patienceMilliseconds: UInt64) {
     (grace, patience) = (graceMilliseconds, patienceMilliseconds)
     slow = SlowIndexers(patienceMilliseconds: patienceMilliseconds)
@@ -63,47 +64,52 @@ package struct Lockstep {
   /// When to vote if the turn is `owed` or `own`. Turns that lead nowhere slow down, since each one makes the logs longer.
   package var voteTime: UInt64 { taken.time + max(taken.count, 8) - 8 }
 
-  /// Call it after each change of the graph.
+  /// Decides whose turn it is. Call it after each change of the graph.
   ///
-  /// - Parameter sightings: nil while the local writer cannot vote.
-  package mutating func note(_ sightings: Sightings?, now: UInt64, isStranger: (Fixed32) -> Bool) {
+  /// - Parameter clocks: nil while the local writer cannot vote.
+  package mutating func update(_ clocks: IndexerClocks?, now: UInt64, takesTurns: (Fixed32) -> Bool) {
     let before = turn
+    defer {
+      assert(followed == nil || turn == .own || turn == .others, "Outside the turns, all logs are ordered")
+      assert(nextDeadline ?? .max > now, "A deadline that has passed would wake the node without end")
+    }
     (turn, followed, nextDeadline) = (.free, nil, nil)
-    guard let new = sightings, grace > 0, patience > 0 else { return }
-    follow(new, wasOwn: before == .own, now: now)
+    guard let new = clocks, grace > 0, patience > 0 else { return }
+    trackProgress(new, wasOwn: before == .own, now: now)
     guard new.hasOpenValues else { return }
     // While several indexers have values, the next ones would cross again.
     let isContended =
-      (before == .own || before == .others || now < contentionEnd) && new.indexers.count { $0.oldestLoad != nil } >= 2
+      (before == .own || before == .others || now < contentionEnd)
+      && new.indexers.count { $0.oldestOpenValue != nil } >= 2
     if isContended { contentionEnd = now + Self.lingerMilliseconds }
-    let goesOn = isContended || now < contentionEnd
-    guard goesOn || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
+    let continues = isContended || now < contentionEnd
+    guard continues || now >= progressTime + grace else { return nextDeadline = progressTime + grace }
     quietTimes = quietTimes.filter { now < $0.value + patience }
     nextDeadline = quietTimes.values.min().map { $0 + patience }
-    if goesOn, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
+    if continues, !isContended { nextDeadline = min(nextDeadline ?? .max, contentionEnd) }
     let (all, own) = (new.indexers, new.own)
     let present = all.indices.filter { $0 == own || quietTimes[all[$0].key] != nil }
-    var strangers = all.indices.filter { $0 != own && isStranger(all[$0].key) }
-    let unfit = strangers + all.indices.filter { slow.contains(all[$0].key, now: now) }
-    if present.count(where: { !unfit.contains($0) }) > all.count / 2 { strangers = unfit }
-    let known = present.filter { !strangers.contains($0) }
-    guard known.count > all.count / 2 else {
-      // Several strangers may be nodes that have not heard of each other yet, and must come to the same leader.
-      let ordered = strangers.count == 1 ? present.filter(strangers.contains) + known : present
-      return turn = Self.turn(new, among: ordered, goesOn: goesOn)
+    var nonParticipants = all.indices.filter { $0 != own && !takesTurns(all[$0].key) }
+    let withSlow = nonParticipants + all.indices.filter { slow.contains(all[$0].key, now: now) }
+    if present.count(where: { !withSlow.contains($0) }) > all.count / 2 { nonParticipants = withSlow }
+    let participants = present.filter { !nonParticipants.contains($0) }
+    guard participants.count > all.count / 2 else {
+      // Several non-participants may be machines that have not heard of each other yet, and must come to the same leader.
+      let ordered = nonParticipants.count == 1 ? present.filter(nonParticipants.contains) + participants : present
+      return turn = Self.turn(new, among: ordered, continues: continues)
     }
-    turn = Self.turn(new, among: known, goesOn: goesOn)
-    guard turn == .own || turn == .others, !strangers.isEmpty,
-      own != known[0] || strangers.contains(where: { all[own].seen[$0] > all[$0].finalLength })
+    turn = Self.turn(new, among: participants, continues: continues)
+    guard turn == .own || turn == .others, !nonParticipants.isEmpty,
+      own != participants[0] || nonParticipants.contains(where: { all[own].seen[$0] > all[$0].finalLength })
     else { return }
-    followed = Set(all.indices.filter { !strangers.contains($0) }.map { all[$0].key })
+    followed = Set(all.indices.filter { !nonParticipants.contains($0) }.map { all[$0].key })
   }
 
-  private mutating func follow(_ new: Sightings, wasOwn: Bool, now: UInt64) {
+  private mutating func trackProgress(_ new: IndexerClocks, wasOwn: Bool, now: UInt64) {
     let old = exchange(&last, with: new)
     var hasProgress = old?.hasOpenValues != true
     if hasProgress { quietTimes = quietTimes.mapValues { _ in now } }
-    var grown: [Sightings.Indexer] = []
+    var grown: [IndexerClocks.Indexer] = []
     for (place, indexer) in new.indexers.enumerated() {
       guard let before = old?.indexers.first(where: { $0.key == indexer.key }) else { continue }
       if indexer.finalLength != before.finalLength { hasProgress = true }
@@ -122,12 +128,13 @@ package struct Lockstep {
     }
   }
 
-  private static func turn(_ sightings: Sightings, among present: [Int], goesOn: Bool) -> Turn {
-    let (all, own) = (sightings.indexers, sightings.own)
-    let loads = all.indices.compactMap { place in all[place].oldestLoad.map { (place: place, length: $0) } }
-    let isStuck = loads.contains { load in present.allSatisfy { all[$0].seen[load.place] >= load.length } }
-    guard isStuck || goesOn, present.count > all.count / 2 else {
-      return loads.contains { all[own].seen[$0.place] < $0.length } ? .owed : .free
+  private static func turn(_ clocks: IndexerClocks, among present: [Int], continues: Bool) -> Turn {
+    let (all, own) = (clocks.indexers, clocks.own)
+    assert(present.contains(own), "The local writer is always among those that take turns")
+    let values = all.indices.compactMap { place in all[place].oldestOpenValue.map { (place: place, length: $0) } }
+    let isStuck = values.contains { value in present.allSatisfy { all[$0].seen[value.place] >= value.length } }
+    guard isStuck || continues, present.count > all.count / 2 else {
+      return values.contains { all[own].seen[$0.place] < $0.length } ? .owed : .free
     }
     func waitsForLeader(_ place: Int) -> Bool { all[present[0]].seen[place] < all[place].length }
     let mayAppend = own == present[0] ? present.dropFirst().allSatisfy(waitsForLeader) : !waitsForLeader(own)

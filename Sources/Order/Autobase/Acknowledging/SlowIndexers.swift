@@ -2,10 +2,10 @@ import ByteCoding
 
 /// Finds the indexers whose round trips are too long for the turns of a ``Lockstep``.
 ///
-/// Such an indexer gives up waiting before its turn comes. So it never falls silent, and each of its nodes competes with
-/// one of the others. Its nodes show that: they have not seen what the local writer appended long ago.
+/// Such an indexer gives up waiting before its turn comes. So it never falls silent, and each of its entries competes with
+/// one of the others. Its entries show that: they have not seen what the local writer appended long ago.
 struct SlowIndexers {
-  /// When an indexer gets another try. While signing advances, its nodes do not show whether it is still slow, since
+  /// When an indexer gets another try. While signing advances, its entries do not show whether it is still slow, since
   /// all that is final counts as seen.
   private static let retryMilliseconds: UInt64 = 60_000
   /// The longest round trip, in eighths of the patience. Indexers disagree about one that is near the limit, and then
@@ -26,10 +26,10 @@ struct SlowIndexers {
     appends.append((length, now))
   }
 
-  /// Judges an indexer by its new node, but only while nothing becomes final. So the indexers keep any choice that works.
+  /// Judges an indexer by its new entry, but only while nothing becomes final. So the indexers keep any choice that works.
   ///
   /// - Parameters:
-  ///   - seen: the length of the local log that the node has seen.
+  ///   - seen: the length of the local log that the entry has seen.
   ///   - progressTime: when something last became final.
   mutating func judge(_ indexer: Fixed32, seen: UInt64, progressTime: UInt64, now: UInt64) {
     guard now >= progressTime + patience else { return }

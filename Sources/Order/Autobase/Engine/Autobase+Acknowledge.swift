@@ -3,7 +3,7 @@ import ByteCoding
 import Hypercore
 
 extension Autobase {
-  /// Whether the local writer should append a node without a value: to be linked as a new indexer, to make open
+  /// Whether the local writer should append an entry without a value: to be linked as a new indexer, to make open
   /// values final, or to publish signatures (docs/reference/formats/autobase.md §10.2).
   ///
   /// - Parameter isStalled: whether values stay open although nothing changes any more. Then every vote that the
@@ -11,26 +11,26 @@ extension Autobase {
   ///   ``Acknowledger``.
   public func needsAck(isStalled: Bool = false) -> Bool { needsPromptAck(isStalled: isStalled) || owesSignatures }
 
-  /// The same without ``owesSignatures``.
+  /// Like ``needsAck(isStalled:)``, without the signatures that can wait: see ``owesSignatures``.
   func needsPromptAck(isStalled: Bool = false) -> Bool {
     guard let ownLog, mayAcknowledge else { return false }
-    // An indexer withdrawn before its first node stays pending, and would become an indexer by writing one.
+    // An indexer withdrawn before its first entry stays pending, and would become an indexer by writing one.
     if isPendingIndexer { return isWritable && !withholdsFirstNode }
-    if isMoveUntold { return isWritable }
+    if owesLinkToNewCore { return isWritable }
     guard isIndexer, !holdsBack else { return false }
     if signatures.isLoggedWrong || abstains && signatures.signedLength > 0 { return true }
     let isPending = isChanging || isStalled && openValueCount > 0
-    // Those that have voted are a quorum, and tell their signatures.
+    // The indexers that have voted are a quorum, and send their signatures ahead of their logs.
     let isLeftToVoters = tip.endsWithViewChange && !hasVotedForFinalState
-    let isTold = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
-    return (isIndexedStateSigned ? lacksSignatureOfValue : lacksOwnSignature && !isTold)
+    let isSignatureSent = signsAhead && (signatures.ahead?.covers(indexedInfo) == true || isLeftToVoters)
+    return (isIndexedStateSigned ? lacksSignatureOfValue : lacksOwnSignature && !isSignatureSent)
       || linearizer.shouldAcknowledge(ownLog.key, isPending: isPending)
   }
 
-  /// Whether a new indexer has written its first node, which is not final yet.
+  /// Whether a new indexer has written its first entry, which is not final yet.
   private var isChanging: Bool { info.indexers.count > linearizer.consensus.indexers.count }
 
-  /// Whether the logs lack signatures that were only told. Members that hear no messages, or come later, look for them there.
+  /// Whether the logs lack signatures that were only sent as messages. Members that hear no messages, or come later, look for them there.
   var owesSignatures: Bool {
     guard tellsSignatures, mayVote, lacksOwnSignature else { return false }
     return signatures.wait(forLogsToCover: indexedInfo, of: system.view) != nil || !isIndexedStateSigned
@@ -38,16 +38,16 @@ extension Autobase {
 
   var mayAcknowledge: Bool {
     guard let ownLog, queue.isEmpty, !isClosed, !isRecovering, interruption == nil else { return false }
-    // After a fast-forward, the writer's own nodes may refer to others that have not arrived again.
-    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil
+    // After a fast-forward, the writer's own entries may refer to others that have not arrived again.
+    return !ownLog.hasConflict && readers[ownLog.key]?.missing == nil && permitsVotes()
   }
 
   var mayVote: Bool { mayAcknowledge && isIndexer && !holdsBack }
 
-  /// For a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
-  package var sightings: Sightings? {
+  /// The input of a ``Lockstep``; nil while the local writer cannot vote, or decides alone.
+  package var indexerClocks: IndexerClocks? {
     guard activeIndexerCount > 1, lifeCycle == .current, mayVote, let ownLog else { return nil }
-    return Sightings(of: ownLog.key, in: linearizer, isChanging: isChanging)
+    return IndexerClocks(of: ownLog.key, in: linearizer, isChanging: isChanging)
   }
 
   var lacksOwnSignature: Bool { isIndexedSigner && !signatures.own.covers(indexedInfo) }
@@ -97,7 +97,7 @@ extension Autobase {
     return Checkout(key: systemKey, length: indexedInfo.length(of: try view(name)))
   }
 
-  /// Whether the local writer is a new indexer that must not write yet, since its first node gives it its vote.
+  /// Whether the local writer is a new indexer that must not write yet, since its first entry gives it its vote.
   package var withholdsFirstNode: Bool {
     // From the store, since another process may do the ordering.
     isPendingIndexer
@@ -110,9 +110,9 @@ extension Autobase {
     options.downloadsViews && !isWhole && whereabouts.offeredCuts[systemKey, default: nil] != nil
   }
 
-  /// Whether the local writer's newest node is from before the base moved to another system core. An indexer's next node
+  /// Whether the local writer's newest entry is from before the base moved to another system core. An indexer's next entry
   /// is the link to that core. Where indexers were replaced by force, peers must know which core each member uses.
-  var isMoveUntold: Bool {
+  var owesLinkToNewCore: Bool {
     guard let digest = signatures.own.digest, digest.value != systemKey, !holdsBack else { return false }
     return isIndexer && storage is CorestoreStorage || encryption.length > 0
       || signatures.own.encryption?.value.length ?? 0 > 0
@@ -125,19 +125,19 @@ extension Autobase {
   public var hasOpenValues: Bool { linearizer.tipNodes.contains { $0.value != nil } }
 
   /// How many other indexers should answer before the local writer. Indexers take turns in the order of the list,
-  /// beginning after the writer of the head with the largest key. Indexers that know the same nodes compute the
+  /// beginning after the writer of the head with the largest key. Indexers that know the same entries compute the
   /// same turns.
   public var answerTurn: Int {
     let indexers = linearizer.consensus.indexers
     guard let ownLog, let place = linearizer.window(ownLog.key)?.indexer,
       let head = linearizer.heads.max(by: { $0.writer.key < $1.writer.key })
     else { return 0 }
-    // The writer of the head is not an indexer: the first indexer then varies from node to node.
+    // The writer of the head is not an indexer: the first indexer then varies from entry to entry.
     let before = head.writer.indexer ?? Int((UInt64(head.writer.key.bytes[0]) &+ head.length) % UInt64(indexers.count))
     return (place - before - 1 + indexers.count) % indexers.count
   }
 
-  /// Brings the base up to date, and appends a node without a value if that helps.
+  /// Brings the base up to date, and appends an entry without a value if that helps.
   ///
   /// - Parameter isStalled: as for ``needsAck(isStalled:)``.
   /// - Returns: whether it appended one. It does not while blocks of views must be fetched first.

@@ -69,17 +69,28 @@ extension Autobase {
     guard var watch = recovery, let local else { return true }
     let length = local.length
     let isConfirmed =
-      length >= evidencedLength && !peers.isEmpty
-      && peers.allSatisfy { $0.length <= length && ($0.length > 0 || $0.isSynced) } && (try? readOwnState()) != nil
-      && isOwnLogOrdered
+      !peers.isEmpty && peers.allSatisfy { $0.length <= length && ($0.length > 0 || $0.isSynced) } && mayBeWhole(local)
     if !isConfirmed || watch.length != length { watch.since = nil }
     watch.length = length
     if isConfirmed && watch.since == nil { watch.since = now }
     recovery = watch
     guard let since = watch.since, now >= since + RecoveryWatch.milliseconds else { return false }
+    return try endRecovery()
+  }
+
+  /// Ends the recovery without the word of any peer, as when all are lost.
+  ///
+  /// - Returns: false if the store itself shows that the end of the local log is missing.
+  package func endRecovery() throws -> Bool {
+    guard isRecovering, let local else { return true }
+    guard mayBeWhole(local) else { return false }
     try storage.write { try local.setUserData(UserDataKey.recovering, nil) }
     recovery = nil
     return true
+  }
+
+  private func mayBeWhole(_ local: any LocalLog) -> Bool {
+    local.length >= evidencedLength && (try? readOwnState()) != nil && isOwnLogOrdered
   }
 
   /// Whether all nodes of the local log have their place in the order, or lie before a signed state from which the base

@@ -69,7 +69,7 @@ package final class ReplicaManager {
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
   /// The membership at the last tick. Plans depend on it as well as on the view.
-  private var membership = (isWritable: false, indexers: [Fixed32]())
+  private var membership = (mayAppend: false, indexers: [Fixed32]())
   private var suspects: Set<DamagedBlock> = []
   /// The logs in which a reader has found blocks missing or damaged.
   private var logsToRecheck: Set<Fixed32> = []
@@ -196,7 +196,9 @@ package final class ReplicaManager {
       wake(at: now)
     } catch {
       // Transient errors are not reported. For example, missing blocks of the view arrive after a fast-forward.
-      if !(error is LogError || error is RegistryNodeError || error is LongWork || error is MembersInDoubt) {
+      if !(error is LogError || error is RegistryNodeError || error is LongWork || error is MembersInDoubt
+        || error is AppendRefusal)
+      {
         failure = "\(error)"
       }
       wake(at: now + 1_000)
@@ -212,15 +214,16 @@ package final class ReplicaManager {
     if isCurrent { try examineSuspects(replicas) }
     let ended = leases.expire(at: now) { [catalog] in catalog.isOnlyInTrash(discoveryKey: discoveryKey(of: $0)) }
     replicas.changedDrives.formUnion(ended)
-    let before = exchange(&membership, with: (node.base.isWritable, node.base.info.indexers.map(\.key)))
+    let mayAppend = node.base.isWritable && node.decision(for: .housekeeping) == .append
+    let before = exchange(&membership, with: (mayAppend, node.base.info.indexers.map(\.key)))
     if before != membership { replicas.pending.formUnion(catalog.byID.keys) }
     if !ended.isEmpty || before != membership { replan() }
-    if isCurrent, node.base.isWritable, try replicas.makeRoom(catalog, leases, at: now, holders) { planning.time = now }
+    if isCurrent, mayAppend, try replicas.makeRoom(catalog, leases, at: now, holders) { planning.time = now }
     var corrections: [ModelOperation.Copy] = []
     if isCurrent, planning.time ?? .max <= now {
       let holders = catalog.items.isEmpty ? nil : try holders()
       let count = try replicas.decide(models, leases, holders, at: now)
-      if let holders, node.base.isWritable { corrections = try replicas.corrections(catalog, holders) }
+      if let holders, mayAppend { corrections = try replicas.corrections(catalog, holders) }
       replicas.settle(catalog, leases)
       expiry.nextDeadline = now
       planning = (corrections.isEmpty ? nil : now + 1_000, now + UInt64(count) / 20)
@@ -246,12 +249,12 @@ package final class ReplicaManager {
     if replicas.queue.isBusy || !isCurrent { wake(at: now) }
     // Hold back operations that some member may not support. The next plan retries them.
     let all = operations.map(DatabaseOperation.model) + surplus
-    guard !all.isEmpty, node.base.isWritable, !node.base.withholdsFirstNode, case let gate = gate,
+    guard !all.isEmpty, mayAppend, case let gate = gate,
       case let known = try node.base.reading({ try all.filter { try gate.doubt(about: $0) == nil } }), !known.isEmpty
     else { return false }
     try node.store.write {
       try node.base.advance()
-      try node.append(known.map(gate.admit))
+      try node.append(known.map(gate.admit), as: .housekeeping)
     }
     return true
   }

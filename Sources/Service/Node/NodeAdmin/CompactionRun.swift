@@ -191,14 +191,19 @@ package struct CompactionRun {
   ) throws -> CompactionReport.Obstacle? {
     let gate = FeatureGate(node)
     if let doubt = try node.look({ try gate.doubt(about: operation([])) }) { return .membersInDoubt(doubt) }
-    guard node.base.isWritable, !node.base.withholdsFirstNode else { return .notAWriter }
+    // Beside a running node, nobody has asked for these operations urgently: they are of no use before they are signed.
+    let origin: LogState.Origin = NodeLock.holder(directory: directory) == nil ? .caller : .housekeeping
+    guard node.base.isWritable, node.decision(for: origin) == .append else {
+      return node.logState == .unconfirmed ? .notSigned : .notAWriter
+    }
     var rest = keys[...]
     repeat {
       var size = 0
       let part = rest.prefix { exchange(&size, with: size + $0.count) < Self.keyByteCount }
       rest = rest.dropFirst(part.count)
       if node.store.tendReserve() { return .lackOfRoom }
-      do { try WriteBatch.commit([operation(Array(part))], at: node, gate: gate) } catch StoreError.diskFull {
+      do { try WriteBatch.commit([operation(Array(part))], at: node, gate: gate, as: origin) } catch StoreError.diskFull
+      {
         return .lackOfRoom
       }
     } while !rest.isEmpty

@@ -25,7 +25,7 @@ package enum Refounding {
   package static func takeOver(_ node: RegistryNode) throws {
     try node.base.storeChain()
     // Only a member that has written can become an indexer.
-    try node.base.appendAck()
+    try node.appendVote(as: .repair)
     let others = Set(try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.map(\.key))
     if let replacement = try node.replacement(
       without: others.union(node.base.activeIndexers).subtracting([node.localKey].compactMap(\.self))),
@@ -39,7 +39,7 @@ package enum Refounding {
     }
     try append(others.sorted(by: <).map { .removeWriter($0.bytes) }, node)
     // This entry names the new core, and so is the link to it.
-    try node.base.appendAck()
+    try node.appendVote(as: .repair)
     try node.base.storeChain()
     guard node.base.activeIndexers == [node.localKey] else {
       throw RegistryFailure.missingBlock("The backup lacks blocks of the views from which the registry would continue")
@@ -122,7 +122,7 @@ package enum Refounding {
     let gate = FeatureGate(node)
     gate.isOpen = true
     if !operations.isEmpty {
-      try node.store.write(durability: .relaxed) { try node.append(operations.map(gate.admit)) }
+      try node.store.write(durability: .relaxed) { try node.append(operations.map(gate.admit), as: .repair) }
     }
   }
 }

@@ -82,6 +82,7 @@ extension RegistryFailure {
     case is LongWork: self = .busy("The node is ordering many log entries")
     case is SlowProgram: self = .busy("\(error)")
     case is CannotApply: self = .refused("\(error)", .cannotApply)
+    case let refusal as AppendRefusal: self = .refused("Not writable: \(refusal)", .notWritable)
     case AutobaseError.notWritable: self = .refused("\(error)", .notWritable)
     case is AutobaseError: self = .refused("\(error)", .autobaseError)
     case LogError.blockNotAvailable(let index, let length):

@@ -37,8 +37,14 @@ public final class RegistryNode {
   public let application: RegistryApplication
   /// The key pair by which callers know the node; nil when the store is read-only and its secrets are missing.
   public let serverKeyPair: KeyPair?
-  /// Whether the node is about to stop, since another one runs with its keys.
-  package var isRefusedClone = false
+  /// Whether another node has run with this one's keys; see ``RefusedClone``.
+  package lazy var isRefusedClone = directory.map { RefusedClone(directory: $0).isNoted } ?? false
+  /// This process's run on the store; nil for a store in memory, which no older copy can replace.
+  package lazy var run = directory.map { NodeRun(directory: $0) }
+  /// False while callers wait in ``LogState/unconfirmed``. A running node counts that time; a tool waits before it opens the node.
+  package var hasWaitedForPeers = true
+  /// What ``isInNewPlace`` and ``isUnconfirmed`` have read in the store. Neither fact is ever undone.
+  var (isPlaceRecorded, hasMetPeer) = (false, false)
 
   /// Opens the node of a store. Creates a new registry when the store holds none.
   ///

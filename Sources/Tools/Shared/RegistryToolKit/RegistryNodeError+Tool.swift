@@ -43,3 +43,7 @@ extension RefusedClone: ToolErrorConvertible {
       ])
   }
 }
+
+extension AppendRefusal: ToolErrorConvertible {
+  package var toolError: ToolError { ToolError(.refused, description, hint: remedy) }
+}

@@ -6,6 +6,7 @@ import NodeServer
 import NodeToolKit
 import Registry
 import RegistryNode
+import RegistryToolKit
 import StoreToolKit
 import ToolKit
 
@@ -39,9 +40,12 @@ struct OrderStage {
     var configuration = try NodeConfiguration.forTool(.order)
     configuration.application = program
     command.voting.apply(to: &configuration.driver)
-    let host = try NodeHost(store, directory: command.location.resolve().path, configuration, reporter)
+    let directory = try command.location.resolve().path
+    let hasPeers = NodeStage.peers.holder(directory: directory) != nil
+    if daemon == nil, hasPeers { LogState.awaitConfirmation(in: try command.location.openNode(isReadOnly: true)) }
+    let host = try NodeHost(store, directory: directory, configuration, reporter)
     let base = host.node.base
-    guard let daemon else { return try once(base, program) }
+    guard let daemon else { return try once(host.node, program, as: hasPeers ? .vote : .caller) }
     if let program { host.driver.perform = { try Self.perform($0, base, program) } }
     try daemon.run(host, keyPair: host.keyPair, configuration) { command.readiness.announce() }
   }
@@ -57,10 +61,17 @@ struct OrderStage {
     return program.map { ProgramApplication($0) }
   }
 
-  private func once(_ base: Autobase, _ program: ProgramApplication?) throws {
+  /// - Parameter origin: without a `peers` stage, nobody could confirm the log, so the vote counts as a command on a stopped node.
+  private func once(_ node: RegistryNode, _ program: ProgramApplication?, as origin: LogState.Origin) throws {
+    let base = node.base
+    base.permitsVotes = { [unowned node] in node.decision(for: origin) == .append }
     // Also orders what is stored.
     let vote = { _ = try base.acknowledge() }
     if let program { try program.perform(base, vote) } else { try vote() }
+    if node.logState == .unconfirmed, !base.permitsVotes() {
+      let refusal = AppendRefusal(state: .unconfirmed)
+      throw ToolError(.temporary, "no vote was given: \(refusal)", hint: refusal.remedy)
+    }
     guard let obstacle = base.obstacle else { return }
     throw ToolError(
       .temporary, "the base waits for \(obstacle)", hint: "`\(NodeStage.peers.command)` connects the node to its peers")

@@ -44,7 +44,9 @@ extension AdoptCommand {
     }
     try report(clone.directory, original: "another disk")
     Messages.warning("if both nodes have written since the disk was cloned, starting this one ruins their log")
-    Messages.hint("to be safe, save its unsigned writes and delete store.db*: its peers then send the log back")
+    // Without other members, this store may have the only copy of the database.
+    guard try RegistryNode(location.openNode(isReadOnly: true)).hasOtherWriters() else { return }
+    Messages.hint("to be safe, move its store.db* into another folder: the other members then send the log back")
   }
 
   /// The old store may have written more after it was copied.

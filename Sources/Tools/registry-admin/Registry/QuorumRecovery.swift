@@ -40,11 +40,12 @@ extension RecoverQuorumCommand {
       let node = try RegistryNode.forTool(store)
       var plan = try decide(node, live)
       plan.hasGrants = (try? node.settings().isRestricted()) == true
+      if !isDryRun, node.base.isRecovering { try endRecovery(of: node, live) }
       if let replacement = plan.replacement, isCarriedOut(plan) {
         // Only a member that has written can become an indexer, and a plain writer need never have.
-        if node.base.local?.length == 0 { try node.base.appendAck() }
+        if node.base.local?.length == 0 { try node.appendVote(as: .repair) }
         try WriteBatch.commit(
-          plan.operations.map(\.operation), at: node, gate: FeatureGate(node, except: Set(plan.lost)))
+          plan.operations.map(\.operation), at: node, gate: FeatureGate(node, except: Set(plan.lost)), as: .repair)
         // The operation had no effect. The error undoes it with the transaction, so that no other node ever sees it.
         guard node.base.replacementStart?.key != replacement.system.key else { throw Self.unready }
       }
@@ -66,6 +67,21 @@ extension RecoverQuorumCommand {
     try report(plan, (verdict, viewKey))
   }
 
+  /// Takes the node's log as it is, unless something shows that its end is missing.
+  private func endRecovery(of node: RegistryNode, _ live: LiveStatus?) throws {
+    let claimed = live?.logs.first { $0.key == node.localKey }?.remoteLength ?? 0
+    guard claimed <= node.base.local?.length ?? 0 else {
+      throw ToolError(
+        .temporary, "a peer has more of this node's log", hint: "run this again when the node has fetched it")
+    }
+    do { try node.appendVote(as: .repair) } catch let refusal as AppendRefusal where refusal.state == .recovering {
+      throw ToolError(
+        .refused, "the end of this node's log is missing: entries of other members refer to it",
+        hint: "run this at another remaining node, or make a backup here and run `registry-admin restore --new-cluster`"
+      )
+    }
+  }
+
   private func isCarriedOut(_ plan: Plan) -> Bool {
     !isDryRun && plan.replacement != nil && (plan.refusal == nil || isForced)
   }
@@ -80,7 +96,7 @@ extension RecoverQuorumCommand {
     let members = try node.members()
     let status = try node.base.status()
     guard let local = node.localKey, members.contains(where: { $0.key == local && !$0.member.isRemoved }),
-      node.base.isWritable || isDryRun
+      node.base.isRecovering ? isForced : node.base.isWritable || isDryRun
     else {
       throw Recovery.unwritable(node)
     }

@@ -34,6 +34,9 @@ final class ModelLoad {
 
   var isIdle: Bool { publishers.allSatisfy { $0.publication == nil } }
 
+  /// The drives on an older disk may be shorter than at the peers, so the publishers begin new ones there.
+  func forgetDrives(of node: SimulatedNode) { for publisher in publishers { publisher.drives[node.index] = nil } }
+
   func synced(_ node: SimulatedNode) { for publisher in publishers { publisher.publication?.synced(node) } }
 
   func begin(until end: UInt64) {

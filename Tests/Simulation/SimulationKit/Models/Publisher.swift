@@ -17,7 +17,7 @@ final class Publisher {
   private unowned let world: World
   private var generator: SeededGenerator
   /// By the index of the node.
-  private var drives: [Int: Fixed32] = [:]
+  var drives: [Int: Fixed32] = [:]
   /// The seed of each file's content. Small ones occur at all publishers.
   private var files: [UInt64] = [0, 1, 2]
 

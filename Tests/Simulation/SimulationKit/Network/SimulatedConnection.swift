@@ -20,6 +20,8 @@ final class SimulatedConnection: MuxCarrier {
   var stream: ReplicationStream?
   /// The exchange of cards, in which nodes describe themselves and others.
   var cards: CardPeer?
+  /// When to decide again about a peer that is isolated; nil for any other.
+  var reviewTime: UInt64?
   private var earlyFrames: [[UInt8]] = []
   private(set) var needsFlush = false
 

@@ -1,6 +1,6 @@
 import TestSupport
 
-/// Connects a process to all nodes that are older, as with `--peer`, over the connections of the ``Network``.
+/// Connects a process to its ``SimulatedNode/peers``, as with `--peer`, over the connections of the ``Network``.
 final class AddressWiring: Wiring {
   private unowned let process: NodeProcess
   private var dialer: Dialer
@@ -13,7 +13,13 @@ final class AddressWiring: Wiring {
   private var owner: SimulatedNode { process.owner }
   private var network: Network { owner.world.network }
 
-  func start() { for index in 0..<owner.index { dialer.add(index, at: process.now) } }
+  func start() {
+    for peer in owner.peers { dialer.add(peer.index, at: process.now) }
+    // A real node dials the addresses in the heartbeats of all members. Once is enough for them to answer in time.
+    for node in owner.world.trusted where owner.dialsAll && node.index > owner.index {
+      network.dial(from: owner, to: node)
+    }
+  }
 
   var nextDeadline: UInt64? { dialer.nextDeadline }
 
@@ -24,6 +30,11 @@ final class AddressWiring: Wiring {
 
   func send(_ output: [(connection: SimulatedConnection, frames: [[UInt8]])]) {
     for (connection, frames) in output { network.send(frames, from: connection, at: owner.disk.time) }
+  }
+
+  func close(_ connection: SimulatedConnection) {
+    network.ended(connection, isSilent: false)
+    owner.lost(connection)
   }
 
   func stop(isPowerCut: Bool) {

@@ -8,21 +8,21 @@ import RegistryNode
 import Replication
 import TestSupport
 
-/// The process on a machine: a registry's node with all its parts, as in the real daemon, but with a virtual disk,
-/// clock and network.
+/// The process on a machine: the `NodeAssembly` of the real daemon, with a virtual disk, clock and network.
 final class NodeProcess {
   unowned let owner: SimulatedNode
   let store: Corestore
   let node: RegistryNode
-  let service: RegistryService
-  let driver: NodeDriver
-  let replicator: StoreReplicator
+  var service: RegistryService { assembly.service }
+  var driver: NodeDriver { assembly.driver }
+  var replicator: StoreReplicator { driver.replicator }
   private(set) var connections: [SimulatedConnection] = []
   private(set) lazy var wiring: any Wiring =
     owner.world.datagrams.map { TopicWiring(self, $0, generator) } ?? AddressWiring(self, generator)
   private let generator: SeededGenerator
-  private let calls: RequestScheduler
-  private let gate: ConnectionGate
+  private let assembly: NodeAssembly
+  private var calls: RequestScheduler { assembly.calls }
+  private var gate: ConnectionGate { assembly.gate }
   /// When the gate of a private registry next looks at its decisions, as a server's does every second.
   private var reviewTime: UInt64?
   /// The calls that have arrived in this step.
@@ -35,36 +35,34 @@ final class NodeProcess {
     store.context.clock = { [unowned owner] in owner.milliseconds }
     node = try RegistryNode(
       store, bootstrap: owner.world.baseKey, founding: owner.world.definition, programs: owner.program)
-    service = RegistryService(node, rights: RegistryRights(unnamedWriters: .all, administrators: [Fixed32()]))
-    replicator = StoreReplicator(store: store, settings: NodeDriver.replicationSettings)
+    node.run = owner.run
     var settings = NodeDriver.Settings()
     // The interval of the tools, where the time matters. A longer one makes long worlds cheaper.
     settings.acknowledging.intervalMilliseconds = owner.world.definition == nil ? 200 : 10
-    if owner.world.stranger == owner.index { settings.writeDelayMilliseconds = 0 }
+    if owner.world.nonParticipant == owner.index { settings.writeDelayMilliseconds = 0 }
     settings.name = NodeName(nearest: owner.name)
     settings.sharesDrives = owner.world.definition == nil
     settings.copies.limit = owner.world.models.limit(of: owner)
     (settings.copies.restMilliseconds, settings.trashMilliseconds) = (10_000, 20_000)
-    driver = NodeDriver(
-      node, replicator: replicator, settings: settings, generator: SeededGenerator(seed: owner.generator.next()))
-    generator = SeededGenerator(seed: owner.generator.next())
-    calls = RequestScheduler(driver, service, writeMilliseconds: 10_000) { [unowned owner] in owner.milliseconds }
     if owner.world.isPrivate, owner.index == 0 { try node.adopt(node.privacy().turned(private: true)) }
-    gate = try ConnectionGate(driver, owner.world.readers, ownKeys: [])
-    // It dials these, as with `--peer`.
-    gate.vouched = Set(owner.world.nodes[..<owner.index].map(\.publicKey))
+    assembly = try NodeAssembly(
+      node, settings, rights: owner.world.rights, generator: SeededGenerator(seed: owner.generator.next()),
+      writeMilliseconds: 10_000
+    ) { [unowned owner] in owner.milliseconds }
+    generator = SeededGenerator(seed: owner.generator.next())
+    gate.vouched = Set(owner.peers.map(\.publicKey))
     if node.base.isRecovering { gate.vouched.formUnion(owner.knownMembers) }
     reviewTime = owner.world.isPrivate ? 0 : nil
-    calls.runStep = { [unowned calls] step in
-      step()
-      calls.wake()
-    }
-    driver.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
-    driver.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
+    assembly.onEvent = { [unowned owner] in owner.world.note("\(owner.name): \($0)") }
+    assembly.onNotice = { [unowned owner] text, _ in owner.world.note("\(owner.name): \(text)") }
   }
 
   func start() throws {
-    driver.start(at: now)
+    assembly.start { [unowned owner] in
+      owner.world.note("\(owner.name) is refused")
+      guard owner.original == nil else { return }
+      owner.world.scheduler.after(0) { throw Violation("\(owner.name) is refused, although it is not a clone") }
+    }
     wiring.start()
   }
 
@@ -114,7 +112,8 @@ final class NodeProcess {
 
   var now: UInt64 { owner.milliseconds }
   var nextDeadline: UInt64? {
-    [driver.nextDeadline, wiring.nextDeadline, calls.nextDeadline, reviewTime].compactMap { $0 }.min()
+    ([driver.nextDeadline, wiring.nextDeadline, calls.nextDeadline, reviewTime] + connections.map(\.reviewTime))
+      .compactMap { $0 }.min()
   }
 
   /// All deadlines, for the report of a failure.
@@ -125,7 +124,11 @@ final class NodeProcess {
   }
 
   func expire() throws {
-    if let time = driver.nextDeadline, time <= now { driver.expire(at: now) }
+    if let time = driver.nextDeadline, time <= now { assembly.step { driver.expire(at: now) } }
+    for connection in connections where connection.reviewTime ?? .max <= now {
+      connection.reviewTime = now + 1_000
+      connection.cards?.review(now: now)
+    }
     if let time = calls.nextDeadline, time <= now {
       owner.ringWasWork()
       calls.expire()
@@ -142,8 +145,7 @@ final class NodeProcess {
   func finishStep() throws {
     try wiring.deliver()
     replicator.readCompleted()
-    driver.received(at: now)
-    calls.wake()
+    assembly.step { driver.received(at: now) }
     if !asked.isEmpty { calls.answer(exchange(&asked, with: [])) }
     let answers = answers
     self.answers.removeAll()
@@ -159,21 +161,20 @@ final class NodeProcess {
 
   func opened(_ connection: SimulatedConnection) throws {
     connections.append(connection)
-    let pass = gate.open(to: connection.remote.publicKey) { [unowned owner, weak connection] in
-      guard let connection, connection.isOpen else { return }
-      owner.world.network.ended(connection, isSilent: false)
-      owner.lost(connection)
+    let close = { [unowned self, weak connection] in
+      if let connection, connection.isOpen { wiring.close(connection) }
     }
+    let (key, pass) = (connection.remote.publicKey, assembly.admit(connection.remote.publicKey, close: close))
     connection.pass = pass
+    // The heartbeat channel opens first, so that the peer can isolate this node before it opens a log.
+    connection.cards = driver.cards.attach(
+      connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: key,
+      isStranger: !pass.isAdmitted)
+    connection.cards?.disconnect = close
     if pass.isAdmitted {
       connection.stream = replicator.attach(
-        connection, role: connection.role, handshakeHash: connection.handshakeHash,
-        remotePublicKey: connection.remote.publicKey, now: now)
+        connection, role: connection.role, handshakeHash: connection.handshakeHash, remotePublicKey: key, now: now)
     }
-    connection.cards = driver.cards.attach(
-      connection, role: connection.role, handshakeHash: connection.handshakeHash,
-      remotePublicKey: connection.remote.publicKey)
-    if !pass.isAdmitted { connection.cards?.standing = .stranger }
     for frame in connection.takeEarlyFrames() { try received(frame, on: connection) }
   }
 
@@ -184,9 +185,15 @@ final class NodeProcess {
       try connection.mux.receive(frame)
       while let event = connection.mux.nextEvent() {
         if case .offered(let key) = event {
-          if try connection.stream?.answer(key, now: now) == false { connection.mux.reject(key) }
+          if try connection.reviewTime != nil || connection.stream?.answer(key, now: now) == false {
+            connection.mux.reject(key)
+          }
         } else if let cards = connection.cards, cards.owns(event) {
           try cards.handle(event, now: now)
+          if cards.isolation != nil, connection.reviewTime == nil {
+            connection.stream?.close()
+            connection.reviewTime = now + 1_000
+          }
         } else {
           try connection.stream?.handle(event, now: now)
         }

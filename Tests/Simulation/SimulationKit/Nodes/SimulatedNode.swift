@@ -24,6 +24,11 @@ final class SimulatedNode {
   /// The length of that log that survives a power failure.
   private(set) var durableLength: UInt64 = 0
   var clock = SkewedClock()
+  /// The machine whose disk this one is a clone of.
+  private(set) weak var original: SimulatedNode?
+  private var bootCount: UInt64 = 0
+  /// Whether it also dials the younger nodes when it starts.
+  var dialsAll = false
   /// Whether the machine is lost permanently.
   var isLost = false
   /// Whether the disk was replaced by an old image.
@@ -46,18 +51,35 @@ final class SimulatedNode {
   /// The number of steps, to check that idle nodes do little.
   private(set) var stepCount = 0
 
-  init(_ index: Int, _ world: World, seed: UInt64, syncsCommits: Bool) {
+  init(_ index: Int, _ world: World, seed: UInt64, syncsCommits: Bool, secrets: MemorySecrets? = nil) {
     self.index = index
     self.world = world
     name = "n\(index)"
     generator = SeededGenerator(seed: seed)
     disk = VirtualDisk(syncsCommits: syncsCommits)
-    secrets = MemorySecrets(primaryKey: Blake2b.hash(generator.bytes(32)))
+    let primaryKey = Blake2b.hash(generator.bytes(32))
+    self.secrets = secrets ?? MemorySecrets(primaryKey: primaryKey)
     disk.onSync = { [unowned self] in
       durableLength = localHead?.length ?? 0
       self.world.models.synced(self)
     }
   }
+
+  convenience init(cloning original: SimulatedNode, index: Int, seed: UInt64) {
+    self.init(index, original.world, seed: seed, syncsCommits: true, secrets: original.secrets)
+    (self.original, clock) = (original, original.clock)
+  }
+
+  /// The nodes that it dials, as with `--peer`: all older ones.
+  var peers: [SimulatedNode] { world.nodes.filter { $0.index < index && $0 !== original } }
+
+  /// The run of the process that starts now. Each boot of each machine is another place.
+  var run: NodeRun {
+    NodeRun(
+      id: (milliseconds / 1_000) << 30 | UInt64(index << 16 | incarnation), place: UInt64(index) << 32 | bootCount)
+  }
+
+  func reboot() { bootCount += 1 }
 
   /// The current head of the node's own log on the disk.
   var localHead: Head? {
@@ -111,6 +133,7 @@ final class SimulatedNode {
     withExtendedLifetime(process) { process.wiring.stop(isPowerCut: isPowerCut) }
     if isPowerCut {
       let lost = disk.cutPower(at: now) { losesAllItCan ? 0 : Int.random(in: 0...$0, using: &generator) }
+      reboot()
       world.note("\(name) loses power and \(lost) commits")
     } else {
       disk.endProcess(at: now)

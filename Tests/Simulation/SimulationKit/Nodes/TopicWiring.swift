@@ -80,6 +80,10 @@ final class TopicWiring: Wiring {
     }
   }
 
+  func close(_ connection: SimulatedConnection) {
+    ends.first { $0.connection === connection }?.stream.close("isolated")
+  }
+
   /// Peers hear nothing of a process that is killed, even if its machine goes on.
   func stop(isPowerCut: Bool) { network.bind(member.node.settings, nil) }
 }

@@ -9,6 +9,8 @@ protocol Wiring: AnyObject {
   func deliver() throws
   /// Sends the frames of a step, when the process has finished waiting for its disk.
   func send(_ output: [(connection: SimulatedConnection, frames: [[UInt8]])])
+  /// Ends a connection. The process hears of that in a later step.
+  func close(_ connection: SimulatedConnection)
   /// Called when the process has ended.
   func stop(isPowerCut: Bool)
 }

@@ -25,7 +25,7 @@ struct SteadyPlan: CustomStringConvertible {
   let isEvenlySpaced: Bool
   let isOneWriting: Bool
   /// An indexer that takes no turns, as one in JavaScript, and votes so often in a round trip whether that helps or not.
-  private(set) var stranger: (index: Int, votes: UInt64)?
+  private(set) var nonParticipant: (index: Int, votes: UInt64)?
   /// An indexer whose round trips take so many milliseconds longer during the trouble.
   private(set) var slow: (index: Int, trip: UInt64)?
 
@@ -38,7 +38,7 @@ struct SteadyPlan: CustomStringConvertible {
     // What counts is the number of writes in one trip. Simulated steps take no time, so no node falls behind and takes
     // several at once: each is applied again for nearly each other one.
     rate = min(pick(1, 3, 5) * 1_000 / trip, indexerCount + plainCount > 3 && !isOneWriting ? 30 : 100)
-    if seed / 4 % 3 == 0 { stranger = (Int.random(in: 0..<indexerCount, using: &generator), pick(0, 1, 2)) }
+    if seed / 4 % 3 == 0 { nonParticipant = (Int.random(in: 0..<indexerCount, using: &generator), pick(0, 1, 2)) }
     // The others must be a majority. The first indexer is chosen most often, since it leads the turns.
     if seed / 4 % 3 == 2, trouble == .none || trouble == .outage && indexerCount == 5 {
       slow = (pick(0, 0, 1, 2), pick(700, 1_200, 2_000, 4_000))
@@ -48,7 +48,7 @@ struct SteadyPlan: CustomStringConvertible {
   var description: String {
     "\(indexerCount)+\(plainCount) nodes, \(isUnequal ? "up to " : "")\(trip) ms, \(rate)/s "
       + "\(isEvenlySpaced ? "evenly" : "at random") at \(isOneWriting ? "one" : "each"), trouble \(trouble)"
-      + (stranger.map { ", n\($0.index) takes no turns and votes \($0.votes) times a trip" } ?? "")
+      + (nonParticipant.map { ", n\($0.index) takes no turns and votes \($0.votes) times a trip" } ?? "")
       + (slow.map { ", n\($0.index) is \($0.trip) ms slower" } ?? "")
   }
 }

@@ -49,7 +49,7 @@ package final class SteadyWorld {
     try found()
     let third = max(UInt64(world.settings.minutes * 20_000_000), Self.second)
     var victim = world.nodes[Int.random(in: 0..<plan.indexerCount, using: &generator)]
-    if let (index, votes) = plan.stranger {
+    if let (index, votes) = plan.nonParticipant {
       // Nothing can become final if a majority needs an indexer that never pauses.
       if plan.indexerCount == 3, plan.trouble == .outage { victim = world.nodes[index] }
       if votes > 0 { vote(at: world.nodes[index], every: max(plan.trip, 50) * 1_000 / votes) }
@@ -78,7 +78,7 @@ package final class SteadyWorld {
 
   private func found() throws {
     world.definition = try Tally.definition()
-    world.stranger = plan.stranger?.index
+    world.nonParticipant = plan.nonParticipant?.index
     try world.found()
     for _ in 0..<plan.plainCount {
       let node = try world.addNode()
@@ -214,7 +214,7 @@ package final class SteadyWorld {
   private var signingLimit: UInt64 {
     // The indexers wait a second for one that has fallen silent, and may need two attempts to agree on a slow one.
     // The entries of an indexer that takes no turns are linked only in every second one.
-    let trips: UInt64 = plan.stranger == nil && plan.slow == nil ? 10 : 14
+    let trips: UInt64 = plan.nonParticipant == nil && plan.slow == nil ? 10 : 14
     let pause = plan.slow != nil ? 6 * Self.second : plan.trouble == .none ? Self.second / 2 : 3 * Self.second
     return trips * 1_000 * plan.trip + pause
   }

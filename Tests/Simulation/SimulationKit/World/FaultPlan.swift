@@ -1,6 +1,8 @@
 import CompactEncoding
 import Corestore
 import Hypercore
+import NodeAdmin
+import RegistryNode
 import TestSupport
 
 /// Decides which faults happen, and when.
@@ -22,7 +24,7 @@ final class FaultPlan {
   /// How often each fault happened, by name.
   var counts: [String] { tally.sorted { $0.key < $1.key }.map { "\($0.key):\($0.value)" } }
 
-  var hasWiped: Bool { tally["wipe"] != nil }
+  func has(_ name: String) -> Bool { tally[name] != nil }
 
   func count(_ name: String) { tally[name, default: 0] += 1 }
 
@@ -50,9 +52,13 @@ final class FaultPlan {
     next()
   }
 
-  /// Ends all faults: all machines that are not lost run and can reach each other.
   func end() throws {
     endTime = world.scheduler.now
+    try heal()
+  }
+
+  /// Ends the present faults: all machines that are not lost run and can reach each other.
+  private func heal() throws {
     world.network.divide([:])
     world.network.delay = 200...3_000
     world.datagrams?.damage = 0
@@ -70,7 +76,7 @@ final class FaultPlan {
     let longest = UInt64(min(max(world.settings.minutes * 6, 5), 30)) * 1_000_000
     world.scheduler.after(random(1_000_000..<longest)) { [self] in
       guard world.scheduler.now < endTime else { return }
-      try something()
+      if !world.diskCopies.isBusy { try something() }
       next()
     }
   }
@@ -140,6 +146,9 @@ final class FaultPlan {
     case .members: return try changeMembers()
     case .loss: return try lose()
     case .rewind: return rewind()
+    case .rollback, .clone: return try copyDisk(asClone: fault == .clone)
+    case .invite: return try invite()
+    case .compact: return compact()
     case .wipe: return try wipe()
     case .quorum: return try loseQuorum()
     default: return false
@@ -223,6 +232,14 @@ final class FaultPlan {
     if let key = node.localKey { try world.members.add(key) }
   }
 
+  private func invite() throws -> Bool {
+    guard world.trusted.count < world.settings.nodeCount + 2,
+      let inviter = try indexers()?.filter({ !$0.isLost && !$0.isRewound }).randomElement(using: &generator)
+    else { return false }
+    world.members.invite(try world.addNode(), at: inviter)
+    return true
+  }
+
   private func lose() throws -> Bool {
     guard let node = world.trusted.randomElement(using: &generator), try canSpare(node), let key = node.localKey else {
       return false
@@ -257,6 +274,34 @@ final class FaultPlan {
     return true
   }
 
+  // MARK: Disks
+
+  /// - Returns: false, since ``DiskCopies`` counts the fault when it has happened.
+  private func copyDisk(asClone: Bool) throws -> Bool {
+    guard world.datagrams == nil, world.trusted.count == world.living.count, let all = try indexers(), all.count > 1,
+      all.allSatisfy({ !$0.isLost }), let node = all.randomElement(using: &generator)
+    else { return false }
+    try heal()
+    world.diskCopies.begin(with: node, asClone: asClone)
+    return false
+  }
+
+  /// - Returns: false, since the fault counts only if the node has a history to delete.
+  private func compact() -> Bool {
+    guard let node = world.trusted.randomElement(using: &generator) else { return false }
+    let changeCount = random(0..<20)
+    node.post("is asked to compact") { [self] process in
+      // As for the command, it may fail because the disk is full or blocks are missing.
+      guard let plan = try? Compaction(process.node, keeping: changeCount), (try? plan.announce()) != nil else {
+        return
+      }
+      count("compact")
+      world.note("\(node.name) deletes \((try? plan.carryOut()) ?? 0) blocks before \(plan.cut.start)")
+      process.driver.committed(at: process.now)
+    }
+    return false
+  }
+
   /// Copies a disk and restores the copy later. The node then continues from the old state without noticing.
   private func rewind() -> Bool {
     guard let node = world.trusted.filter({ $0.isRunning }).randomElement(using: &generator) else { return false }
@@ -264,7 +309,9 @@ final class FaultPlan {
     world.note("the disk of \(node.name) is copied")
     later(10..<120) { [self] in
       // Wait until the other nodes have its newer blocks, so that they can notice the second history.
-      guard let key = node.localKey, !node.isLost, !node.isRewound, try canSpare(node), try areKnown(key) else {
+      guard let key = node.localKey, !node.isLost, !node.isRewound, !world.diskCopies.isBusy, try canSpare(node),
+        try areKnown(key)
+      else {
         return
       }
       node.stop(isPowerCut: false)
@@ -298,7 +345,7 @@ final class FaultPlan {
   }
 
   /// Whether the other trusted nodes have the writer's whole log.
-  private func areKnown(_ key: Fixed32) throws -> Bool {
+  func areKnown(_ key: Fixed32) throws -> Bool {
     let lengths = try world.trusted.map { node -> UInt64? in
       guard let store = node.process?.store, try store.has(key: key) else { return nil }
       return try store.get(key: key, isReadOnly: true).length

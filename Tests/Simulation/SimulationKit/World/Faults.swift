@@ -25,7 +25,7 @@ public struct Faults: OptionSet, Sendable, Hashable {
   public static let members = Faults(rawValue: 1 << 9)
   /// A node is lost permanently and replaced by a new one.
   public static let loss = Faults(rawValue: 1 << 10)
-  /// A node continues from an old image of its disk.
+  /// A node continues from an old image of its disk, without a reboot by which it could notice.
   public static let rewind = Faults(rawValue: 1 << 11)
   /// A node loses its database but not its secrets, and is started again.
   public static let wipe = Faults(rawValue: 1 << 12)
@@ -35,12 +35,21 @@ public struct Faults: OptionSet, Sendable, Hashable {
   public static let pause = Faults(rawValue: 1 << 14)
   /// A block of a node's copy of a version is damaged or lost.
   package static let rot = Faults(rawValue: 1 << 15)
+  /// A machine reboots with an older image of its disk, and stays a member.
+  package static let rollback = Faults(rawValue: 1 << 16)
+  /// An older image of a disk starts beside the original.
+  package static let clone = Faults(rawValue: 1 << 17)
+  /// A node joins with an invitation.
+  package static let invite = Faults(rawValue: 1 << 18)
+  /// A node deletes its history before a signed state.
+  package static let compact = Faults(rawValue: 1 << 19)
 
   /// The names of the faults on the command line.
   public static let names: [(name: String, fault: Faults)] = [
     ("crash", .crash), ("power", .power), ("disconnect", .disconnect), ("partition", .partition), ("lag", .lag),
     ("slow", .slow), ("full", .full), ("skew", .skew), ("duplicate", .duplicate), ("members", .members),
     ("loss", .loss), ("rewind", .rewind), ("wipe", .wipe), ("quorum", .quorum), ("pause", .pause), ("rot", .rot),
+    ("rollback", .rollback), ("clone", .clone), ("invite", .invite), ("compact", .compact),
   ]
 
   public static let all = Faults(names.map(\.fault))

@@ -1,5 +1,7 @@
 import Autobase
 import CompactEncoding
+import Corestore
+import Registry
 import RegistryNode
 import TestSupport
 
@@ -23,6 +25,25 @@ final class Operator {
   var isIdle: Bool { wishes.isEmpty && lostQuorum == nil }
 
   func add(_ key: Fixed32) throws { try wish(key, isMember: true) }
+
+  /// Lets a node join with an invitation. If that has no effect in time, as when the inviter fails, the operator adds it.
+  func invite(_ node: SimulatedNode, at inviter: SimulatedNode) {
+    guard let key = node.localKey else { return }
+    world.note("\(inviter.name) invites \(node.name)")
+    inviter.post("is asked for an invitation") { process in
+      let member = process.node
+      guard
+        let (invitation, _) = try? member.store.write({
+          try member.invite(through: LiveStatus(), lifetime: 86_400_000, isPlain: false)
+        })
+      else { return }
+      let call = RegistryService.Call(
+        caller: node.publicKey, method: NodeMethod.useInvitation.rawValue, value: key.bytes + invitation.secret)
+      process.ask(call) { _ in }
+    }
+    wishes.append((key, true))
+    world.scheduler.after(20_000_000) { [self] in try look() }
+  }
 
   func remove(_ key: Fixed32) throws {
     removed.insert(key)

@@ -20,6 +20,8 @@ public final class World {
   /// Nil unless the nodes find each other in a DHT.
   let datagrams: DatagramNetwork?
   private(set) var nodes: [SimulatedNode] = []
+  /// The machines that have run the clone of a node's disk.
+  var clones: [SimulatedNode] = []
   private(set) lazy var checker = Checker(self)
   private(set) lazy var versions = VersionChecker(self)
   private var trace = Trace()
@@ -28,15 +30,18 @@ public final class World {
   /// The database of a ``SteadyWorld``; nil for the registry.
   var definition: Definition?
   /// The index of a node that takes no turns.
-  var stranger: Int?
+  var nonParticipant: Int?
+  /// False takes a guard out, to show that worlds notice: a machine that is rolled back then seems not to have rebooted.
+  package var noticesReboots = true
   /// Every fourth registry whose nodes connect by address is private.
   var isPrivate: Bool { settings.seed % 4 == 0 && datagrams == nil && definition == nil }
   /// The rights that the operator has given at all nodes.
-  let readers = Rights()
+  let rights = Rights(RegistryRights(unnamedWriters: .all, administrators: [Fixed32()]))
   var generator: SeededGenerator
   lazy var load = Load(self, SeededGenerator(seed: generator.next()))
   lazy var members = Operator(self, SeededGenerator(seed: generator.next()))
   lazy var faults = FaultPlan(self, SeededGenerator(seed: generator.next()))
+  private(set) lazy var diskCopies = DiskCopies(self, SeededGenerator(seed: settings.seed &+ 1))
   private(set) lazy var models = ModelLoad(self)
   private(set) var callers: [Caller] = []
 
@@ -56,7 +61,7 @@ public final class World {
   }
 
   deinit {
-    for node in nodes { node.discard() }
+    for node in nodes + clones { node.discard() }
     scheduler.discard()
   }
 
@@ -84,7 +89,7 @@ public final class World {
   }
 
   /// Lets a node that is not a member read a private registry.
-  func letRead(_ node: SimulatedNode) { readers.add(Grant(.read), for: node.publicKey) }
+  func letRead(_ node: SimulatedNode) { rights.add(Grant(.read), for: node.publicKey) }
 
   // MARK: Phases
 
@@ -109,9 +114,11 @@ public final class World {
       steps = try rest()
       try welcome()
     } catch let violation as Violation {
-      // Only a node that has lost its database can be an indexer without a whole copy.
+      // Only a node that has lost its database, or a part of it, can be an indexer without a whole copy.
       guard let lost = try Agreement(self).lostBlock() else { throw violation }
-      guard faults.hasWiped else { throw Violation("no copy is left of \(lost), so \(violation)") }
+      guard faults.has("wipe") || faults.has("rollback") else {
+        throw Violation("no copy is left of \(lost), so \(violation)")
+      }
       lostCause = lost
     }
     return Report(
@@ -140,11 +147,13 @@ public final class World {
     try faults.end()
     load.end()
     let start = scheduler.now
-    try wait(seconds: World.recoverySeconds, "all nodes agree") { try members.isIdle && Agreement(self).isReached() }
+    try wait(seconds: World.recoverySeconds, "all nodes agree") {
+      try members.isIdle && !diskCopies.isBusy && Agreement(self).isReached()
+    }
     let recovered = scheduler.now - start
     try settleCopies()
     try Agreement(self).checkEntries(load)
-    try Agreement(self).checkHistories(callers)
+    if !faults.has("compact") { try Agreement(self).checkHistories(callers) }
     return recovered / 1_000_000
   }
 

@@ -33,7 +33,8 @@ package struct PendingJoins {
   ///
   /// - Returns: for each node that is up, nil if it is no longer pending, or why it cannot be added yet.
   package func add(card: @escaping (Fixed32) -> NodeCard?, where isUp: (Fixed32) -> Bool) -> [String?] {
-    ((try? all()) ?? []).filter(isUp).map { key in
+    guard node.decision(for: .housekeeping) == .append else { return [] }
+    return ((try? all()) ?? []).filter(isUp).map { key in
       do {
         try node.store.write {
           try node.base.advance()
@@ -41,7 +42,7 @@ package struct PendingJoins {
           guard let item = try Invitations(of: node).items.last(where: { $0.user == key }),
             try node.base.member(key)?.isRemoved != false
           else { return }
-          try node.append(addition(of: key, isPlain: item.isPlain, card))
+          try node.append(addition(of: key, isPlain: item.isPlain, card), as: .housekeeping)
         }
         return nil
       } catch {

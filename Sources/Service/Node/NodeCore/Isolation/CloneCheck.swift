@@ -153,15 +153,12 @@ package final class CloneCheck {
   // MARK: This run
 
   /// Begins recovery if a member that isolates this node has more of this node's log. An isolated node gets no logs, so
-  /// an older copy of the disk would not notice that the end of its log is missing, and would keep writing. Its drives
-  /// may be stale, too.
+  /// an older copy of the disk would not notice that the end of its log is missing, and would keep writing.
   func heldBack(by peer: CardPeer, withLength length: UInt64) {
-    let isShort = try? node.base.reading { !node.base.isRecovering && node.base.local?.length ?? .max < length }
+    let isShort = try? node.base.reading { node.base.local?.length ?? .max < length }
     // If the store fails, the peer repeats its message in a second.
-    guard isShort == true, member(at: peer) != nil, (try? node.store.beginDoubt()) != nil,
-      (try? node.base.beginRecovery()) != nil
-    else { return }
-    exchange.onNotice("A peer has more of my log. I write nothing until my peers confirm where it ends", "recovering")
+    guard isShort == true, member(at: peer) != nil, (try? node.recoverFromOlderDisk()) == true else { return }
+    exchange.onNotice(RegistryNode.olderDiskNotice, "recovering")
   }
 
   private func seniority(_ now: UInt64) -> UInt64 { now - min(now, exchange.listeningSince ?? now) }

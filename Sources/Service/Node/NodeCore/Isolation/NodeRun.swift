@@ -10,6 +10,8 @@ package struct NodeRun: Equatable, Sendable {
   /// Identifies the store's folder on this machine until it reboots. The store's lock lets only one run live in a
   /// place, so peers need not check a restart there.
   package let place: UInt64
+
+  package init(id: UInt64, place: UInt64) { (self.id, self.place) = (id, place) }
 }
 
 extension NodeRun {

@@ -134,26 +134,3 @@ package final class FeatureGate {
     }
   }
 }
-
-extension RegistryNode {
-  /// Appends and applies operations as one atomic batch.
-  ///
-  /// - Returns: the new length of the node's log.
-  @discardableResult
-  package func append(_ operations: [FeatureGate.Admitted]) throws -> UInt64 {
-    if !operations.isEmpty { try requireFitForVote() }
-    return try base.append(operations.map { try $0.operation.encoded() })
-  }
-
-  /// The first log entry of a new indexer gives it its vote.
-  func requireFitForVote() throws {
-    guard base.withholdsFirstNode else { return }
-    if try DivergenceReport(self).hasDiverged { throw AutobaseError.notWritable }
-    if let name = records.programs(missingIn: application.programs?.list).first {
-      throw CannotApply.program(
-        "the node gets its vote, and writes, only once it has programs/\(name) (\(records.advice(forMissing: [name])))")
-    }
-    throw RegistryFailure.missingBlock(
-      "The node is still fetching or checking the view, and gets its vote only after that")
-  }
-}

@@ -55,6 +55,7 @@ public struct NodeStatus: Sendable {
       if divergence?.isFitToVote != false { waits += membershipWaits(admission, name) }
     }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
+    waits += logWaits(node)
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
       waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")))

@@ -77,7 +77,8 @@ extension NodeWait {
     case .conflict(let log): self.init(.frozen, text, from: [log])
     case .obstacle(.interrupted): self.init(.interrupted, text)
     case .obstacle(.storeFailed): self.init(.store, text)
-    case .obstacle(.recovering): self.init(.recovery, text + "; " + Self.recoveryAdvice)
+    case .obstacle(.recovering(length: 0)): self.init(.recovery, text + "; " + Self.recoveryAdvice)
+    case .obstacle(.recovering): self.init(.recovery, text + ": " + AppendRefusal(state: .recovering).remedy)
     case .obstacle(.fastForwarding): self.init(.fastForward, text)
     case .obstacle(.missingBlocks): self.init(.viewBlocks, text)
     }

@@ -1,7 +1,7 @@
 extension NodeStatus {
   /// Why a node waits, or what is wrong with it. Programs rely on the raw values; `registry-admin(1)` explains them.
   package enum Reason: String, CaseIterable, Sendable {
-    case bootstrap, membership, joining, recovery, interrupted, store, program, node, stage
+    case bootstrap, membership, joining, recovery, unconfirmed, interrupted, store, program, node, stage
     case diskFull = "disk-full"
     case diskLow = "disk-low"
     case firstNode = "first-node"
@@ -48,7 +48,7 @@ extension NodeStatus {
         .backup, .compaction, .clock:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
-        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream:
+        .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed:
         .harmless
       }
     }

@@ -61,7 +61,7 @@ struct ClusterAdmission {
     try node.store.write {
       try node.base.advance()
       guard let plan = try plan() else { return nil }
-      try node.append(plan.operations)
+      try node.append(plan.operations, as: .housekeeping)
       return plan
     }
   }

@@ -210,7 +210,7 @@ final class ClusterMonitor: @unchecked Sendable {
       guard try host.status().obstacles.isEmpty, try driver.node.base.reading(admission.plan) != nil else { return }
       (target.readySince, target.refusal) = (since, "")
       guard now >= since + UInt64(admission.rank) * Self.turnMilliseconds, driver.isWriteLockFree,
-        let plan = try admission.append()
+        driver.node.decision(for: .housekeeping) == .append, let plan = try admission.append()
       else { return }
       host.tick { driver.committed(at: now) }
       let replaced = plan.replaced.map { " in place of \(KeyIdentifier.encode($0))" }.joined(separator: " and")

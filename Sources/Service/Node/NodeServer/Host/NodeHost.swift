@@ -15,10 +15,12 @@ import Transport
 
 /// Runs the node of a store, or one of its stages: its calls, the replication of its logs, and its timers.
 package final class NodeHost: @unchecked Sendable {
-  package let node: RegistryNode
-  package let driver: NodeDriver
-  package let service: RegistryService
-  package let calls: RequestScheduler
+  private let assembly: NodeAssembly
+  package var node: RegistryNode { assembly.node }
+  package var driver: NodeDriver { assembly.driver }
+  package var service: RegistryService { assembly.service }
+  package var calls: RequestScheduler { assembly.calls }
+  var gate: ConnectionGate { assembly.gate }
   package let directory: String
   package let index: IndexUpdater
   /// The key pair by which callers know the node.
@@ -37,13 +39,10 @@ package final class NodeHost: @unchecked Sendable {
   let relay: StoreSocket?
   let tools: StoreSocket
   let rights: Rights
-  let gate: ConnectionGate
   var peers: PeerKeeper?
   var monitor: ClusterMonitor?
   private let reporter: Reporter
   private let programs: @Sendable (Corestore) -> (any OperationPrograms)?
-  private var grants = GrantFollower()
-  private var hasReportedGrants = false
   private var lock: NodeLock?
   private var topics: NodeTopics?
   private var driveTopics: DriveTopics?
@@ -66,8 +65,6 @@ package final class NodeHost: @unchecked Sendable {
   private let isRefused = Atomic(false)
   /// Whether the last status request to the peers stage timed out.
   private var isPeerStageSilent = false
-  /// When to store the length of the node's log again.
-  private var noteTime: UInt64 = 0
 
   /// Makes this process the node of the store, or a stage of it.
   ///
@@ -85,7 +82,7 @@ package final class NodeHost: @unchecked Sendable {
     let orders = stage == nil || stage == .order
     let ownPrograms = programs(store)
     ownPrograms?.stopBlocking()
-    node = try RegistryNode(
+    let node = try RegistryNode(
       store, bootstrap: nil, founding: nil, programs: ownPrograms,
       applier: configuration.application.map { .program($0) } ?? (orders ? .rule : .stage),
       cacheByteCount: configuration.cacheByteCount)
@@ -95,36 +92,18 @@ package final class NodeHost: @unchecked Sendable {
     relay = try orders ? nil : StoreSocket(.relay, of: store, directory: directory)
     tools = try StoreSocket(.tools, of: store, directory: directory)
     rights.add(Grant(.write, name: "store"), for: tools.keyPair.publicKey)
-    var replication = NodeDriver.replicationSettings
-    // The stages pass the store's write lock around all the time, and each holds it for about a millisecond.
-    if stage != nil { replication.core.turnMilliseconds = 1 }
-    // Longer than it takes to store the sections that are in flight.
-    replication.core.yieldMilliseconds = 250
-    if settings.sharesDrives {
-      (replication.core.maximumBytesInFlight, replication.core.gatheringMilliseconds) = (16 << 20, 50)
-    }
-    driver = NodeDriver(
-      node, replicator: StoreReplicator(store: store, settings: replication), settings: settings,
-      generator: DelayGenerator(), notes: notes)
-    service = RegistryService(node, rights: rights.last.rights, software: settings.software)
+    assembly = try NodeAssembly(
+      node, settings, rights: rights, notes: notes, relayKey: relay?.keyPair.publicKey, generator: DelayGenerator(),
+      writeMilliseconds: UInt64(store.patienceMilliseconds), scale: TimeScale.scaled
+    ) { TransportLoop.now }
     index = IndexUpdater(node, directory: directory, reporter)
-    service.index = index.index
-    calls = RequestScheduler(
-      driver, service, writeMilliseconds: UInt64(store.patienceMilliseconds), scale: TimeScale.scaled
-    ) {
-      TransportLoop.now
-    }
-    driver.cards.contact.tools = try store.keyPair(named: "replicate").publicKey
-    gate = try ConnectionGate(
-      driver, rights, ownKeys: Set([driver.cards.contact.tools, relay?.keyPair.publicKey].compactMap(\.self)))
     joined = try node.joined()
     self.reporter = reporter
+    service.index = index.index
+    assembly.onEvent = { reporter.happened($0, node) }
+    assembly.onNotice = { reporter.notice($0, event: $1) }
+    assembly.onProblem = { reporter.problem($0) }
     jobs = configuration.jobs.map { JobScheduler($0, of: self, reporter, at: TransportLoop.now) }
-    service.presentRights = { [unowned self] in
-      // Grants that have not arrived may have ended anonymous writes.
-      if let missing = followGrants(), rights.last.rights.unnamedWriters == .onThisMachine { throw missing }
-      return rights.current.rights
-    }
     if orders, node.base.isRecovering {
       reporter.notice(
         "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
@@ -162,36 +141,23 @@ package final class NodeHost: @unchecked Sendable {
       object["ready"] = .bool(status.obstacles.isEmpty)
       return JSON.object(object).utf8()
     }
-    service.isSilent = { [unowned self] writer in
-      guard !hasPeers else { return driver.cards.presence(of: writer, now: loop.now) == .silent }
-      return askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true
+    if !hasPeers {
+      service.isSilent = { [unowned self] writer in
+        askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true
+      }
     }
-    var wasRecovering = node.base.isRecovering
-    driver.onEvent = { [unowned self] event in
-      reporter.happened(event, node)
-      if node.base.isRecovering { wasRecovering = true }
-      guard event == .becameWriter, wasRecovering else { return }
-      wasRecovering = false
-      reporter.notice("My log is complete, and I can write again", event: "recovered")
+    assembly.onDeadline = { [unowned self] in alarm?.set(driver.nextDeadline) }
+    assembly.onStep = { [unowned self] in
+      onTick?()
+      index.follow()
     }
-    var report = LostFileReport()
-    driver.replicator.onUnreadableBlock = { [unowned self] log in
-      for problem in report.newProblems(of: log, in: node.store) { reporter.notice(problem, event: "lost-file") }
-      driver.copies?.damaged(log.key)
-    }
-    driver.onNotice = { [unowned self] in reporter.notice($0, event: $1) }
-    driver.copies?.onWake = { [unowned self] in alarm?.set(driver.nextDeadline) }
     driver.onRejection = { [unowned self] in reportIfForeign($0) }
     driver.onStored = { [unowned self] in setNeedsTick() }
-    let run = NodeRun(directory: directory)
-    driver.holdVotes(of: run)
-    tick { driver.start(at: loop.now) }
-    guard hasPeers else { return }
-    driver.begin(run, at: loop.now) { [unowned self] in
-      node.isRefusedClone = true
+    assembly.start { [unowned self] in
       RefusedClone(directory: directory).note()
       isRefused.store(true, ordering: .relaxed)
     }
+    guard hasPeers else { return }
     // A clone of a peer must not displace the connection to the peer's running process.
     peers?.needsConfirmation = { [weak self] in self?.driver.cards.hasRun(of: $0) == true }
     scrubber = LogScrubber(directory: directory, registry: registryKey, reporter) { [weak self] report in
@@ -242,16 +208,7 @@ package final class NodeHost: @unchecked Sendable {
   /// Runs `body`, a step of the driver. Then wakes all that depends on the node's state, and sets the next alarm.
   func tick(_ body: () -> Void) {
     assertOnThread()
-    if driver.problem != nil { node.store.tendReserve() }
-    node.store.context.turn {
-      body()
-      // A stage would have to reload the view for this, so it looks only when it must decide about a caller.
-      if stage == nil { followGrants() }
-      calls.wake()
-      onTick?()
-      index.follow()
-    }
-    gate.followCards()
+    assembly.step(body)
     backgroundApplier?.startPendingWork()
     alarm?.set(driver.nextDeadline)
     topics?.follow(view: driver.offeredViewKey, of: node)
@@ -261,31 +218,10 @@ package final class NodeHost: @unchecked Sendable {
     } else {
       stageSurvey?.collect(at: TransportLoop.now)
     }
-    guard let now = loop?.now, now >= noteTime else { return }
-    noteTime = now + 1_000
-    node.noteLength()
-    node.store.tendReserve()
   }
 
-  /// Updates ``rights`` from the grants in the view.
-  ///
-  /// - Returns: the error if they cannot be read. If blocks are missing, the node then fetches them.
-  @discardableResult
-  package func followGrants() -> (any Error)? {
-    guard stage != .order, case let before = grants.stamps else { return nil }
-    do { try grants.update(rights, from: node) } catch {
-      if !(error is LogError), !exchange(&hasReportedGrants, with: true) {
-        reporter.problem("cannot read the grants, so the last known ones apply: \(error)")
-      }
-      return error
-    }
-    hasReportedGrants = false
-    if grants.stamps != before {
-      driver.cards.settingStamps = grants.stamps
-      alarm?.set(driver.nextDeadline)
-    }
-    return nil
-  }
+  /// See ``NodeAssembly/followGrants()``.
+  package func followGrants() { assembly.followGrants() }
 
   /// Handles newly stored blocks of other writers after all sockets that are ready have been read.
   private func setNeedsTick() {
@@ -301,8 +237,7 @@ package final class NodeHost: @unchecked Sendable {
   func parts(with peer: Peer, on connection: Connection) -> [any ConnectionPart] {
     assertOnThread()
     guard monitor?.cluster.isCaller(peer) != true else { return [] }
-    followGrants()
-    let pass = gate.open(to: peer.publicKey) { [weak connection] in connection?.close() }
+    let pass = assembly.admit(peer.publicKey) { [weak connection] in connection?.close() }
     let passHolder = PassHolder(pass)
     guard pass.isAdmitted else {
       reporter.refused(

@@ -86,7 +86,6 @@ public final class NodeDriver {
 
   let settings: Settings
   let order: OrderPart?
-  var voteHold: VoteHold?
   let peers: PeerPart?
   let notes: StageNotes?
   package private(set) var signing = SigningClock()
@@ -100,6 +99,7 @@ public final class NodeDriver {
   private var holdTime: UInt64?
   private(set) var startTime: UInt64 = 0
   private var retryTime: UInt64?
+  private lazy var logEndCheck = LogEndCheck(node)
   private var flapDamper = FlapDamper()
   /// Why invited nodes were not added. Each reason is reported once.
   private var refusals: Set<String> = []
@@ -167,10 +167,7 @@ public final class NodeDriver {
     cards.onNotice = { [unowned self] in onNotice($0, $1) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
-    order?.peerState = { [unowned self] in
-      peers?.peerState(withOwnLog: node.base.isRecovering || voteHold?.isOn == true) ?? notes?.read(.peers)?.peerState
-        ?? ReplicationState()
-    }
+    order?.peerState = { [unowned self] in peerState() }
     peers?.onEvent = { [unowned self] in onEvent?($0) }
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
     peers?.onRejection = { [unowned self] in onRejection?($0) }
@@ -183,6 +180,11 @@ public final class NodeDriver {
     // earlier process matter.
     _ = node.answer(to: 0)
     advance(at: now)
+  }
+
+  private func peerState() -> ReplicationState {
+    peers?.peerState(withOwnLog: node.base.isRecovering || node.isInNewPlace) ?? notes?.read(.peers)?.peerState
+      ?? ReplicationState()
   }
 
   private func didStore() {
@@ -254,7 +256,7 @@ public final class NodeDriver {
   /// When to call ``expire(at:)``, in milliseconds; nil while nothing is scheduled.
   public var nextDeadline: UInt64? {
     // After a failure, the base does nothing before the retry.
-    let own = [order?.voter.nextDeadline, order?.advanceTime].compactMap { $0 }.min()
+    let own = [order?.voter.nextDeadline, order?.advanceTime, logEndCheck.nextDeadline].compactMap { $0 }.min()
     // While the store fails, the replica manager runs only at the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
     return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, flapDamper.dampingEnd].compactMap {
@@ -275,9 +277,9 @@ public final class NodeDriver {
     // The store may have failed in the work above. In an idle cluster, no other step would follow.
     if node.base.hasStoreFailed { retryTime = retryTime ?? now + settings.turnMilliseconds }
     if flapDamper.expire(at: now) || retryTime ?? .max <= now { return advance(at: now) }
-    guard retryTime == nil, let order else { return }
-    if order.advanceTime ?? .max <= now { advance(at: now) }
-    guard retryTime == nil, order.voter.isDue(now) else { return }
+    guard retryTime == nil else { return }
+    if min(order?.advanceTime ?? .max, logEndCheck.nextDeadline ?? .max) <= now { advance(at: now) }
+    guard retryTime == nil, let order, order.voter.isDue(now) else { return }
     attempt(at: now) {
       try requireFreeWriteLock()
       try order.vote(at: now)
@@ -319,6 +321,9 @@ public final class NodeDriver {
   /// Runs `body`, then informs peers, the application and the timer of the results. Every error of a step ends here.
   private func attempt(at now: UInt64, _ body: () throws -> Void) {
     flapDamper.now = now
+    // Before the step, which may fail for a long time, or store the end of a longer log.
+    let notice = logEndCheck.review(order == nil && peers == nil ? nil : peerState, at: now)
+    if let notice { onNotice(notice.text, notice.event) }
     func step() throws {
       try body()
       try order?.settle(at: now)
@@ -394,7 +399,7 @@ public final class NodeDriver {
       if let asked = calls?.question, asked > question { ask(asked, at: now) }
       (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
       mine.peerState = peers.peerState(
-        withOwnLog: voteHold?.isOn == true || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
+        withOwnLog: node.isInNewPlace || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
     } else {
       (mine.waits, mine.holdsWrites, mine.question) = (stageWaits(at: now), holdTime != nil, question)

@@ -21,8 +21,6 @@ final class OrderPart {
   /// The indexed length, and until when its last change shows that the node keeps up.
   private var progress: (length: UInt64, end: UInt64)
   private var countTime: UInt64?
-  /// When to review the ``VoteHold`` again. A peer that has no new block causes no step.
-  private var reviewTime: UInt64?
   /// Whether the last ordering skipped logs (see ``Lockstep/followed``), and since when they may be ordered.
   private var deferral: (isOn: Bool, end: UInt64?) = (false, nil)
   private var adoption = CutAdoption()
@@ -51,7 +49,7 @@ final class OrderPart {
   init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
     self.node = node
     self.settings = settings
-    voter = Voter(node.base, settings: settings, generator: generator)
+    voter = Voter(node, settings: settings, generator: generator)
     divergence = DivergenceDetector(node)
     moves = (node.base.fastForwardCount, node.base.length)
     progress = (node.base.indexedLength, 0)
@@ -64,7 +62,7 @@ final class OrderPart {
   /// When ``advance(at:together:)`` has work to do even if nothing happens.
   var advanceTime: UInt64? {
     [
-      node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, reviewTime, deferral.end,
+      node.base.fastForwardDeadline, node.base.recoveryDeadline, countTime, deferral.end,
       divergence.nextDeadline,
     ]
     .compactMap(\.self).min()
@@ -97,8 +95,7 @@ final class OrderPart {
     try fastForward(now)
     // If the end of the node's log may be lost, it writes again once peers have confirmed where the log ends.
     if node.base.isRecovering {
-      let mayEnd = !node.isMistakenForFounder && !node.isUnprovenFounder
-      try node.base.confirmLocalLength(mayEnd ? peerState().ownLog : [], now: now)
+      try node.base.confirmLocalLength(node.mayEndRecovery ? peerState().ownLog : [], now: now)
     }
   }
 
@@ -110,8 +107,6 @@ final class OrderPart {
 
   /// Updates voting, the divergence check, compaction and record counts after a step, or after a commit by calls.
   func settle(at now: UInt64) throws {
-    if let hold = voter.hold, hold.isOn { try hold.review(peerState(), at: now) }
-    reviewTime = voter.hold?.isOn == true ? now + 250 : nil
     try divergence.follow(at: now)
     try voter.update(at: now)
     let isDeferring = node.base.followed != nil

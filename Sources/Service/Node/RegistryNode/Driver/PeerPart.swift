@@ -111,10 +111,16 @@ final class PeerPart {
       peerState.system = Checkout(key: key, length: length)
     }
     if withOwnLog, let key = node.localKey, let core = replicator.core(discoveryKey(of: key)) {
-      peerState.ownLog = core.status.peers.filter(\.isOpen).map { .init(length: $0.length, isSynced: $0.hasSynced) }
-      let holders = core.status.peers.filter { $0.isOpen && $0.length > 0 }.map(\.number)
-      peerState.ownLogHolders = replicator.streams.filter { ($0.peer(of: core)?.number).map(holders.contains) == true }
-        .compactMap(\.remotePublicKey)
+      let (peers, ownLength) = (core.status.peers.filter(\.isOpen), core.log.length)
+      func holders(ofMoreThan length: UInt64) -> [Fixed32] {
+        let numbers = peers.filter { $0.length > length }.map(\.number)
+        return replicator.streams.filter { ($0.peer(of: core)?.number).map(numbers.contains) == true }
+          .compactMap(\.remotePublicKey)
+      }
+      peerState.ownLog = peers.map { .init(length: $0.length, isSynced: $0.hasSynced) }
+      (peerState.ownLogHolders, peerState.longerOwnLogHolders) = (
+        holders(ofMoreThan: 0), holders(ofMoreThan: ownLength)
+      )
     }
     return peerState
   }

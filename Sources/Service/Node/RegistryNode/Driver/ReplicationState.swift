@@ -10,6 +10,8 @@ struct ReplicationState: Equatable {
   var ownLog: [Autobase.LocalPeer] = []
   /// The server keys of the peers that have any of the node's own log.
   var ownLogHolders: [Fixed32] = []
+  /// Those of them that have more of it than the node. The `peers` stage acts on this itself, so its note leaves it out.
+  var longerOwnLogHolders: [Fixed32] = []
   /// The writers that peers have announced, in the order of their keys.
   var hints: [Autobase.Hint] = []
   /// Increases with each announcement, since the base may have dropped an equal one.

@@ -14,41 +14,41 @@ final class Voter {
 
   var areWritesHeld: () -> Bool = { false }
   var card: (Fixed32) -> NodeCard? = { _ in nil }
-  var hold: VoteHold?
   /// When calls may append; nil while they may do so at any time.
   private(set) var permit: Permit?
 
-  private let base: Autobase
+  private let node: RegistryNode
+  private var base: Autobase { node.base }
   private let delayMilliseconds: UInt64
   private let acknowledger: Acknowledger
   private var lockstep: Lockstep
   private var catchingUp = CatchingUp()
   /// Until when the node's next entry is reserved for the waiting writes. The reservation expires, since all may be refused.
   private var reservedTime: UInt64 = 0
-  /// A cache of whether each indexer stays out of the lockstep, with expiry times. A stage reads cards from the store,
-  /// which is slow.
-  private var strangers: [Fixed32: (isStranger: Bool, end: UInt64)] = [:]
+  /// A cache of whether each indexer takes turns. A stage reads heartbeats from the store, which is slow.
+  private var participation: [Fixed32: (takesTurns: Bool, expiry: UInt64)] = [:]
 
   private static let reservedMilliseconds: UInt64 = 50
 
-  init(_ base: Autobase, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
-    (self.base, delayMilliseconds) = (base, settings.writeDelayMilliseconds)
-    acknowledger = Acknowledger(base, settings: settings.acknowledging, generator: generator)
+  init(_ node: RegistryNode, settings: NodeDriver.Settings, generator: any RandomNumberGenerator) {
+    (self.node, delayMilliseconds) = (node, settings.writeDelayMilliseconds)
+    node.base.permitsVotes = { [weak node] in node?.decision(for: .vote) == .append }
+    acknowledger = Acknowledger(node.base, settings: settings.acknowledging, generator: generator)
     lockstep = Lockstep(
       graceMilliseconds: settings.acknowledging.intervalMilliseconds, patienceMilliseconds: delayMilliseconds)
   }
 
   /// When to call ``vote(at:)``.
   var nextDeadline: UInt64? {
-    if hold?.isOn == true { return nil }
+    // Checks that cannot lead to a vote would only make the acknowledger back off.
+    if node.isUnconfirmed { return nil }
     return [voteTime, lockstep.nextDeadline].compactMap(\.self).min().map { max($0, catchingUp.nextLook) }
   }
 
   private var voteTime: UInt64? {
     switch lockstep.turn {
     case .free: acknowledger.nextDeadline.map { max($0, reservedTime) }
-    case .owed: max(lockstep.voteTime, reservedTime)
-    case .own: max(lockstep.voteTime, reservedTime)
+    case .owed, .own: max(lockstep.voteTime, reservedTime)
     case .others: nil
     }
   }
@@ -63,7 +63,7 @@ final class Voter {
   /// Updates the time of the next vote, and ``permit``. Call it after each change of the base.
   func update(at now: UInt64) throws {
     try acknowledger.update(now: now)
-    lockstep.note(base.sightings, now: now) { isStranger($0, now) }
+    lockstep.update(base.indexerClocks, now: now) { takesTurns($0, now) }
     base.followed = lockstep.followed
     let before = permit
     switch lockstep.turn {
@@ -78,18 +78,20 @@ final class Voter {
       if permit?.length != before?.length { reservedTime = areWritesHeld() ? now + Self.reservedMilliseconds : 0 }
     case .others: permit = Permit(length: 0, delayMilliseconds: delayMilliseconds, followed: base.followed)
     }
+    assert(permit == nil || delayMilliseconds > 0, "A node without a write delay takes no turns")
   }
 
-  private func isStranger(_ indexer: Fixed32, _ now: UInt64) -> Bool {
-    if let known = strangers[indexer], now < known.end { return known.isStranger }
-    let isStranger = card(indexer).map { $0.capabilities?.takesTurns == false } ?? true
-    strangers[indexer] = (isStranger, now + 250)
-    return isStranger
+  private func takesTurns(_ indexer: Fixed32, _ now: UInt64) -> Bool {
+    if let known = participation[indexer], now < known.expiry { return known.takesTurns }
+    let takesTurns = card(indexer).map { $0.capabilities?.takesTurns != false } ?? false
+    participation[indexer] = (takesTurns, now + 250)
+    return takesTurns
   }
 
   /// Votes if that is due and helps. Call ``update(at:)`` before and after.
   func vote(at now: UInt64) throws {
     guard voteTime ?? .max <= now else { return }
-    if lockstep.turn == .free { try acknowledger.run(now: now) } else { try base.appendAck() }
+    assert(lockstep.turn != .others, "No vote is due in the turn of another indexer")
+    if lockstep.turn == .free { try acknowledger.run(now: now) } else { try node.appendVote(as: .vote) }
   }
 }

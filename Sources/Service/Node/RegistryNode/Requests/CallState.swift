@@ -75,7 +75,8 @@ package final class CallState: @unchecked Sendable {
   func confirmsWrites(at node: RegistryNode) throws -> Bool {
     let isSigned = try isSigned(by: node)
     guard writer == node.localKey else { return isSigned }
-    if node.isRefusedClone || node.base.local?.hasConflict == true { throw RegistryFailure.twoHistories }
-    return isSigned && !node.base.isRecovering
+    let state = node.logState
+    if state == .refused || state == .frozen { throw RegistryFailure.twoHistories }
+    return isSigned && state != .recovering
   }
 }

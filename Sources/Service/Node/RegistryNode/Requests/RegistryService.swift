@@ -276,10 +276,8 @@ public final class RegistryService {
 
   private func outcome(of error: any Error) -> Outcome {
     let error = (error as? WriteBatch.Failed)?.cause ?? error
+    // The base can begin a recovery while it appends.
     guard case AutobaseError.notWritable = error, node.base.isRecovering else { return Outcome(error) }
-    return .failed(
-      .refused(
-        "Not writable: the end of the node's log may be lost, and its peers have not yet confirmed where it ends",
-        .notWritable))
+    return Outcome(AppendRefusal(state: .recovering))
   }
 }

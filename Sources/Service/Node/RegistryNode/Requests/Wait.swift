@@ -44,7 +44,7 @@ enum Outcome: Equatable {
 ///
 /// ``WaitQueue`` has the table of wake-ups, deadlines and answers at shutdown.
 enum Wait: Error, Equatable {
-  /// The right to append, which another process, another indexer's turn or a running program withholds. The text says which.
+  /// The right to append, which another process, another indexer's turn, a running program or the ``LogState`` withholds.
   case writeLock(String)
   /// Blocks that peers have not sent yet. The text names them.
   case blocks(String)

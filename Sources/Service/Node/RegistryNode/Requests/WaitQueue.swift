@@ -42,7 +42,7 @@ final class WaitQueue {
     case .writeLock:
       Rule(
         isOver: { queue, _ in queue.snapshot.mayWrite }, pollTime: now + Self.lockPollMilliseconds, onWake: .run,
-        deadline: max(request.start, programTime) + writeMilliseconds, onTimeout: .fail(lockTimeout), onShutdown: nil)
+        deadline: max(request.start, excusedTime) + writeMilliseconds, onTimeout: .fail(lockTimeout), onShutdown: nil)
     case .blocks:
       Rule(
         isOver: { $0.mayHaveBlocks($1.request) }, onWake: .run,
@@ -89,8 +89,8 @@ final class WaitQueue {
   private let now: () -> UInt64
   private let writeMilliseconds: UInt64
   private var entries: [Entry] = []
-  /// When writes last waited for a program. That time does not count, since a program has a time limit of its own.
-  private var programTime: UInt64 = 0
+  /// When writes last waited for a program, or for peers to confirm the log. Those waits have time limits of their own.
+  private var excusedTime: UInt64 = 0
   private var isStopping = false
   private lazy var snapshot = Snapshot(self)
   private var node: RegistryNode { driver.node }
@@ -109,7 +109,7 @@ final class WaitQueue {
   init(_ driver: NodeDriver, writeMilliseconds: UInt64, now: @escaping () -> UInt64) {
     (self.driver, self.writeMilliseconds, self.now) = (driver, writeMilliseconds, now)
     quorum = QuorumRead(driver, now: now)
-    let directory = (driver.node.store.context.storage as? SQLiteStorage)?.directory ?? "."
+    let directory = driver.node.directory ?? "."
     lockTimeout = RegistryFailure(
       StoreError.busy(path: directory + "/" + SQLiteStorage.fileName, timeoutMilliseconds: Int(writeMilliseconds)))
     driver.onAnswer = { [weak self] in self?.setAlarm(now()) }
@@ -122,7 +122,7 @@ final class WaitQueue {
 
   /// Suspends a request. Returns what to do instead if it cannot wait.
   func add(_ request: Request, _ wait: Wait) -> Action? {
-    _ = awaitsProgram()
+    _ = hasExcusedWait()
     let entry = Entry(request: request, wait: wait, since: now())
     let rule = rule(for: entry, at: entry.since)
     if let action = cutOff(request, by: rule, at: entry.since) { return action }
@@ -134,7 +134,7 @@ final class WaitQueue {
   func takeFinished() -> [(request: Request, action: Action)] {
     guard !entries.isEmpty else { return [] }
     if isQuorumAwaited { quorum.update() }
-    _ = awaitsProgram()
+    _ = hasExcusedWait()
     snapshot = Snapshot(self)
     let now = now()
     var finished: [(request: Request, action: Action)] = []
@@ -209,7 +209,7 @@ final class WaitQueue {
   ///
   /// - Parameter hasWrites: whether a write is waiting. The driver limits how long it holds writes back from that moment on.
   func mayWrite(hasWrites: Bool) -> Bool {
-    driver.isWriteLockFree && !awaitsProgram() && !(hasWrites && driver.holdsWrites(at: now()))
+    driver.isWriteLockFree && !hasExcusedWait() && !(hasWrites && driver.holdsWrites(at: now()))
   }
 
   /// Whether a request waits for the right to append.
@@ -222,9 +222,9 @@ final class WaitQueue {
 
   private var isQuorumAwaited: Bool { entries.contains { $0.wait == .quorum } }
 
-  private func awaitsProgram() -> Bool {
-    guard node.application.programs?.isAwaited == true else { return false }
-    programTime = now()
+  private func hasExcusedWait() -> Bool {
+    guard node.application.programs?.isAwaited == true || node.holdsCallers else { return false }
+    excusedTime = now()
     return true
   }
 

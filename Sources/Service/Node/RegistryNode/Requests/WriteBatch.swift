@@ -45,6 +45,7 @@ package struct WriteBatch {
   }
 
   var context = CallContext(Grant(.read))
+  var origin = LogState.Origin.caller
   /// Whether another process is writing. The records are then unknown until it has finished.
   let isReadingOnly: Bool
   let gate: FeatureGate
@@ -183,7 +184,7 @@ package struct WriteBatch {
     let operations = waiting
     (waiting, unread, targets, keyed) = ([], [], [], context.id.map { [$0] } ?? [])
     do {
-      if operations.isEmpty { try node.base.advance() } else { try node.append(operations) }
+      if operations.isEmpty { try node.base.advance() } else { try node.append(operations, as: origin) }
     } catch {
       throw Failed(cause: error)
     }

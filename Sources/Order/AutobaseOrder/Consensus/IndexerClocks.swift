@@ -1,16 +1,16 @@
 package import ByteCoding
 
-/// What each indexer has seen of the others, as far as their logs show it here.
-package struct Sightings: Equatable, Sendable {
+/// The vector clocks of the indexers: how much of the others' logs each one has seen, as far as its own log shows it here.
+package struct IndexerClocks: Equatable, Sendable {
   package struct Indexer: Equatable, Sendable {
     package let key: Fixed32
     package let length: UInt64
     /// The length up to which its log is final.
     package let finalLength: UInt64
-    /// For each indexer, the length that this one's newest node has seen. What is final counts as seen.
+    /// For each indexer, the length that this one's newest entry has seen. What is final counts as seen.
     package let seen: [UInt64]
-    /// Its oldest open node that has a value, or links a node of a writer without a vote.
-    package let oldestLoad: UInt64?
+    /// The length of its log at the oldest entry that is not final, and has a value or links an entry of a writer without a vote.
+    package let oldestOpenValue: UInt64?
   }
 
   package let indexers: [Indexer]
@@ -26,13 +26,13 @@ package struct Sightings: Equatable, Sendable {
     guard windows.count > 1, let own = linearizer.window(writer)?.indexer else { return nil }
     (self.own, hasOpenValues) = (own, isChanging || linearizer.tip.valueCount > 0)
     indexers = windows.enumerated().map { place, window in
-      let load = stride(from: levels[place] + 1, through: window.length, by: 1).first { length in
+      let value = stride(from: levels[place] + 1, through: window.length, by: 1).first { length in
         guard let node = window.node(length) else { return false }
         return node.value != nil || node.dependencies.contains { $0.writer.indexer == nil }
       }
       return Indexer(
         key: window.key, length: window.length, finalLength: levels[place],
-        seen: windows.indices.map { max(window.newest?.clock[$0] ?? 0, levels[$0]) }, oldestLoad: load)
+        seen: windows.indices.map { max(window.newest?.clock[$0] ?? 0, levels[$0]) }, oldestOpenValue: value)
     }
   }
 }

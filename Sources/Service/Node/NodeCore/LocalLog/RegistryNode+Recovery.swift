@@ -30,6 +30,21 @@ extension RegistryNode {
     try base.beginRecovery()
   }
 
+  /// Begins a recovery because a member has more of the node's log. The drives of such a disk may be stale, too.
+  ///
+  /// - Returns: false if the node was recovering already.
+  package func recoverFromOlderDisk() throws -> Bool {
+    guard try base.reading({ !base.isRecovering }) else { return false }
+    try store.beginDoubt()
+    try base.beginRecovery()
+    return true
+  }
+
+  package static let olderDiskNotice = "A peer has more of my log. I write nothing until my peers confirm where it ends"
+
+  /// Whether a recovery may end at all. A node that has taken its own key for the registry's must never write.
+  package var mayEndRecovery: Bool { !isMistakenForFounder && !isUnprovenFounder }
+
   /// The node's log; nil in a node that only reads.
   private var ownLog: Hypercore? {
     try? store.namespace(Self.namespace).get(name: "local", create: false, isReadOnly: true)

@@ -1,0 +1,27 @@
+/// The ``LogState`` of a node keeps it from appending.
+package struct AppendRefusal: Error, CustomStringConvertible {
+  package let state: LogState
+
+  package init(state: LogState) { self.state = state }
+
+  package var description: String {
+    switch state {
+    case .active, .joining: "the node is not a writer"
+    case .unconfirmed: "the node's peers have not yet confirmed where its log ends"
+    case .recovering: "the end of the node's log may be lost, and its peers have not yet confirmed where it ends"
+    case .frozen: "the node's log has two histories, and is frozen"
+    case .refused: "another node has run with the same keys, so this one was refused"
+    }
+  }
+
+  /// What the operator can do about it.
+  package var remedy: String {
+    switch state {
+    case .active, .joining: "`registry-admin status` shows what it waits for"
+    case .unconfirmed, .recovering:
+      "let its peers connect; if all are lost for good, run `registry-admin recover-quorum --force` with their names"
+    case .frozen: "give this machine an empty store, and run `registry-admin rotate` with its old key at another member"
+    case .refused: "give this machine an empty store, or run `registry-admin adopt --force` if the other one is gone"
+    }
+  }
+}
