@@ -1,4 +1,5 @@
 import Corestore
+import Hypercore
 import RegistryNode
 import TestSupport
 
