@@ -17,8 +17,6 @@ public struct BackupWriter {
     }
   }
 
-  static let snapshotPrefix = ".hypertools-snapshot-"
-
   private let store: Corestore
   private let directory: String
   let temporaryFolder: String

@@ -17,7 +17,7 @@ struct StoreTarget {
     waits = access(path, F_OK) == 0
     if waits {
       folder = path
-      let left = TemporaryFolder.abandoned(in: path, name: Self.name(path))
+      let left = Folder.abandoned(in: path, name: Self.name(path))
       let known = left + left.flatMap(Self.movedOut)
       let others = TemporaryFolder.names(in: path).filter { $0 != "lost+found" && !known.contains("\(path)/\($0)") }
       var info = stat()
@@ -56,8 +56,8 @@ struct StoreTarget {
 
   /// Makes the temporary folder, on the same disk as the store's directory.
   func workFolder() throws(BackupError) -> TemporaryFolder {
-    for left in TemporaryFolder.abandoned(in: path, name: Self.name(path)) {
-      for moved in Self.movedOut(of: left) { TemporaryFolder.remove(moved) }
+    for left in Folder.abandoned(in: path, name: Self.name(path)) {
+      for moved in Self.movedOut(of: left) { Folder.remove(moved) }
     }
     return try TemporaryFolder(in: folder, name: Self.name(path))
   }
@@ -78,7 +78,7 @@ struct StoreTarget {
   /// Temporary folders that a killed process has left.
   static func leftovers(of directory: String) -> [String] {
     let path = plain(directory)
-    return [path, existing(above: path)].flatMap { TemporaryFolder.abandoned(in: $0, name: name(path)) }
+    return [path, existing(above: path)].flatMap { Folder.abandoned(in: $0, name: name(path)) }
   }
 
   /// Moves the finished store into place, durably.

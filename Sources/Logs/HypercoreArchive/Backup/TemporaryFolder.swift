@@ -11,7 +11,7 @@ final class TemporaryFolder {
 
   /// - Parameter name: the first part of the folder's name. Six random characters follow.
   init(in parent: String, name: String) throws(BackupError) {
-    for left in Self.abandoned(in: parent, name: name) { Self.remove(left) }
+    Folder.abandoned(in: parent, name: name).forEach(Folder.remove)
     while true {
       var template = Array("\(parent)/\(name)XXXXXX".utf8CString)
       guard mkdtemp(&template) != nil else { throw .system(path: parent, operation: "write into", code: errno) }
@@ -29,7 +29,7 @@ final class TemporaryFolder {
   /// A folder for a backup's unfinished files. In a repository or a store, their owner can remove it even if root has
   /// left it behind.
   static func forCopy(in parent: String) throws -> TemporaryFolder {
-    let folder = try TemporaryFolder(in: parent, name: BackupWriter.snapshotPrefix)
+    let folder = try TemporaryFolder(in: parent, name: Folder.backupPrefix)
     if [Repository.marker, BackupManifest.storeName].contains(where: { access(parent + "/" + $0, F_OK) == 0 }) {
       StoreOwner.handOver(folder.path)
     }
@@ -38,32 +38,10 @@ final class TemporaryFolder {
 
   deinit { close(descriptor) }
 
-  func remove() { Self.remove(path) }
-
-  /// Folders with this name that no process uses.
-  static func abandoned(in parent: String, name: String) -> [String] {
-    names(in: parent).filter { $0.hasPrefix(name) && $0.utf8.count == name.utf8.count + 6 }.compactMap { name in
-      let path = "\(parent)/\(name)"
-      let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)
-      guard descriptor >= 0 else { return nil }
-      defer { close(descriptor) }
-      // Where all users can write, root must not descend into what one of them has made.
-      var (own, above) = (stat(), stat())
-      guard fstat(descriptor, &own) == 0, stat(parent, &above) == 0,
-        above.st_mode & S_ISVTX == 0 || own.st_uid == geteuid()
-      else { return nil }
-      return flock(descriptor, LOCK_EX | LOCK_NB) == 0 ? path : nil
-    }
-  }
+  func remove() { Folder.remove(path) }
 
   /// The names in a folder; empty when it cannot be read.
   static func names(in folder: String) -> [String] { Folder.names(in: folder) ?? [] }
-
-  static func remove(_ path: String) {
-    if unlink(path) == 0 { return }
-    for name in names(in: path) { remove(path + "/" + name) }
-    rmdir(path)
-  }
 
   /// Whether the folder can take more data. Tries it, since a quota may be full even if the disk is not.
   static func hasSpace(_ folder: String) -> Bool {

@@ -16,9 +16,7 @@ package struct WorkPlace {
     let chosen = getenv("TMPDIR").map { String(cString: $0) }
     folders = [chosen, store, "/var/tmp", "/tmp", "/dev/shm", target].compactMap(\.self)
       .filter { !$0.isEmpty && access($0 + "/.", W_OK | X_OK) == 0 }
-    for folder in folders {
-      TemporaryFolder.abandoned(in: folder, name: BackupWriter.snapshotPrefix).forEach(TemporaryFolder.remove)
-    }
+    folders.forEach(Folder.removeAbandonedBackups)
   }
 
   /// The first folder that has room for so many bytes beside what a node needs, or else the one with the most.
@@ -34,6 +32,6 @@ package struct WorkPlace {
 
   /// Whether a path is a temporary copy in a folder, or in one.
   package static func isCopy(_ path: String, in folder: String) -> Bool {
-    path.isExactly(folder) || path.hasPrefix(folder + "/" + BackupWriter.snapshotPrefix)
+    path.isExactly(folder) || path.hasPrefix(folder + "/" + Folder.backupPrefix)
   }
 }

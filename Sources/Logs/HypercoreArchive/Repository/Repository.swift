@@ -59,7 +59,7 @@ package final class Repository {
     if code == EWOULDBLOCK || isWritable && code != 0 { try Self.call("lock", path) { flock(lock, kind) } }
     guard isWritable else { return }
     try Self.call("write into", path) { Glibc.access(path, W_OK) }
-    TemporaryFolder.abandoned(in: path, name: BackupWriter.snapshotPrefix).forEach(TemporaryFolder.remove)
+    Folder.removeAbandonedBackups(in: path)
     for folder in [snapshotFolder, fileFolder] { try Self.makeFolder(folder) }
     try TemporaryFolder.sync(path + "/.", isDeep: false)
   }

@@ -115,7 +115,7 @@ package final class SnapshotDraft {
     verdict: StoreInspection.Verdict, describe: (BackupManifest) -> SnapshotFacts
   ) throws -> StoredSnapshot {
     // Without the links, the audit skips the large files. Their SHA-256 was checked when they were stored.
-    TemporaryFolder.remove(folder.path + "/" + FileFolder.name)
+    Folder.remove(folder.path + "/" + FileFolder.name)
     let damage = try damage + StoreInspection.audit(folder.path)
     try verdict(StoreInspection(store: open(), schema: schema, damage: damage))
     let packs = try BlockPacks.take(contentLogs, from: folder.path, store(pack:))

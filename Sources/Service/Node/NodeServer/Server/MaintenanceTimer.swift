@@ -1,5 +1,7 @@
 import Basics
 import ByteCoding
+import Corestore
+import Pipelines
 import RegistryNode
 import Transport
 
@@ -7,8 +9,8 @@ import Transport
 /// that are not connected. It also drives the ``JobScheduler`` and the ``BackupRelay``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
-  /// How often the node's own addresses are looked up again. They seldom change.
-  private static let addressMilliseconds: UInt64 = 30_000
+  /// How often the node looks up its own addresses, and for what an interrupted backup has left. Both seldom change.
+  private static let slowMilliseconds: UInt64 = 30_000
 
   private let host: NodeHost
   private let keeper: PeerKeeper
@@ -16,7 +18,7 @@ final class MaintenanceTimer: @unchecked Sendable {
   private let hasDHT: Bool
   private let onPermissionChange: () -> Void
   private var alarm: Alarm?
-  private var addressTime: UInt64 = 0
+  private var slowTime: UInt64 = 0
   private var changeCount: Int
   private var backups = BackupRelay()
 
@@ -49,8 +51,12 @@ final class MaintenanceTimer: @unchecked Sendable {
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
     backups.tick(host)
-    if now >= addressTime {
-      (host.driver.cards.contact.addresses, addressTime) = (own.current, now + Self.addressMilliseconds)
+    if now >= slowTime {
+      (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)
+      // Deleting a large file would block the event loop.
+      if case let left = Folder.abandoned(in: host.directory, name: Folder.backupPrefix), !left.isEmpty {
+        try? WorkerThread.detach { left.forEach(Folder.remove) }
+      }
     }
     let cards = host.gate.roster.cards
     var advertised = Dictionary(cards.map { ($0.server, addresses(in: $0)) }) { $0 + $1 }
