@@ -56,7 +56,8 @@ spec:
             - {name: peers, containerPort: 9737}
           # There is no liveness probe: a restart does not help a node that waits for its peers, or catches up.
           readinessProbe:
-            httpGet: {path: /ready, port: 8080}
+            # A pod with a new volume first fetches its replicas, so that a rollout does not delete the last ones.
+            httpGet: {path: "/ready?replicas", port: 8080}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

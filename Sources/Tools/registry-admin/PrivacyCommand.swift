@@ -16,6 +16,9 @@ struct PrivacyCommand: AuditedCommand {
   @OptionGroup var location: StoreLocation
   @OptionGroup var options: OutputOptions
 
+  @Flag(name: .customLong("force"), help: "Go on even if that may lock out indexers whose votes are needed.")
+  var isForced = false
+
   @Argument(help: "The new setting, for all nodes of the database.")
   var choice: Choice?
 
@@ -24,9 +27,11 @@ struct PrivacyCommand: AuditedCommand {
   func perform() throws {
     let store = try location.openNode(isReadOnly: choice == nil)
     if let choice {
+      let live = try choice == .private ? LiveStatus.ask(directory: location.resolve().path).status : nil
       try store.write {
         let node = try RegistryNode.forTool(store)
         guard try node.isWriter() else { throw Recovery.unwritable(node) }
+        if choice == .private { try requireMajority(at: node, live) }
         try node.adopt(node.privacy().turned(private: choice == .private))
       }
     }
@@ -50,5 +55,14 @@ struct PrivacyCommand: AuditedCommand {
     Messages.warning(
       "these members are not known to keep it private, as no earlier release and no other program does: "
         + open.joined(separator: ", "))
+  }
+
+  private func requireMajority(at node: RegistryNode, _ live: LiveStatus?) throws {
+    let nodes = try KnownNodes(node, live)
+    var check = nodes.check(at: node)
+    check.isForced = isForced
+    do { try check.requireMajorityWhenPrivate(live?.plainPeers ?? []) } catch let refusal as MemberRefusal {
+      throw nodes.error(refusal, options)
+    }
   }
 }

@@ -42,7 +42,7 @@ struct StatusCommand: ParsableCommand {
       let (report, isAwaited) = try store.read {
         let node = try RegistryNode(store)
         var report = try NodeReport(node, directory: directory, live: live, options)
-        let isAwaited = waitSynced && !report.isSynced || waitIndexed && !report.status.isIndexed
+        let isAwaited = waitSynced && !report.hasAllOfPeers || waitIndexed && !report.status.isIndexed
         if !isAwaited { try report.countEntries(node) }
         return (report, isAwaited)
       }
@@ -63,6 +63,7 @@ struct StatusCommand: ParsableCommand {
         try report.write(to: output, options)
       }
       try output.flush()
+      if waitSynced, !report.isSynced { Messages.warning("some known writes are missing: no connected peer has them") }
       return try check(report)
     }
   }
@@ -80,14 +81,14 @@ struct StatusCommand: ParsableCommand {
   private func check(_ report: NodeReport) throws {
     guard isCheck else { return }
     let problems = report.problems
-    for problem in problems { Messages.error(report.nodes.beside(problem.text)) }
+    for problem in problems { Messages.error(report.nodes.beside(problem.sentence)) }
     if !problems.isEmpty { throw ExitCode(ExitStatus.negative.rawValue) }
   }
 
   private func timedOut(_ report: NodeReport, _ time: DurationArgument) -> ToolError {
     let waits = report.status.waits
     return ToolError(
-      .temporary, "not \(waitSynced && !report.isSynced ? "synced" : "indexed") within \(time)",
+      .temporary, "not \(waitSynced && !report.hasAllOfPeers ? "synced" : "indexed") within \(time)",
       hints: waits.isEmpty
         ? ["nothing is known to be missing"] : waits.map { "waits for \(report.nodes.beside($0.text))" })
   }

@@ -1,6 +1,7 @@
 import Autobase
 import CompactEncoding
 import Corestore
+import Hypercore
 import Registry
 import RegistryNode
 import Testing

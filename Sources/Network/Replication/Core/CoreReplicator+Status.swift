@@ -20,6 +20,15 @@ extension CoreReplicator {
   /// The greatest length that a peer claims, if the log is shorter.
   package var claimedLength: UInt64? { remoteLength > state.length ? remoteLength : nil }
 
+  /// Whether peers have told what they have, and none can continue the blocks that are stored from `start` on.
+  package func hasAllOfPeers(from start: UInt64) throws -> Bool {
+    let open = peers.filter(\.isOpen)
+    guard open.contains(where: \.hasSynced), claimedLength == nil else { return false }
+    var next = max(start, local.contiguous)
+    while try local.contains(next) { next += 1 }
+    return open.allSatisfy { $0.remote.length <= next || !$0.owesHoldings && !$0.have.contains(next) }
+  }
+
   private var waits: [CoreReplicationStatus.Wait] {
     if state.isFrozen { return [.frozen] }
     var waits: [CoreReplicationStatus.Wait] = []

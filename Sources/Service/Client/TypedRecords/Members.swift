@@ -48,7 +48,7 @@ extension DatabaseAccess {
 
   public func health() async throws -> NodeHealth {
     let status = try await ConfiguredAccess(self).read(NodeMethod.nodeStatus.rawValue, [:], .local)
-    let problems = (status["problems"]?.array ?? []).compactMap { $0["text"]?.string }
+    let problems = (status["problems"]?.array ?? []).compactMap { ($0["sentence"] ?? $0["text"])?.string }
     return NodeHealth(isReady: status["ready"]?.bool ?? problems.isEmpty, problems: problems)
   }
 }

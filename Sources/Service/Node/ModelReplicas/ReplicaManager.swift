@@ -68,6 +68,8 @@ package final class ReplicaManager {
   private var mainDriveSync: MainDriveSync
   /// When to decide again what to keep, and the earliest time for that.
   private var planning: (time: UInt64?, earliest: UInt64) = (nil, 0)
+  /// The length of the view up to which all versions that fit are kept or queued.
+  private var plannedLength: UInt64 = 0
   /// The membership at the last tick. Plans depend on it as well as on the view.
   private var membership = (mayAppend: false, indexers: [Fixed32]())
   private var suspects: Set<DamagedBlock> = []
@@ -220,6 +222,7 @@ package final class ReplicaManager {
     if !ended.isEmpty || before != membership { replan() }
     if isCurrent, mayAppend, try replicas.makeRoom(catalog, leases, at: now, holders) { planning.time = now }
     var corrections: [ModelOperation.Copy] = []
+    let isPlanned = isCurrent && planning.time ?? 0 <= now
     if isCurrent, planning.time ?? .max <= now {
       let holders = catalog.items.isEmpty ? nil : try holders()
       let count = try replicas.decide(models, leases, holders, at: now)
@@ -228,6 +231,7 @@ package final class ReplicaManager {
       expiry.nextDeadline = now
       planning = (corrections.isEmpty ? nil : now + 1_000, now + UInt64(count) / 20)
     }
+    if isPlanned { plannedLength = catalog.cursor.length }
     var operations = corrections.isEmpty ? [] : [ModelOperation.noteCopies(corrections)]
     if isCurrent { operations += try expired() }
     let surplus = try isCurrent ? surplus() : []
@@ -351,6 +355,24 @@ package final class ReplicaManager {
     self.now = now
     guard let replicas, !catalog.items.isEmpty || !models.plain.drives.isEmpty else { return nil }
     return ReplicaStatus(catalog, replicas, try? holders(), failure: failure)
+  }
+
+  /// The value for ``LiveStatus/lastReplicas``.
+  package func lastReplicas(at now: UInt64) -> [Fixed32: String]? {
+    self.now = now
+    guard models.isWhole else { return nil }
+    return catalog.items.isEmpty ? [:] : (try? holders())?.lastReplicas(in: catalog)
+  }
+
+  /// Whether the node has all versions up to a length of the view that fit, and that a connected member has.
+  package func hasAvailableReplicas(upTo length: UInt64, at now: UInt64) throws -> Bool {
+    self.now = now
+    guard models.isWhole, plannedLength >= length else { return false }
+    guard let queue = replicas?.queue, case let holders = try holders() else { return true }
+    return queue.unfinished.allSatisfy { task in
+      guard case .version(let id) = task.goal, !queue[task.goal].isRefused else { return true }
+      return catalog.byID[id]?.contains { holders.canSend($0.standing, to: node.localKey) } != true
+    }
   }
 
   // MARK: Calls

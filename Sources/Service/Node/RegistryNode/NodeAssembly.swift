@@ -66,6 +66,8 @@ package final class NodeAssembly {
       return rights.current.rights
     }
     service.isSilent = { [unowned self] in driver.cards.presence(of: $0, now: now()) == .silent }
+    service.heardNodes = { [unowned self] in driver.nodes(at: now()) }
+    driver.isKnownPeer = { [unowned self] in gate.knows($0) }
     calls.runStep = { [unowned self] in step($0) }
   }
 

@@ -15,15 +15,17 @@ enum Health {
   /// `/ready`, for load balancers: does this node serve?
   ///
   /// - Parameter withDetails: whether the client may see the texts, which name keys and paths.
-  static func readiness(_ status: NodeStatus, withDetails: Bool) -> HTTPResponse {
-    response(status.obstacles.map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
+  static func readiness(_ status: NodeStatus, needsReplicas: Bool, withDetails: Bool) -> HTTPResponse {
+    let isFetching = needsReplicas && status.live?.awaitsReplicas == true
+    let fetch = isFetching ? [NodeWait(.files, "the replicas that its new store lacks")] : []
+    return response(status.obstacles + fetch) { withDetails ? $0.sentence : $0.reason }
   }
 
-  private static func response(_ problems: [NodeWait]) -> HTTPResponse {
+  private static func response(_ problems: [NodeWait], text: (NodeWait) -> String = \.sentence) -> HTTPResponse {
     guard let first = problems.first else { return .json(["status": "ok"]) }
     return .json(
       [
-        "status": .string(first.reason), "error": .string(problems.map(\.text).joined(separator: "; ")),
+        "status": .string(first.reason), "error": .string(problems.map(text).joined(separator: "; ")),
         "code": .string(first.reason),
       ], .unavailable)
   }

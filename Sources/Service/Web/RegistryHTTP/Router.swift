@@ -116,7 +116,7 @@ public struct Router: Sendable {
     if request.method == "OPTIONS" { return .answer(Self.allow(resource.methods)) }
     // The page itself tells nothing about the database.
     if case .page = resource { return .answer(Page.response(to: request)) }
-    if case .ready = resource { return readiness(request) }
+    if case .ready = resource { return readiness(request, target) }
     let right = try access.right(of: request, needing: need(request, resource))
     let query = try resource.parameters(target.parameters, method: request.method)
     let options = try HTTPCallOptions(request, query, path: target.path)
@@ -142,7 +142,7 @@ public struct Router: Sendable {
     case .status: return status
     case .peers: return .askPeers { .json(["peers": .array($0)]) }
     case .health: return .report("http-health") { [observer] _ in Health.verdict(try observer.status()) }
-    case .ready: return readiness(request)
+    case .ready: return readiness(request, target)
     case .metrics: return metrics
     case .graph: return .draw
     case .call(let name):
@@ -170,9 +170,12 @@ public struct Router: Sendable {
     .ok, ["Content-Type": "text/event-stream", "Cache-Control": "no-store", "X-Accel-Buffering": "no"])
 
   /// Many load balancers can send neither a token nor a name.
-  private func readiness(_ request: HTTPRequest) -> Step {
+  private func readiness(_ request: HTTPRequest, _ target: RequestTarget) -> Step {
     let mayRead = (try? access.right(of: request, needing: .read)) != nil
-    return .report("http-ready") { [observer] _ in Health.readiness(try observer.status(), withDetails: mayRead) }
+    let needsReplicas = target.parameters.contains { $0.name == "replicas" }
+    return .report("http-ready") { [observer] _ in
+      Health.readiness(try observer.status(), needsReplicas: needsReplicas, withDetails: mayRead)
+    }
   }
 
   /// What is wrong with a node matters most when its records cannot be counted, as after a fast-forward.

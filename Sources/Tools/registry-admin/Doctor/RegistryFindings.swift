@@ -37,7 +37,7 @@ struct RegistryFindings {
       return [.ok("members", "\(keys.count) members; only a running node knows which are up")]
     }
     let problems = report.status.memberProblems.map { problem in
-      if problem.knownReason == .clock {
+      if ![.silent, .quorum, .stalled].contains(problem.knownReason) {
         return Finding(check: "members", result: .warn, text: report.nodes.beside(problem.text))
       }
       let hint =

@@ -10,17 +10,19 @@ struct KnownNodes {
   private var names = NamesByKey()
   private var nodes: [Fixed32: LiveStatus.Node] = [:]
   private let localKey: Fixed32?
+  private let live: LiveStatus?
 
   /// - Parameter live: the answer of the running node; nil when there is none.
   init(_ node: RegistryNode, _ live: LiveStatus?) throws {
-    localKey = node.localKey
+    (localKey, self.live) = (node.localKey, live)
     isMeasured = live?.nodes != nil
     for writer in try node.base.writers() {
       guard let card = try node.card(of: writer) else { continue }
       names.add(card)
       nodes[writer] = LiveStatus.Node(key: writer, card: card)
     }
-    for node in live?.nodes ?? [] {
+    for var node in live?.nodes ?? [] {
+      node.tools = nodes[node.key]?.tools
       nodes[node.key] = node
       if let name = node.name { names.add(name, for: [node.key, node.server].compactMap(\.self)) }
     }
@@ -35,6 +37,7 @@ struct KnownNodes {
   func check(at node: RegistryNode) -> MemberCheck {
     var check = MemberCheck(node) { nodes[$0] }
     check.isSilent = { presence($0) == .silent }
+    check.heardNodes = { Array(nodes.values) }
     check.onUnknownCopies = {
       Messages.warning("blocks of the view are missing, so nothing shows whether it has the last replica of a version")
     }
@@ -54,11 +57,23 @@ struct KnownNodes {
     Messages.hint(ClusterBackupStatus.remedy)
   }
 
+  /// Warns if the cluster cannot do without a running member that leaves it.
+  ///
+  /// - Parameter indexerSets: the indexers that remain, and before them the present ones if the removal is not final yet.
+  func warnOfStopping(_ key: Fixed32, indexerSets: [[Fixed32]], _ options: OutputOptions) {
+    guard var live, presence(key) == .up else { return }
+    // `MemberCheck` has read the replicas in the view, or has warned that it cannot.
+    live.lastReplicas = live.lastReplicas ?? [:]
+    for objection in StopCheck(live, indexerSets: indexerSets).objections(to: key) {
+      Messages.warning("the cluster still needs \(beside(options.text(key))): \(objection)")
+    }
+  }
+
   func error(_ refusal: MemberRefusal, _ options: OutputOptions) -> ToolError {
     let name: (Fixed32) -> String = {
       if case .otherKey = refusal.reason { options.text($0) } else { beside(options.text($0)) }
     }
-    return ToolError(.refused, refusal.text(name), hints: refusal.hints(force: "--force"))
+    return ToolError(.refused, refusal.text(name), hints: refusal.hints(force: "--force") { options.text($0) })
   }
 
   /// Whether a node is up; nil when no running node has measured it.

@@ -31,6 +31,8 @@ struct Membership {
     /// False if the writer already has the requested role.
     let isNeeded: Bool
     let endsBackups: Bool
+    /// The indexers whose votes counted before the change, and those that remain without the writer.
+    let indexers: (active: [Fixed32], remaining: [Fixed32])
   }
 
   func perform() throws {
@@ -76,10 +78,12 @@ struct Membership {
     let gate = node.gate(directory: try location.resolve().path)
     let (member, isPending) = (try node.presentMember(key), node.base.info.pendingIndexers.contains(key))
     let endsBackups = try change == .remove && nodes.backupsEnd(with: key, at: node)
+    let indexers = (node.base.activeIndexers, node.base.info.indexers.map(\.key).filter { $0 != key })
     do {
       let isNeeded = try WriteBatch.commit(at: node, gate: gate) { try $0.change(change, key, check) }
       return Plan(
-        key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded, endsBackups: endsBackups)
+        key: key, nodes: nodes, member: member, isPending: isPending, isNeeded: isNeeded, endsBackups: endsBackups,
+        indexers: indexers)
     } catch let refusal as MemberRefusal {
       throw nodes.error(refusal, options)
     }
@@ -110,6 +114,10 @@ struct Membership {
     }
     try output.flush()
     if plan.endsBackups { plan.nodes.warnOfEndingBackups(with: plan.key, options) }
+    if change == .remove, case let (active, remaining) = plan.indexers {
+      let sets = (verdict?.isFinal == false ? [active] : []) + [remaining]
+      plan.nodes.warnOfStopping(plan.key, indexerSets: active.contains(plan.key) ? sets : [], options)
+    }
     if change == .remove, plan.isPending {
       Messages.hint(
         "it was withdrawn before it wrote anything; if it writes all the same, it becomes an indexer, and you must remove "

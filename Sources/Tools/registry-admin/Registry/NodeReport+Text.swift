@@ -49,6 +49,7 @@ extension NodeReport {
       table.add("compaction", job.time == nil && !job.isDue ? "no history is old enough yet" : job.text)
     }
     table.add("indexers", "\(base.indexers.count), of which \(base.majority) must vote")
+    addStopVerdicts(to: &table, options)
     if let reach = status.live?.reach { table.add("reachable", reach.text + (reach.nextStep.map { "; \($0)" } ?? "")) }
     if let count = status.live?.turnedAwayCount, count > 0 {
       table.add("turned away", "\(count) since the start: too many clients came through the DHT at a time")
@@ -100,6 +101,25 @@ extension NodeReport {
         log.peerCount.map { "\($0)" } ?? "?")
     }
     try known.write(to: output)
+  }
+
+  /// Says which of the members that are up may stop. Those with the same verdict share a row.
+  private func addStopVerdicts(to table: inout Table, _ options: OutputOptions) {
+    var names: [String: [String]] = [:]
+    for (key, _) in members where nodes.presence(key) == .up {
+      guard let objections = status.stopObjections(to: key) else { continue }
+      let isShared = members.contains { $0.key != key && !$0.member.isRemoved && nodes.name($0.key) == nodes.name(key) }
+      names[objections.joined(separator: "; "), default: []].append(
+        (isShared ? nil : nodes.name(key)) ?? options.text(key))
+    }
+    for (objections, names) in names.sorted(by: { $0.key < $1.key }) {
+      let list = names.sorted().joined(separator: ", ")
+      if objections.isEmpty {
+        table.add("ok to stop", (names.count > 1 ? "any one of " : "") + list)
+      } else {
+        table.add("do not stop", "\(list): \(objections)")
+      }
+    }
   }
 
   private var nodeText: String {

@@ -66,11 +66,12 @@ struct NodeReport {
 
   /// The node's verdict, and the one problem that it cannot report itself.
   var problems: [NodeWait] {
-    (isRunning ? [] : [NodeWait(.node, "no node is running on this store")]) + status.problems
+    (isRunning ? [] : [NodeWait(.node, "no node is running on this store").asSentence]) + status.problems
   }
 
   /// Whether all known blocks of the writers' logs are here. A running node that does not answer may know of more.
   var isSynced: Bool { if case .silence = answer { false } else { status.isSynced } }
+  var hasAllOfPeers: Bool { if case .silence = answer { false } else { status.hasAllOfPeers } }
 
   // MARK: For programs
 
@@ -114,7 +115,8 @@ struct NodeReport {
     object["synced"] = .bool(isSynced)
     object["indexed"] = .bool(status.isIndexed)
     object["waits"] = .array(status.waits.map { $0.json(options.text) })
-    object["problems"] = .array(problems.map { $0.json(options.text) })
+    object["problems"] = .array(problems.map { $0.problemJSON(options.text) })
+    status.addStopVerdict(on: keys.local, to: &object)
     return .object(object)
   }
 
@@ -158,6 +160,7 @@ struct NodeReport {
     object["silence"] = nodes.silence(key).map { .integer(Int64(clamping: $0)) } ?? .null
     object["direct"] = status.live?.nodes?.first { $0.key == key }?.route.map { .bool($0 == .direct) } ?? .null
     object["head"] = .bool(log?.isHead ?? false)
+    status.addStopVerdict(on: key, to: &object)
     return object
   }
 }

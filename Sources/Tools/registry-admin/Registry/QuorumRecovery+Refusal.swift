@@ -1,4 +1,5 @@
 import CompactEncoding
+import RegistryNode
 import ToolKit
 
 /// Why a registry should not continue without the named indexers, and what to do instead.

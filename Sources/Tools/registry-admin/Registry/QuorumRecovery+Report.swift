@@ -2,6 +2,7 @@ import Autobase
 import CompactEncoding
 import JSON
 import Registry
+import RegistryNode
 import StoreToolKit
 import ToolKit
 

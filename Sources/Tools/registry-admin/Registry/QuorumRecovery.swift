@@ -132,8 +132,8 @@ extension RecoverQuorumCommand {
     plan.outdated = try FeatureGate(node).doubt(about: plan.operations[0].operation)?.members.map(\.key) ?? []
     plan.replacement = replacement
     plan.stages = [
-      Quorum(phase: .before, indexers: status.indexers, up: status.indexers.filter(evidence.isUp)),
-      Quorum(phase: .after, indexers: replacement.indexers, up: replacement.indexers.filter(evidence.isUp)),
+      Quorum(.before, status.indexers, isUp: evidence.isUp),
+      Quorum(.after, replacement.indexers, isUp: evidence.isUp),
     ]
     plan.refusal = refusal(plan)
     return plan

@@ -5,24 +5,23 @@ import ToolKit
 
 /// Why a replacement is refused, and what to do instead.
 extension RotateCommand {
-  func refusal(_ plan: Plan, isChanging: Bool) -> ToolError? {
-    if isChanging {
-      return ToolError(
+  func refusal(_ plan: Plan, for objection: MemberCheck.Replacement.Objection) -> ToolError {
+    switch objection {
+    case .changing:
+      ToolError(
         .refused, "another change of the indexers is in progress",
         hint: "`registry-admin status --wait-indexed` waits for it; --force does not")
-    }
-    if let short = plan.stages.first(where: { $0.phase != .after && !$0.isReached }) { return stranding(plan, short) }
-    // The votes of a new indexer that has written before count at once.
-    if plan.evidence.nodes.isMeasured, plan.stages[1].indexers.contains(plan.new), !plan.evidence.isUp(plan.new) {
-      return ToolError(
+    case .noMajority(let quorum): stranding(plan, quorum)
+    case .successorDown:
+      ToolError(
         .refused, "\(text(plan.new, plan)) is not up, and its vote would be needed at once",
         hints: [
           "start first: \(text(plan.new, plan)), \(plan.evidence.text(plan.new))",
           "--force replaces it anyway; if too few are up, nothing becomes final any more",
         ])
+    case .stillUp: living(plan)
+    case .member(let refusal): plan.evidence.nodes.error(refusal, options)
     }
-    guard plan.evidence.isMeasuredUp(plan.lost), !isLive else { return nil }
-    return living(plan)
   }
 
   /// The error when the node to be replaced counts as up. A node that has failed does so for a while, unless this node

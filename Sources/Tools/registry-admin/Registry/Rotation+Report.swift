@@ -1,4 +1,5 @@
 import JSON
+import RegistryNode
 import ToolKit
 
 extension RotateCommand {

@@ -55,6 +55,9 @@ extension RotateCommand {
     try report(plan, verdict)
     if let refusal = plan.refusal, !isForced { throw refusal }
     if plan.endsBackups { plan.evidence.nodes.warnOfEndingBackups(with: plan.lost, options) }
+    guard !plan.isDone else { return }
+    let open = plan.stages.filter { $0.phase == .during || $0.phase == .before && verdict?.isFinal == false }
+    plan.evidence.nodes.warnOfStopping(plan.lost, indexerSets: plan.isPlain ? [] : open.map(\.indexers), options)
   }
 
   /// Checks the replacement, and appends it unless it is refused or the store is read-only.
@@ -95,39 +98,23 @@ extension RotateCommand {
         .refused, "\(text(new)) is already a writer",
         hint: "`registry-admin remove-writer \(options.text(lost))` removes the other one")
     }
-    let check = nodes.check(at: node)
+    let evidence = plan.evidence
+    let replacement: MemberCheck.Replacement
     do {
-      try check.requireWriterKey(new)
-      if !plan.isPlain { try check.requireRoom(for: new, inPlaceOf: lost) }
+      replacement = try nodes.check(at: node).replacement(
+        of: [lost], by: new, isPlain: plan.isPlain,
+        // If no running node measures which nodes are up, the operator must make sure that the new one runs.
+        isUp: { $0 == new && !nodes.isMeasured || evidence.isUp($0) },
+        isInUse: { !isLive && evidence.isMeasuredUp($0) })
     } catch let refusal as MemberRefusal {
       throw nodes.error(refusal, options)
     }
-    // No indexer would remain, and every node would ignore the removal.
-    if indexers == [lost] {
-      throw ToolError(
-        .refused, "the last indexer cannot be replaced",
-        hint:
-          "run `registry-admin add-writer \(options.text(new))`, and remove the old one once the new one is an indexer")
-    }
-    if plan.isPlain, node.base.info.pendingIndexers.contains(new) || indexers.contains(new) {
-      throw ToolError(
-        .refused, "\(text(new)) was once added with a vote, so it cannot take the place of a plain writer",
-        hint: "`registry-admin remove-writer \(options.text(lost))` removes the lost one")
-    }
-    plan.stages = Quorum.stages(
-      replacing: lost, by: plan.isPlain ? nil : new, active: status.indexers, next: indexers, isKnown: plan.isKnown,
-      // If no running node measures which nodes are up, the operator must make sure that the new one runs.
-      isUp: { $0 == new && !nodes.isMeasured || plan.evidence.isUp($0) })
-    plan.refusal =
-      try refusal(plan, isChanging: Set(indexers) != Set(status.indexers))
-      ?? (check.refusalOfLoss(of: lost) ?? (plan.isPlain ? nil : check.refusalOfVote(for: new))).map {
-        nodes.error($0, options)
-      }
+    plan.stages = replacement.stages
+    plan.refusal = replacement.objections.first.map { refusal(plan, for: $0) }
     guard plan.refusal == nil || isForced else { return plan }
     // A lost member does not run, so the operation cannot crash its program.
     let gate = node.gate(except: plan.evidence.isUp(lost) ? nil : lost, directory: try location.resolve().path)
-    let addition: DatabaseOperation = plan.isPlain ? .addPlainWriter(new.bytes) : .addWriter(new.bytes)
-    try WriteBatch.commit([.removeWriter(lost.bytes), addition], at: node, gate: gate)
+    try WriteBatch.commit(replacement.operations, at: node, gate: gate)
     return plan
   }
 }

@@ -16,6 +16,8 @@ struct SignedModels {
   private var signed: Hyperbee?
   private(set) var viewKey: Fixed32?
   private(set) var cut = Cut.none
+  /// Whether the catalog has caught up with the signed view since it was last rebuilt.
+  private(set) var isWhole = false
   private let sharing: SharingPolicy
 
   init(_ sharing: SharingPolicy) {
@@ -38,13 +40,16 @@ struct SignedModels {
   mutating func read(at now: UInt64, _ logs: DriveLogs, work: inout Int) throws -> (versions: Bool, offers: Bool) {
     let node = sharing.node
     let view = try node.base.reading { try node.base.view(RegistryView.name) }
-    guard view.signedLength > 0, try node.store.has(key: view.key) else { return (true, true) }
+    guard view.signedLength > 0, try node.store.has(key: view.key) else {
+      if viewKey == nil { isWhole = view.length == 0 }
+      return (true, true)
+    }
     cut = view.cut
     if viewKey != view.key || catalog.cursor.isBehind(view.cut) {
       // Rebuild the catalog: a forced replacement of indexers can undo signed changes, and a compaction drops old
       // states.
       signed = Hyperbee(try node.store.get(key: view.key), options: Hyperbee.Options(cachedNodes: 256))
-      viewKey = view.key
+      (viewKey, isWhole) = (view.key, false)
       let changed = (
         catalog.changed.ids.union(catalog.byID.keys), catalog.changed.drives.union(catalog.byDrive.keys)
       )
@@ -55,6 +60,7 @@ struct SignedModels {
     return try bee.log.reading {
       let length = min(view.signedLength, bee.log.length)
       guard try catalog.advance(in: bee, to: length, work: &work) else { return (false, true) }
+      isWhole = true
       guard sharing.sharesDrives, try node.newestDefinition().isRegistry else {
         plain = PlainDrives()
         return (true, true)

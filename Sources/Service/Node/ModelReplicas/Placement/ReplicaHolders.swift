@@ -27,6 +27,24 @@ package struct ReplicaHolders {
 
   package func isShort(_ standing: VersionTable.Standing) -> Bool { count(standing) < needed }
 
+  /// Whether a holder is connected to this node, or is about to be. Files do not travel through other nodes.
+  func canSend(_ standing: VersionTable.Standing, to own: Fixed32?) -> Bool {
+    present(standing).contains { $0 != own && nodes[$0]?.route != .cutOff }
+  }
+
+  /// By member, the finished versions that no other member has which is known to be up, in words.
+  func lastReplicas(in catalog: VersionCatalog) -> [Fixed32: String] {
+    let up = members.filter { nodes[$0]?.presence == .up }
+    var found: [Fixed32: (first: VersionCatalog.Key, count: Int)] = [:]
+    for item in catalog.items.values where item.standing.isFinished {
+      let holders = item.standing.holders
+      for key in holders where !holders.contains(where: { $0 != key && up.contains($0) }) {
+        found[key] = (min(found[key]?.first ?? item.key, item.key), (found[key]?.count ?? 0) + 1)
+      }
+    }
+    return found.mapValues { $0.first.text + ($0.count > 1 ? ", and of \($0.count - 1) more" : "") }
+  }
+
   /// The display names of the members whose replica counts, or, if `having` is false, of the other members.
   func names(_ standing: VersionTable.Standing, having: Bool) -> [String] {
     members.filter { present(standing).contains($0) == having }.map {

@@ -44,6 +44,8 @@ final class FetchQueue {
     /// The fork and length of the file list.
     var (fork, length): (UInt64, UInt64) = (0, 0)
     var byteCount: UInt64 = 0
+    /// Whether the last attempt has failed for a lasting reason, such as a lack of space.
+    fileprivate(set) var isRefused = false
     fileprivate var retry: (time: UInt64, count: UInt64) = (0, 0)
   }
 
@@ -172,6 +174,7 @@ final class FetchQueue {
       step = .working
     } catch {
       postpone(task, job, .failed("\(error)"), at: now)
+      replicas[task.goal]?.isRefused = error is FetchJob.Obstacle
       return nil
     }
     guard step != .complete, step != .excluded else {
@@ -212,7 +215,7 @@ final class FetchQueue {
   private func set(_ task: Task, _ job: FetchJob?, _ state: Replica.State) {
     var replica = self[task.goal]
     let hasChanged = replica.state != state
-    replica.state = state
+    (replica.state, replica.isRefused) = (state, false)
     if let job, job.length > 0 {
       (replica.blocks, replica.length, replica.byteCount) = (job.blocks, job.length, job.byteCount)
       replica.fork = job.fork

@@ -80,7 +80,8 @@ public final class CardExchange {
   /// What the next card of this node says about backups.
   package var makesBackups = false
   package var lastBackup = LastBackup() { didSet { renewSoon() } }
-  var makeCapabilities: () -> NodeCapabilities? = { nil }
+  package var findVoteObstacle: (_ now: UInt64) -> VoteObstacle? = { _ in nil }
+  var makeCapabilities: (_ now: UInt64) -> NodeCapabilities? = { _ in nil }
   /// Since when each node has been up without a direct connection to this one, by writer key.
   private var indirectSince: [Fixed32: UInt64] = [:]
   private var relay = QuorumReadRelay()
@@ -218,7 +219,7 @@ public final class CardExchange {
 
   private func renew(_ now: UInt64) {
     lastRenewalTime = now
-    if let card = author?.write(contact, parting: parting, capabilities: makeCapabilities()) {
+    if let card = author?.write(contact, parting: parting, capabilities: makeCapabilities(now)) {
       table.put(card, isNews: true, now: now)
     }
   }

@@ -36,11 +36,11 @@ package final class HeartbeatService {
     exchange.parting = try? node.divergenceRecord().parting
     exchange.clock = { [unowned node] in node.store.context.clock() }
     exchange.restores = RestoreCheck(node, exchange)
-    exchange.makeCapabilities = { [unowned node, unowned exchange] in
+    exchange.makeCapabilities = { [unowned node, unowned exchange] now in
       NodeCapabilities(
         takesTurns: takesTurns, programs: node.application.programs?.list,
         place: exchange.clones?.run.place, settings: exchange.settingStamps, makesBackups: exchange.makesBackups,
-        lastBackup: exchange.lastBackup)
+        lastBackup: exchange.lastBackup, voteObstacle: exchange.findVoteObstacle(now))
     }
     for card in stored { exchange.remember(card) }
     exchange.members = { [unowned node] in

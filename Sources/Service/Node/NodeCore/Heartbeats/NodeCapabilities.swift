@@ -15,6 +15,7 @@ package struct NodeCapabilities: Hashable {
   /// Whether the node runs with `--backup`.
   package var makesBackups = false
   package var lastBackup = LastBackup()
+  var voteObstacle: VoteObstacle?
 }
 
 extension NodeCapabilities: CompactCodable {
@@ -24,12 +25,13 @@ extension NodeCapabilities: CompactCodable {
     if let programs { writer.value(programs) }
     guard let place else { return }
     writer.uint64(place)
-    let tellsOfBackups = makesBackups || lastBackup != LastBackup()
+    let tellsOfBackups = makesBackups || lastBackup != LastBackup() || voteObstacle != nil
     // Zeros stand for no settings, since earlier releases read the next 64 bytes as stamps.
     if settings != nil || tellsOfBackups { writer.value(settings ?? SettingStamps()) }
     guard tellsOfBackups else { return }
     writer.bool(makesBackups)
     writer.value(lastBackup)
+    if let voteObstacle { writer.value(voteObstacle) }
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -39,6 +41,7 @@ extension NodeCapabilities: CompactCodable {
     settings = try? reader.value()
     guard settings != nil, let flag = try? reader.bool() else { return }
     (makesBackups, lastBackup) = (flag, (try? reader.value()) ?? LastBackup())
+    voteObstacle = try? reader.value()
     if settings == SettingStamps() { settings = nil }
   }
 }

@@ -5,7 +5,7 @@ import Hypercore
 import HypercoreCrypto
 import Registry
 
-/// Decides about a change of the members, for calls, invitations and commands alike. It refuses what every node would ignore
+/// Decides about a change of the members, for calls, invitations, `--cluster` and commands alike. It refuses what every node would ignore
 /// (docs/reference/formats/databases.md §9.4), and, unless forced, what would stop the signing or lose files.
 package struct MemberCheck {
   package enum Change: String, Sendable {
@@ -19,7 +19,9 @@ package struct MemberCheck {
   package var isSilent: (Fixed32) -> Bool = { _ in false }
   /// Lets a removal pass when blocks are missing that show who has which files. By default the caller must wait for them.
   package var onUnknownCopies: (() -> Void)?
-  private let node: RegistryNode
+  /// All nodes that the running node has heard of, members or not.
+  package var heardNodes: () -> [LiveStatus.Node] = { [] }
+  let node: RegistryNode
   private let known: (Fixed32) throws -> LiveStatus.Node?
 
   /// - Parameter known: returns a node's last heartbeat. The store has only those of members.
@@ -56,13 +58,39 @@ package struct MemberCheck {
     }
   }
 
-  /// Refuses this node's server key and view key, which people mistake for a writer's key.
-  package func requireWriterKey(_ key: Fixed32) throws {
-    guard try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) else { return }
-    throw MemberRefusal(.otherKey, key)
+  /// Refuses to make the database private if that may lock out indexers without which nothing is signed, not even the
+  /// grant that would let them in again. A private node knows a member by its heartbeats, and other programs send none.
+  ///
+  /// - Parameter peers: the connected nodes that send no heartbeats. Nothing shows which member each of them is.
+  package func requireMajorityWhenPrivate(_ peers: [LiveStatus.PlainPeer]) throws {
+    guard !isForced, try !node.privacy().isPrivate else { return }
+    let strangers = peers.filter { !$0.isKnown }.map(\.server)
+    for indexers in [node.base.activeIndexers, node.base.info.indexers.map(\.key)] {
+      let unknown = try indexers.filter { try $0 != node.localKey && known($0)?.server == nil }
+      let quorum = Quorum(.after, indexers) { !unknown.contains($0) && !isSilent($0) }
+      // Each stranger may be one of those indexers.
+      let admittedCount = min(peers.count, unknown.count) - strangers.count
+      guard let first = unknown.first, admittedCount < unknown.count,
+        quorum.up.count + max(0, admittedCount) < quorum.needed
+      else { continue }
+      throw MemberRefusal(.lockedOut(unknown, strangers: strangers), first)
+    }
   }
 
-  package func requireRoom(for key: Fixed32, inPlaceOf old: Fixed32? = nil) throws {
+  /// Refuses the keys that people mistake for a writer's key.
+  func requireWriterKey(_ key: Fixed32) throws {
+    if try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) {
+      throw MemberRefusal(.otherKey, key)
+    }
+    if try node.base.status().views.last?.key == key { throw MemberRefusal(.systemKey, key) }
+    // A heartbeat proves that its key is a log's. The other keys in it are only claims.
+    guard try known(key)?.server == nil else { return }
+    let nodes = try heardNodes() + node.base.writers().compactMap(known)
+    guard let owner = nodes.first(where: { $0.server == key || $0.tools == key }) else { return }
+    throw MemberRefusal(.keyOfNode(owner.key, isServer: owner.server == key), key)
+  }
+
+  func requireRoom(for key: Fixed32, inPlaceOf old: Fixed32? = nil) throws {
     let removal = old.map { [RegistryOperation.removeWriter(WriterKey($0))] } ?? []
     guard let excess = try TooManyIndexers(after: removal + [.addWriter(WriterKey(key))], in: node) else { return }
     throw MemberRefusal(.tooMany(excess), key)
@@ -86,7 +114,7 @@ package struct MemberCheck {
   }
 
   /// Why a member must not leave yet. A silent one may: nobody can fetch anything from it.
-  package func refusalOfLoss(of key: Fixed32) throws -> MemberRefusal? {
+  func refusalOfLoss(of key: Fixed32) throws -> MemberRefusal? {
     let held: [(name: String, id: VersionID, standing: VersionTable.Standing)]
     do { held = try VersionTable(node.records.bee).versions(heldBy: key) } catch LogError.blockNotAvailable
       where onUnknownCopies != nil || isSilent(key)
@@ -112,9 +140,9 @@ package struct MemberCheck {
   }
 
   private func requireMajority(of indexers: [Fixed32], _ change: Change, _ key: Fixed32) throws {
-    let (silent, needed) = (indexers.filter { $0 != node.localKey && isSilent($0) }, indexers.count / 2 + 1)
-    guard indexers.count - silent.count < needed, !isForced else { return }
-    throw MemberRefusal(.noMajority(change, silent: silent, needed: needed), key)
+    let quorum = Quorum(.after, indexers) { $0 == node.localKey || !isSilent($0) }
+    guard !quorum.isReached, !isForced else { return }
+    throw MemberRefusal(.noMajority(change, silent: quorum.down, needed: quorum.needed), key)
   }
 }
 

@@ -5,7 +5,10 @@ import RegistryCalls
 /// Why ``MemberCheck`` refuses a change.
 package struct MemberRefusal: Error {
   package enum Reason: Sendable {
-    case otherKey, notAWriter, alreadyLeaving, votePending, viewDiffers, tooOld
+    case otherKey, systemKey, notAWriter, alreadyLeaving, votePending, viewDiffers, tooOld, lastIndexerReplaced
+    case keyOfNode(Fixed32, isServer: Bool)
+    case keepsVote(inPlaceOf: Fixed32)
+    case lockedOut([Fixed32], strangers: [Fixed32])
     case lastIndexer(MemberCheck.Change)
     case missingProgram(String)
     case tooMany(TooManyIndexers)
@@ -21,12 +24,12 @@ package struct MemberRefusal: Error {
 
   var code: FailureCode {
     switch reason {
-    case .otherKey: .notAWriterKey
-    case .notAWriter, .alreadyLeaving, .votePending: .notAWriter
+    case .otherKey, .systemKey, .keyOfNode: .notAWriterKey
+    case .notAWriter, .alreadyLeaving, .votePending, .keepsVote: .notAWriter
     case .viewDiffers, .tooOld, .missingProgram: .viewDiffers
-    case .lastIndexer: .lastIndexer
+    case .lastIndexer, .lastIndexerReplaced: .lastIndexer
     case .tooMany: .tooManyIndexers
-    case .noMajority: .tooFewLeft
+    case .noMajority, .lockedOut: .tooFewLeft
     case .lastCopy: .lastCopy
     }
   }
@@ -35,6 +38,14 @@ package struct MemberRefusal: Error {
   package func text(_ name: (Fixed32) -> String) -> String {
     switch reason {
     case .otherKey: "\(name(key)) is this node's server key or view key, not the key of a writer"
+    case .systemKey: "\(name(key)) is the system key of the database, not the key of a writer"
+    case .keyOfNode(let owner, let isServer):
+      "\(name(key)) is the \(isServer ? "server key" : "key of the tools") of \(name(owner)), not the key of a writer"
+    case .lastIndexerReplaced: "the last indexer cannot be replaced"
+    case .keepsVote: "\(name(key)) was once added with a vote, so it cannot take the place of a plain writer"
+    case .lockedOut(let indexers, _):
+      "signing may stop: it needs indexers that send no heartbeats, which a private node would not recognize: "
+        + indexers.map(name).joined(separator: ", ")
     case .notAWriter: "\(name(key)) is not a writer"
     case .alreadyLeaving: "the removal of \(name(key)) is already recorded, but not final yet"
     case .votePending: "\(name(key)) was added with a vote, and gets it with its first log entry"
@@ -52,9 +63,20 @@ package struct MemberRefusal: Error {
   }
 
   /// - Parameter force: what the user adds to force the change.
-  package func hints(force: String) -> [String] {
+  package func hints(force: String, _ text: (Fixed32) -> String = { KeyIdentifier.encode($0) }) -> [String] {
     switch reason {
-    case .otherKey: ["give the local key that the new node prints"]
+    case .otherKey, .systemKey, .keyOfNode: ["give the local key that the new node prints"]
+    case .lastIndexerReplaced:
+      ["run `registry-admin add-writer \(text(key))`, and remove the old one once the new one is an indexer"]
+    case .keepsVote(let lost): ["`registry-admin remove-writer \(text(lost))` removes the lost one"]
+    case .lockedOut(_, let strangers):
+      [
+        "first let each in by its server key: `registry-admin grant NAME --right read --key KEY`",
+        strangers.isEmpty
+          ? "then run this command at a running node to which they are connected"
+          : "these peers are connected without heartbeats or a permission: \(strangers.map(text).joined(separator: ", "))",
+        "\(force) goes on anyway; `registry-admin privacy public` undoes it without a majority",
+      ]
     case .notAWriter: ["`registry-admin status` lists the writers"]
     case .alreadyLeaving: ["`registry-admin status` shows what it waits for"]
     case .votePending:

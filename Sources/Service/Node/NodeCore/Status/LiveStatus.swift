@@ -41,6 +41,10 @@ public struct LiveStatus: Sendable {
     package var settings: SettingStamps?
     /// Whether the node is known to run with `--backup`.
     package var makesBackups = false
+    /// See ``Contact/tools``. Not in the JSON.
+    package var tools: Fixed32?
+    /// Nil if the node can vote, or does not say.
+    package var voteObstacle: VoteObstacle?
 
     /// Creates a node from its last card. `card` is nil when it never sent one, like the nodes of other programs.
     public init(key: Fixed32, card: NodeCard?) {
@@ -54,6 +58,7 @@ public struct LiveStatus: Sendable {
       settings = card?.capabilities?.settings
       programs = card?.capabilities?.programs
       makesBackups = card?.capabilities?.makesBackups == true
+      (tools, voteObstacle) = (card?.contact?.tools, card?.capabilities?.voteObstacle)
     }
   }
 
@@ -74,6 +79,15 @@ public struct LiveStatus: Sendable {
       self.state = state
       self.connectionCount = connectionCount
     }
+  }
+
+  /// A connected peer that replicates the logs of writers and sends no heartbeats, such as a JavaScript node.
+  package struct PlainPeer: Sendable {
+    package let server: Fixed32
+    /// Whether the node would let it in if the database were private.
+    package let isKnown: Bool
+
+    package init(server: Fixed32, isKnown: Bool) { (self.server, self.isKnown) = (server, isKnown) }
   }
 
   /// Why the node cannot use its store.
@@ -123,6 +137,13 @@ public struct LiveStatus: Sendable {
   package var joining: String?
   /// The state of the model replicas; nil while the registry has no versions, and the node follows no drives.
   package var copies: ReplicaStatus?
+  /// By member, the versions that it has and no other member that is up, in words; nil until the node has read all versions.
+  package var lastReplicas: [Fixed32: String]?
+  /// Whether the store began empty, and still lacks replicas that fit and that a connected member has.
+  package var awaitsReplicas = false
+  package var plainPeers: [PlainPeer] = []
+  /// The logs of writers that no connected peer can continue, with their lengths.
+  package var exhaustedLogs: [Fixed32: UInt64] = [:]
   package var scrub: ScrubReport?
   /// The scheduled jobs; nil for one that the node does not run.
   package var backup: JobStatus?

@@ -2,8 +2,8 @@ import Autobase
 import ByteCoding
 import Corestore
 
-/// Finds the problems that a running node sees among the members: silence, a lost quorum, indirect routes, members that
-/// cannot keep the registry private, and clock skew.
+/// Finds the problems that a running node sees among the members: silence, a lost quorum, indexers that cannot vote,
+/// indirect routes, members that cannot keep the registry private, and clock skew.
 struct MemberLiveness {
   private let status: NodeStatus
   private let silent: [LiveStatus.Node]
@@ -18,7 +18,17 @@ struct MemberLiveness {
   func problems(_ name: (Fixed32) -> String) -> [NodeWait] {
     let members = silent.map { NodeWait(.silent, "\(name($0.key)) is silent, \($0.silenceText)", from: [$0.key]) }
     return members + [lostQuorum ?? standstill].compactMap(\.self) + indirectRoutes(name) + privacyLeaks(name)
-      + clocks(name)
+      + clocks(name) + missingVotes(name)
+  }
+
+  /// Reports the other indexers that are up, but cannot vote. Nothing else shows that before their votes are needed.
+  private func missingVotes(_ name: (Fixed32) -> String) -> [NodeWait] {
+    status.otherMembers.filter { $0.presence == .up && status.base.indexers.contains($0.key) }.compactMap { node in
+      guard let obstacle = node.voteObstacle, obstacle.isLasting else { return nil }
+      return NodeWait(
+        .cannotVote, "\(name(node.key)) is up, but cannot vote (\(obstacle.reason)): run `registry-admin status` there",
+        from: [node.key])
+    }
   }
 
   private func clocks(_ name: (Fixed32) -> String) -> [NodeWait] {

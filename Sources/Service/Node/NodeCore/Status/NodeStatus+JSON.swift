@@ -1,5 +1,5 @@
 import Autobase
-import ByteCoding
+package import ByteCoding
 import HypercoreCrypto
 public import JSON
 import Registry
@@ -38,8 +38,14 @@ extension NodeStatus {
       object["scrub"] = live.scrub?.json
       object["backup"] = live.backup?.json
       object["compaction"] = live.compaction?.json
-      object["nodes"] = .array((live.nodes ?? []).map(\.json))
+      object["nodes"] = .array(
+        (live.nodes ?? []).map { node in
+          var item = node.json.object ?? JSONObject()
+          addStopVerdict(on: node.key, to: &item)
+          return .object(item)
+        })
       if !isPublic {
+        live.addFieldsForTools(to: &object)
         object["clock"] = live.clock.map { .integer(Int64(clamping: $0)) }
         object["settingStamps"] = .array(
           (live.nodes ?? []).map { node in node.settings.map { .string(Hex.encode($0.encoded())) } ?? .null })
@@ -51,8 +57,14 @@ extension NodeStatus {
     object["private"] = .bool(isPrivate)
     object["waits"] = .string(waitsText)
     object["waiting"] = .array(waits.map { $0.json(name) })
-    object["problems"] = .array(problems.map { $0.json(name) })
+    object["problems"] = .array(problems.map { $0.problemJSON(name) })
     return object
+  }
+
+  package func addStopVerdict(on member: Fixed32?, to object: inout JSONObject) {
+    let objections = member.flatMap(stopObjections)
+    object["okToStop"] = objections.map { .bool($0.isEmpty) } ?? .null
+    object["stopObjections"] = .array((objections ?? []).map { .string($0) })
   }
 
   public var waitsText: String {
@@ -86,6 +98,23 @@ extension LiveStatus {
     (search, isolations) = (json["search"].flatMap(wait), list("isolated", wait) ?? [])
     // Older nodes send only the line for people.
     storeProblem = json["storeProblem"].flatMap { StoreProblem($0) } ?? json["store"]?.string.map { StoreProblem($0) }
+    func table<T>(_ name: String, _ read: (JSON) -> T?) -> [Fixed32: T]? {
+      json[name]?.object?.reduce(into: [:]) { all, item in Fixed32(JSON.string(item.0)).map { all[$0] = read(item.1) } }
+    }
+    (lastReplicas, exhaustedLogs) = (table("lastReplicas", \.string), table("exhaustedLogs", \.unsigned) ?? [:])
+    plainPeers = (table("plainPeers", \.bool) ?? [:]).map { PlainPeer(server: $0, isKnown: $1) }
+    awaitsReplicas = json["awaitsReplicas"]?.bool == true
+  }
+
+  /// What the tools and stages on the node's store need to reach the same verdicts.
+  fileprivate func addFieldsForTools(to object: inout JSONObject) {
+    func table(_ items: [(Fixed32, JSON)]) -> JSON {
+      .object(JSONObject(items.sorted { $0.0 < $1.0 }.map { (KeyIdentifier.encode($0), $1) }))
+    }
+    object["lastReplicas"] = lastReplicas.map { table($0.map { ($0, .string($1)) }) }
+    object["exhaustedLogs"] = table(exhaustedLogs.map { ($0, .integer(Int64(clamping: $1))) })
+    object["plainPeers"] = table(plainPeers.map { ($0.server, .bool($0.isKnown)) })
+    object["awaitsReplicas"] = .bool(awaitsReplicas)
   }
 }
 
@@ -109,6 +138,7 @@ extension LiveStatus.Node {
       "route": route.map { .string($0.rawValue) } ?? .null, "private": isPrivate.map { .bool($0) } ?? .null,
       "clockSkew": clockSkew.map { .integer($0) } ?? .null, "makesBackups": .bool(makesBackups),
       "differsAt": parting.map { Ticket(writer: $0.key, length: $0.length).json } ?? .null,
+      "cannotVote": voteObstacle?.json ?? .null,
     ]
   }
 
@@ -123,7 +153,17 @@ extension LiveStatus.Node {
     (silence, clockSkew) = (json["silence"]?.unsigned, json["clockSkew"]?.integer)
     (route, isPrivate) = (json["route"]?.string.flatMap { Route(rawValue: $0) }, json["private"]?.bool)
     makesBackups = json["makesBackups"]?.bool == true
+    voteObstacle = VoteObstacle(json["cannotVote"])
     parting = (try? Ticket(json["differsAt"] ?? .null)).map { Checkout(key: $0.writer, length: $0.length) }
+  }
+}
+
+extension VoteObstacle {
+  fileprivate var json: JSON { ["reason": .string(reason), "lasting": .bool(isLasting)] }
+
+  fileprivate init?(_ json: JSON?) {
+    guard let reason = json?["reason"]?.string else { return nil }
+    self.init(reason: reason, isLasting: json?["lasting"]?.bool == true)
   }
 }
 

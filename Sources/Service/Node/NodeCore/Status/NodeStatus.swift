@@ -58,9 +58,9 @@ public struct NodeStatus: Sendable {
     waits += logWaits(node)
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
-      waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")))
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")).asSentence)
     } else if node.isUnprovenFounder {
-      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")))
+      waits.append(NodeWait(.recovery, NodeWait.ownKey("; if it had joined,")).asSentence)
     }
     // A fruitless DHT search alone is not reported: a registry of one node needs no peers.
     if !waits.isEmpty, let search = live?.search { waits.append(search) }
@@ -70,7 +70,7 @@ public struct NodeStatus: Sendable {
     let backup = if let job = live?.backup { job.wait(.backup) } else { clusterBackup?.wait }
     waits += [backup, live?.compaction?.wait(.compaction)].compactMap(\.self)
     waits += try doubtWaits(node, name)
-    memberProblems = MemberLiveness(self).problems(name)
+    memberProblems = MemberLiveness(self).problems(name).map(\.asSentence)
   }
 
   /// The problems for which an operator must act. Empty when the node is healthy.
@@ -82,6 +82,13 @@ public struct NodeStatus: Sendable {
       wait.severity == .stopsService || wait.knownReason == .behind
         || wait.knownReason == .notAdmitted && live?.isShutOut == true
     }
+  }
+
+  /// The verdict of ``StopCheck``; nil without a running node, which alone knows who is up.
+  package func stopObjections(to member: Fixed32) -> [String]? {
+    guard let live, base.info.members > 0 else { return nil }
+    let indexerSets = [base.indexers, base.info.indexers.map(\.key)].filter { $0.contains(member) }
+    return StopCheck(live, indexerSets: indexerSets).objections(to: member)
   }
 
   /// The nodes that are up and have not diverged, but are not members.
@@ -109,6 +116,19 @@ public struct NodeStatus: Sendable {
   public var isSynced: Bool {
     base.info.members > 0 && base.writers.allSatisfy { $0.missing == nil && $0.announcedLength <= $0.length }
       && logs.allSatisfy { $0.isFrozen || $0.isSynced || isFinished($0) }
+  }
+
+  /// The same, except for the blocks that no connected peer has, as when a writer has left in the middle of its log.
+  package var hasAllOfPeers: Bool {
+    func isExhausted(_ key: Fixed32) -> Bool {
+      // The store was read after the node's answer, so a log may have grown since.
+      live?.exhaustedLogs[key].map { length in !logs.contains { $0.key == key && $0.length > length } } == true
+    }
+    return base.info.members > 0
+      && base.writers.allSatisfy { writer in
+        writer.missing.map { isExhausted($0.key) } != false
+          && (writer.announcedLength <= writer.length || isExhausted(writer.key))
+      } && logs.allSatisfy { $0.isFrozen || $0.isSynced || isFinished($0) || isExhausted($0.key) }
   }
 
   /// Whether a log is whole and needs no peer, since its writer was removed.

@@ -11,6 +11,8 @@ public struct NodeWait: Sendable, Hashable {
   public var keys: [Fixed32]
   /// How many of ``keys`` are enough to end the wait.
   public var needed: Int?
+  /// False if ``text`` continues the words "waits for".
+  private var isSentence = false
 
   public init(_ reason: String, _ text: String, from keys: [Fixed32] = [], needed: Int? = nil) {
     self.reason = reason
@@ -37,6 +39,23 @@ extension NodeWait {
 
   /// ``reason`` as a known case; nil if it comes from another program or a later release.
   package var knownReason: NodeStatus.Reason? { NodeStatus.Reason(rawValue: reason) }
+
+  /// The same, with a ``text`` that is a sentence already.
+  package var asSentence: NodeWait {
+    var wait = self
+    wait.isSentence = true
+    return wait
+  }
+
+  /// The text as it can stand alone, in a message or a list of problems.
+  package var sentence: String { isSentence ? text : "the node waits " + (text.hasPrefix("to ") ? "" : "for ") + text }
+
+  /// The JSON of an item in `problems`.
+  package func problemJSON(_ name: (Fixed32) -> String) -> JSON {
+    var object = json(name).object ?? JSONObject()
+    object["sentence"] = .string(sentence)
+    return .object(object)
+  }
 
   package var severity: NodeStatus.Reason.Severity { knownReason?.severity ?? .harmless }
 

@@ -22,6 +22,7 @@ extension NodeStatus {
     case diverged, replay, stalled
     case noAgreement = "no-agreement"
     case oddMember = "odd-member"
+    case cannotVote = "cannot-vote"
     case missingProgram = "missing-program"
     case absentMember = "absent-member"
     case memberInDoubt = "member-in-doubt"
@@ -45,7 +46,7 @@ extension NodeStatus {
         .stopsService
       case .peer, .foreignPeer, .silent, .quorum, .frozen, .foreignBlock, .copies, .indirect, .notAdmitted, .openMember,
         .stalled, .noAgreement, .oddMember, .absentMember, .missingProgram, .diskLow, .damaged, .otherCluster, .clone,
-        .backup, .compaction, .clock:
+        .backup, .compaction, .clock, .cannotVote:
         .needsOperator
       case .membership, .firstNode, .missingNode, .indexerNode, .votes, .indexing, .signatures, .blocks, .viewBlocks,
         .fastForward, .dht, .peers, .files, .replay, .memberInDoubt, .behind, .upstream, .unconfirmed:

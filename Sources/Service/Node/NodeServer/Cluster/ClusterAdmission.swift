@@ -36,24 +36,25 @@ struct ClusterAdmission {
       driver.card(of: $0)?.contact?.addresses.first == address
     }
     guard !(indexers + replaced).contains(where: { presence($0) == .checking }) else { return nil }
-    if let old = replaced.first(where: { presence($0) != .silent }) {
-      throw Refusal(text: "the member \(KeyIdentifier.encode(old)), which had that address, is still up")
-    }
-    let silent = indexers.filter { presence($0) == .silent }
-    guard 2 * silent.count < indexers.count else {
-      throw Refusal(
-        text: "no majority of the indexers is up; start them, or if their stores are lost, run this at one member: "
-          + "`registry-admin recover-quorum \(silent.map(KeyIdentifier.encode).joined(separator: " "))`")
-    }
-    // As with `rotate`, one change of the indexers must be final before the next removes one.
-    guard replaced.isEmpty || Set(indexers) == Set(node.base.info.indexers.map(\.key)) else { return nil }
     var check = MemberCheck(node) { LiveStatus.Node(key: $0, card: driver.card(of: $0)) }
     check.isSilent = { presence($0) == .silent }
-    try check.requireRoom(for: key, inPlaceOf: replaced.first)
-    try check.refusalOfVote(for: key).map { throw $0 }
-    let operations = try replaced.flatMap { try check.operations(.remove, $0) } + [.addWriter(key.bytes)]
+    let plan = try check.replacement(
+      of: replaced, by: key, isPlain: false, isUp: { presence($0) != .silent }, isInUse: { presence($0) != .silent })
+    for objection in plan.objections {
+      switch objection {
+      case .changing, .successorDown: continue
+      case .member(let refusal): throw refusal
+      case .stillUp(let old):
+        throw Refusal(text: "the member \(KeyIdentifier.encode(old)), which had that address, is still up")
+      case .noMajority(let quorum):
+        throw Refusal(
+          text: "no majority of the indexers is up; start them, or if their stores are lost, run this at one member: "
+            + "`registry-admin recover-quorum \(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
+      }
+    }
+    guard plan.objections.isEmpty else { return nil }
     let gate = FeatureGate(node, except: Set(replaced), card: driver.card)
-    return Plan(replaced: replaced, operations: try operations.map(gate.admit))
+    return Plan(replaced: replaced, operations: try plan.operations.map(gate.admit))
   }
 
   /// Plans again with all that the store has, and appends the change.

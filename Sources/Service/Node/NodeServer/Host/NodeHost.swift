@@ -53,6 +53,7 @@ package final class NodeHost: @unchecked Sendable {
   private var backgroundApplier: BackgroundApplier?
   private var scrubber: LogScrubber?
   private(set) var jobs: JobScheduler?
+  private var initialFetch: InitialFetch?
   private var alarm: Alarm?
   private var callAlarm: Alarm?
   /// The requests that ``ask(_:_:)`` has collected for the next batch.
@@ -104,6 +105,7 @@ package final class NodeHost: @unchecked Sendable {
     assembly.onNotice = { reporter.notice($0, event: $1) }
     assembly.onProblem = { reporter.problem($0) }
     jobs = configuration.jobs.map { JobScheduler($0, of: self, reporter, at: TransportLoop.now) }
+    initialFetch = InitialFetch(self, at: TransportLoop.now)
     if orders, node.base.isRecovering {
       reporter.notice(
         "The end of my log may be lost. I write nothing until my peers confirm where it ends", event: "recovering")
@@ -142,6 +144,7 @@ package final class NodeHost: @unchecked Sendable {
       return JSON.object(object).utf8()
     }
     if !hasPeers {
+      service.heardNodes = { [unowned self] in askPeerStage().status?.nodes ?? [] }
       service.isSilent = { [unowned self] writer in
         askPeerStage().status?.nodes?.contains { $0.key == writer && $0.presence == .silent } == true
       }
@@ -219,6 +222,8 @@ package final class NodeHost: @unchecked Sendable {
       stageSurvey?.collect(at: TransportLoop.now)
     }
   }
+
+  func followInitialFetch(at now: UInt64) { if initialFetch?.tick(self, at: now) == true { initialFetch = nil } }
 
   /// See ``NodeAssembly/followGrants()``.
   package func followGrants() { assembly.followGrants() }

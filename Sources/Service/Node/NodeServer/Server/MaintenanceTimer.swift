@@ -6,7 +6,7 @@ import RegistryNode
 import Transport
 
 /// Once a second, reloads members and permissions, closes the connections that have lost access, and dials the members
-/// that are not connected. It also drives the ``JobScheduler`` and the ``BackupRelay``.
+/// that are not connected. It also drives the ``JobScheduler``, the ``BackupRelay`` and the ``InitialFetch``.
 final class MaintenanceTimer: @unchecked Sendable {
   private static let intervalMilliseconds = TimeScale.scaled(UInt64(1_000))
   /// How often the node looks up its own addresses, and for what an interrupted backup has left. Both seldom change.
@@ -51,6 +51,7 @@ final class MaintenanceTimer: @unchecked Sendable {
     guard host.hasPeers else { return }
     host.jobs?.tick(at: now)
     backups.tick(host)
+    host.followInitialFetch(at: now)
     if now >= slowTime {
       (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)
       // Deleting a large file would block the event loop.

@@ -24,6 +24,12 @@ extension NodeDriver {
     live.isolations += clusterWaits.foreign
     live.search = peers.contains(where: \.isConnected) ? nil : search
     live.turnedAwayCount = turnedAwayCount
+    live.awaitsReplicas = awaitsReplicas
+    live.plainPeers = (self.peers?.plainPeers ?? []).map { LiveStatus.PlainPeer(server: $0, isKnown: isKnownPeer($0)) }
+    // The node's own card is renewed only while it has peers.
+    if let index = live.nodes?.firstIndex(where: { $0.key == node.localKey }) {
+      live.nodes?[index].voteObstacle = voteObstacle(at: now)
+    }
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
     return try status(at: now, live: live, others: others)
   }
@@ -51,6 +57,33 @@ extension NodeDriver {
     var live = LiveStatus()
     (live.storeProblem, live.programProblem) = (storeProblem(at: now), programProblem)
     return live.obstacles
+  }
+
+  /// Why the node cannot vote, for its heartbeats; nil if it can.
+  func voteObstacle(at now: UInt64) -> VoteObstacle? {
+    let reason = reasonNotToVote(at: now)
+    let since = voteObstacleTime ?? now
+    voteObstacleTime = reason == nil ? nil : since
+    return reason.map { VoteObstacle(reason: $0.rawValue, isLasting: now >= since + VoteObstacle.lastingMilliseconds) }
+  }
+
+  private func reasonNotToVote(at now: UInt64) -> NodeStatus.Reason? {
+    if let notes, let wait = NodeStage.order.waits(notes.read(.order), in: notes.directory).first {
+      return wait.knownReason ?? .stage
+    }
+    if programProblem != nil { return .program }
+    if storeProblem(at: now) != nil { return .store }
+    if case .interrupted = node.base.obstacle { return .interrupted }
+    // The `peers` stage refreshes the base only on request.
+    let state = notes == nil ? node.logState : try? node.base.reading { node.logState }
+    return switch state {
+    case .unconfirmed: .unconfirmed
+    case .recovering: .recovery
+    case .frozen: .frozen
+    case .refused: .clone
+    // Nobody counts on the vote of a joining node.
+    case .active, .joining, nil: nil
+    }
   }
 
   private var programProblem: String? { FailureCode(problem?.code) == .cannotApply ? problem?.description : nil }

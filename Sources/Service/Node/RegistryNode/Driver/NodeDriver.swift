@@ -64,6 +64,10 @@ public final class NodeDriver {
   package var reach: ReachStatus?
   /// The state of the scheduled jobs, for the status.
   package var jobs: (backup: JobStatus?, compaction: JobStatus?)
+  /// The value for ``LiveStatus/awaitsReplicas``.
+  package var awaitsReplicas = false
+  /// Whether a private node would let in the peer with this key.
+  var isKnownPeer: (Fixed32) -> Bool = { _ in false }
   /// Called for events that an operator should know of.
   public var onEvent: ((NodeEvent) -> Void)?
   /// Called for events that have no ``NodeEvent``, with a text for the operator and a word for programs.
@@ -83,6 +87,8 @@ public final class NodeDriver {
   var storeTrial: (time: UInt64, hasPassed: Bool)?
   /// Since when another process has kept the node from writing.
   private(set) var lockedOutTime: UInt64?
+  /// Since when the node has been unable to vote.
+  var voteObstacleTime: UInt64?
 
   let settings: Settings
   let order: OrderPart?
@@ -165,6 +171,7 @@ public final class NodeDriver {
     }
     cards.restores?.onAdoption = { [unowned self] in for stream in replicator.streams { stream.closeWithheld() } }
     cards.onNotice = { [unowned self] in onNotice($0, $1) }
+    cards.findVoteObstacle = { [unowned self] in voteObstacle(at: $0) }
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.peerState = { [unowned self] in peerState() }

@@ -5,16 +5,18 @@ extension NodeStage {
   package static func waits(directory: String) -> [NodeWait] {
     let notes = allCases.map { StageNotes.read($0, in: directory) }
     guard notes.contains(where: { $0 != nil }) else { return [] }
-    return zip(allCases, notes).flatMap { stage, note in
-      guard let note else { return [NodeWait(.stage, stage.absence)] }
-      let rest = StageNotes.uptime - min(note.lastStepTime, StageNotes.uptime)
-      // Each status request goes to the `peers` stage, which reveals sooner that it hangs.
-      guard stage != .peers, note.lastStepTime > 0, rest > hangSeconds else { return note.waits }
-      let process = stage.holder(directory: directory).map { " (process \($0))" } ?? ""
-      let text =
-        "the stage \(stage.rawValue)\(process), which has made no progress for \(rest) s: kill it, and start it again"
-      return [NodeWait(.stage, text)] + note.waits
-    }
+    return zip(allCases, notes).flatMap { $0.waits($1, in: directory) }
+  }
+
+  /// What keeps this stage from its work, given its note.
+  func waits(_ note: StageNote?, in directory: String) -> [NodeWait] {
+    guard let note else { return [NodeWait(.stage, absence)] }
+    let rest = StageNotes.uptime - min(note.lastStepTime, StageNotes.uptime)
+    // Each status request goes to the `peers` stage, which reveals sooner that it hangs.
+    guard self != .peers, note.lastStepTime > 0, rest > Self.hangSeconds else { return note.waits }
+    let process = holder(directory: directory).map { " (process \($0))" } ?? ""
+    let text = "the stage \(rawValue)\(process), which has made no progress for \(rest) s: kill it, and start it again"
+    return [NodeWait(.stage, text)] + note.waits
   }
 
   /// How long a stage may take no step before it counts as hung. Even an idle stage takes a step each second.

@@ -328,10 +328,21 @@ final class PeerPart {
     (live.addresses, live.closedDoors) = (cards.exchange.contact.addresses, cards.exchange.closedDoors)
     live.isolations = cards.exchange.isolationWaits
     (live.copies, live.scrub) = (copies.status(at: now), scrub)
+    live.lastReplicas = copies.lastReplicas(at: now)
+    for core in replicator.coreReplicators where roles[core.log.key] == .writer {
+      // After a fast-forward or a compaction, the entries that are applied already may be missing.
+      let applied = (try? node.base.reading { try node.base.member(core.log.key) })?.length ?? 0
+      if (try? core.hasAllOfPeers(from: applied)) == true { live.exhaustedLogs[core.log.key] = core.log.length }
+    }
     live.replicatingCount = replicator.streams.count { stream in
       replicator.coreReplicators.contains { stream.peer(of: $0)?.isOpen == true }
     }
     return live
+  }
+
+  /// The server keys of the peers that replicate the logs of writers, and send no cards.
+  var plainPeers: [Fixed32] {
+    Set(nodes.values.compactMap(\.self)).filter { !cards.exchange.isOpen(with: $0) }.sorted(by: <)
   }
 
   /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.

@@ -23,7 +23,7 @@ package final class StageNotes {
 
   package let stage: NodeStage
   package var survey = Survey(time: 0, answer: []) { didSet { write(written ?? StageNote()) } }
-  private let directory: String
+  let directory: String
   private let lock: NodeLock
   private var written: StageNote?
 

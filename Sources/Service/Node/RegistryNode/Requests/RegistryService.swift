@@ -87,6 +87,8 @@ public final class RegistryService {
   public var peerCount: UInt64 = 0
   /// Whether the node of a writer is known to be down. By default no node is, since nothing here listens for them.
   public var isSilent: (Fixed32) -> Bool = { _ in false }
+  /// See ``MemberCheck/heardNodes``.
+  package var heardNodes: () -> [LiveStatus.Node] = { [] }
   /// Returns the reply to `node-status`, a JSON object. Nil when no ``NodeDriver`` runs the node.
   public var describe: (() throws -> [UInt8])?
   /// Returns the members that may not know an operation, which is then refused. Nil when the caller checks this

@@ -60,7 +60,7 @@ extension WriteBatch {
     var check = MemberCheck(node) { [service] in
       LiveStatus.Node(key: $0, card: try service.card?($0) ?? service.node.card(of: $0))
     }
-    (check.isForced, check.isSilent) = (request.isForced, service.isSilent)
+    (check.isForced, check.isSilent, check.heardNodes) = (request.isForced, service.isSilent, service.heardNodes)
     let hasChanged: Bool
     do { hasChanged = try self.change(change, key, check) } catch  where error is RegistryNodeError || error is LogError
     {

@@ -15,8 +15,7 @@ async function showNodes() {
       ...waits.map((wait) => make('p', {}, named(state, wait.text))), ...more)
     /** @type {(wait: Wait, others: Wait[]) => boolean} */
     const isAmong = (wait, others) => others.some(({ text }) => text === wait.text)
-    const problems = state.problems.map((wait) =>
-      isAmong(wait, state.waiting) ? { ...wait, text: 'waits for: ' + wait.text } : wait)
+    const problems = state.problems.map((wait) => ({ ...wait, text: wait.sentence || wait.text }))
     const harmless = state.waiting.filter((wait) => !isAmong(wait, state.problems))
     fill($('waits'), problems.length > 0 && card('An operator must act', problems),
       harmless.length > 0 && card('This node waits for', harmless),
@@ -62,6 +61,8 @@ function memberCard(state, node, waits) {
         (log.percent < 100 ? `, ${log.percent} % are here` : '')],
       ['Waits for', !isOwn &&
         (waits ? waits.map((wait) => named(state, wait.text)).join('\n') || 'nothing' : 'not known here')],
+      ['OK to stop', node.presence === 'up' && node.okToStop !== null &&
+        (node.okToStop ? 'yes' : 'no: ' + node.stopObjections.join('; '))],
       ['Program', node.software],
       ['Local key', make('span', { className: 'key' }, node.key)]
     ]))

@@ -2,7 +2,7 @@
 // The state of the node, and what the top of every view says about it.
 
 /**
- * @typedef {{ reason: string, text: string, from?: string[] }} Wait
+ * @typedef {{ reason: string, text: string, sentence?: string, from?: string[] }} Wait
  * @typedef {{ key: string, role: string | null, length: number, percent: number }} Log
  * @typedef {object} Member
  * @property {string} key
@@ -11,6 +11,8 @@
  * @property {string | null} software
  * @property {string} presence
  * @property {number | null} silence
+ * @property {boolean | null} okToStop
+ * @property {string[]} stopObjections
  * @typedef {object} NodeState The answer to /status.
  * @property {number} viewLength
  * @property {number} signedLength
@@ -89,7 +91,8 @@ function troubles(state) {
   /** @type {Record<string, string>} */
   const known = {
     quorum: 'Without a majority, no change becomes final.', copies: 'Some versions have too few replicas.',
-    'disk-low': 'The disk is almost full.', 'disk-full': 'The disk is full.', peer: 'No peer is connected.'
+    'disk-low': 'The disk is almost full.', 'disk-full': 'The disk is full.', peer: 'No peer is connected.',
+    'cannot-vote': 'An indexer is up, but cannot vote.'
   }
   const sentences = [...new Set(others.map(({ reason }) => known[reason] || `An operator must act (${reason}).`))]
   if (!silent.length) return sentences

@@ -1,0 +1,28 @@
+package import ByteCoding
+
+/// Answers "may I stop this node?": whether signing and every version survive without a member. It counts only on nodes
+/// that are known to be up, so a doubt means no.
+package struct StopCheck {
+  private let live: LiveStatus
+  private let indexerSets: [[Fixed32]]
+
+  /// - Parameter indexerSets: each needs a majority. They differ while a change of the indexers is not final.
+  package init(_ live: LiveStatus, indexerSets: [[Fixed32]]) { (self.live, self.indexerSets) = (live, indexerSets) }
+
+  /// Sentences that say why the member must keep running; none if it may stop.
+  package func objections(to member: Fixed32) -> [String] {
+    let voters = (live.nodes ?? []).filter { node in
+      // The route to an indexer that is cut off may lead through that member.
+      node.key != member && node.presence == .up && node.voteObstacle == nil && node.parting == nil
+        && node.route != .cutOff
+    }.map(\.key)
+    let signing = indexerSets.map { Quorum(.after, $0, isUp: voters.contains) }.first { !$0.isReached }.map {
+      "signing needs \($0.needed) of \($0.indexers.count) votes, and without it "
+        + ($0.up.isEmpty ? "none is" : $0.up.count == 1 ? "only 1 is" : "only \($0.up.count) are") + " certain"
+    }
+    let replicas =
+      live.lastReplicas.map { $0[member].map { "no other member that is up has a replica of \($0)" } }
+      ?? "this node does not know yet who has which replicas"
+    return [signing, replicas].compactMap(\.self)
+  }
+}
