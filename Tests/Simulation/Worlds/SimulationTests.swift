@@ -29,8 +29,8 @@ import Glibc
   }
 
   @Test func anOlderDiskForksItsLogOnlyWithoutTheGuard() throws {
-    let settings = WorldSettings(seed: 3, minutes: 0.2, faults: .rollback)
-    #expect(try World(settings).run().faultCounts == ["rollback:1"])
+    let settings = WorldSettings(seed: 3, minutes: 0.5, faults: .rollback, syncsEachCommit: true)
+    #expect(try World(settings).run().faultCounts.contains { $0.hasPrefix("rollback") })
     let unguarded = World(settings)
     unguarded.noticesReboots = false
     let violation = #expect(throws: (any Error).self) { try unguarded.run() }

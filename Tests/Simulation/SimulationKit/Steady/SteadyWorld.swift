@@ -200,9 +200,11 @@ package final class SteadyWorld {
   private func call(_ method: String, _ value: [UInt8], at node: SimulatedNode, done: @escaping () -> Void) {
     let start = now
     node.post("is asked to \(method)") { [unowned self] process in
+      // After a reboot, writes also wait for the peers.
+      let allowance = process.node.holdsCallers ? LogState.callerWaitMilliseconds * 1_000 : 0
       process.call(.init(caller: Fixed32(), method: method, value: value)) { [unowned self] length in
         guard let length, let key = node.localKey else { return }
-        replyTimes.append(now - start)
+        replyTimes.append(now - min(now, start + allowance))
         open[node.index, default: []].append((start, SigningGoal([Checkout(key: key, length: length)])))
         done()
       }

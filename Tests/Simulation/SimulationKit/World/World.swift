@@ -136,7 +136,10 @@ public final class World {
       guard let key = node.localKey else { continue }
       load.addWriter(key, at: nodes[0])
       try wait(seconds: 60, "\(node.name) becomes an indexer") {
-        nodes.allSatisfy { $0.process?.node.base.info.indexers.contains { $0.key == key } ?? false }
+        // The later nodes get nothing of a private registry yet.
+        nodes.prefix(isPrivate ? node.index + 1 : nodes.count).allSatisfy {
+          $0.process?.node.base.info.indexers.contains { $0.key == key } ?? false
+        }
           && node.process?.node.base.isIndexer == true
       }
     }
