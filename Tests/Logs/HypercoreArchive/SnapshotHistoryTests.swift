@@ -171,6 +171,26 @@ import Testing
     #expect(ThinningRule.protected([0, 1, 2], of: world.histories.summaries) == [1, 2])
   }
 
+  @Test func theLastSnapshotOfANodeThatWasCutOffStays() {
+    var world = World(seed: 1)
+    let nodes = (0..<3).map { _ in Fixed32.random(using: &world.generator) }
+    for (index, (node, isFresh)) in [(0, false), (0, false), (1, false), (1, true), (2, true)].enumerated() {
+      world.backUp()
+      world.saved[index].summary.node = nodes[node]
+      world.saved[index].summary.facts.isFresh = isFresh
+    }
+    #expect(ThinningRule.protected(Array(0..<5), of: world.histories.summaries) == [1, 4])
+  }
+
+  @Test(arguments: [0, 1] as [UInt64]) func aLongerLogStaysUnlessItWasTruncated(fork: UInt64) {
+    var world = World(seed: 1)
+    for (index, head) in ([(0, 8), (0, 10), (fork, 5), (fork, 6)] as [(UInt64, UInt64)]).enumerated() {
+      world.backUp()
+      world.saved[index].summary.logs[Fixed32()] = head
+    }
+    #expect(ThinningRule.protected(Array(0..<4), of: world.histories.summaries) == (fork == 0 ? [1, 3] : [3]))
+  }
+
   @Test func dailyPartsReadEverythingWithinThirtyDays() {
     var generator = SeededGenerator(seed: 1)
     let sizes = Dictionary(

@@ -6,11 +6,14 @@ extension Folder {
   package static let backupPrefix = ".hypertools-snapshot-"
 
   package static func removeAbandonedBackups(in folder: String) {
-    abandoned(in: folder, name: backupPrefix).forEach(remove)
+    abandoned(in: folder, name: backupPrefix, whileLocked: remove)
   }
 
   /// The folders with this name and six more characters that no process uses.
-  package static func abandoned(in parent: String, name: String) -> [String] {
+  ///
+  /// - Parameter whileLocked: may remove each. A process that has only just made it cannot lock it meanwhile.
+  @discardableResult
+  package static func abandoned(in parent: String, name: String, whileLocked: (String) -> Void = { _ in }) -> [String] {
     (names(in: parent) ?? []).filter { $0.hasPrefix(name) && $0.utf8.count == name.utf8.count + 6 }.compactMap { name in
       let path = "\(parent)/\(name)"
       let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)
@@ -21,7 +24,9 @@ extension Folder {
       guard fstat(descriptor, &own) == 0, stat(parent, &above) == 0,
         above.st_mode & S_ISVTX == 0 || own.st_uid == geteuid()
       else { return nil }
-      return flock(descriptor, LOCK_EX | LOCK_NB) == 0 ? path : nil
+      guard flock(descriptor, LOCK_EX | LOCK_NB) == 0 else { return nil }
+      whileLocked(path)
+      return path
     }
   }
 

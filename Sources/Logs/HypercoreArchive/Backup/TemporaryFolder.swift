@@ -11,7 +11,7 @@ final class TemporaryFolder {
 
   /// - Parameter name: the first part of the folder's name. Six random characters follow.
   init(in parent: String, name: String) throws(BackupError) {
-    Folder.abandoned(in: parent, name: name).forEach(Folder.remove)
+    Folder.abandoned(in: parent, name: name, whileLocked: Folder.remove)
     while true {
       var template = Array("\(parent)/\(name)XXXXXX".utf8CString)
       guard mkdtemp(&template) != nil else { throw .system(path: parent, operation: "write into", code: errno) }

@@ -25,6 +25,8 @@ package struct SnapshotFacts: Sendable, Equatable {
   /// The length and the tree hash of the signed view.
   package var signedLength: UInt64 = 0
   package var signedHash: Fixed32?
+  /// The signed hashes of snapshots from which this one has diverged. A later node may lack the hashes that show it.
+  package var diverged: Set<Fixed32> = []
   /// When it was made, or later if a clock that was ahead has dated an earlier snapshot of the cluster.
   package var time: UInt64?
   package var nodeName: String?
@@ -44,6 +46,8 @@ package struct SnapshotFacts: Sendable, Equatable {
     (time, nodeName, recordCount) = (json["time"]?.unsigned, json["node"]?.string, json["records"]?.unsigned)
     (store, since, isMember) = (json["store"]?.string, json["since"]?.unsigned, json["member"]?.bool)
     displacedTime = json["displaced"]?.unsigned
+    let texts: [String] = json["diverged"]?.array?.compactMap { $0.string } ?? []
+    diverged = Set(texts.compactMap { Hex.decode($0) }.compactMap { Fixed32($0) })
   }
 
   private static func list(_ json: JSON?) -> [LargeFile]? {
@@ -59,12 +63,13 @@ package struct SnapshotFacts: Sendable, Equatable {
     func list(_ files: [LargeFile]) -> JSON {
       .array(files.map { ["name": .string($0.name), "size": number($0.size)] })
     }
+    let hashes: [JSON] = diverged.sorted(by: <).map { .string($0.description) }
     return [
       "files": list(files), "packs": list(packs), "lacks": text(lacks), "lacksDrives": .bool(lacksDrives),
       "fresh": .bool(isFresh), "cluster": .string(cluster), "restored": .bool(isRestored),
       "signedLength": number(signedLength), "signedHash": text(signedHash?.description), "time": number(time),
       "node": text(nodeName), "records": number(recordCount), "store": text(store), "since": number(since),
-      "member": isMember.map { .bool($0) } ?? .null, "displaced": number(displacedTime),
+      "member": isMember.map { .bool($0) } ?? .null, "displaced": number(displacedTime), "diverged": .array(hashes),
     ]
   }
 }

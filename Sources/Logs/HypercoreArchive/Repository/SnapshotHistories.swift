@@ -35,6 +35,14 @@ package struct SnapshotHistories {
     return zip(cluster, contains(position, cluster)).filter { $1 != false }.map(\.0).sorted { rank($0) < rank($1) }
   }
 
+  /// The signed hashes of the snapshots of a cluster that one of them is long enough to continue, but does not.
+  package func divergedHashes(from position: Int) -> Set<Fixed32> {
+    let own = summaries[position].facts
+    let others = Set(summaries.indices).subtracting(ancestors(of: position) + [position]).map { summaries[$0] }
+    let shorter = others.filter { $0.facts.cluster == own.cluster && $0.facts.signedLength <= own.signedLength }
+    return Set(shorter.flatMap { $0.signedHashes })
+  }
+
   private func rank(_ position: Int) -> (UInt64, UInt64, Int) {
     (summaries[position].facts.signedLength, summaries[position].time, position)
   }
@@ -44,6 +52,7 @@ package struct SnapshotHistories {
     let length = summaries[longer].facts.signedLength
     let shorter = Set(others.map { summaries[$0].facts.signedLength }.filter { $0 > 0 && $0 < length })
     let found = shorter.isEmpty ? [:] : hashes(longer, shorter)
+    let diverged = Set(([longer] + others).flatMap { summaries[$0].facts.diverged })
     return others.map { position in
       let (other, own) = (summaries[position], summaries[longer].signedHashes)
       if let store = other.facts.store, store != summaries[longer].facts.store ?? store { return false }
@@ -51,6 +60,7 @@ package struct SnapshotHistories {
       if other.facts.signedLength > length { return false }
       let candidates =
         other.facts.signedLength == length ? own : Set([found[other.facts.signedLength]].compactMap(\.self))
+      if candidates.isEmpty, !diverged.isDisjoint(with: other.signedHashes) { return false }
       return candidates.isEmpty || other.signedHashes.isEmpty ? nil : !candidates.isDisjoint(with: other.signedHashes)
     }
   }
@@ -84,8 +94,7 @@ package struct SnapshotHistories {
 
   private func isRestored(_ position: Int, from original: Int) -> Bool {
     let (later, earlier) = (summaries[position], summaries[original])
-    guard later.database == earlier.database else { return false }
-    if later.database == nil { return earlier.logLengths.allSatisfy { later.logLengths[$0] ?? 0 >= $1 } }
+    guard later.database != nil, later.database == earlier.database else { return false }
     // A snapshot of 0.4.0 does not say whether its cluster was restored.
     return (later.facts.isRestored || later.facts.time == nil) && later.facts.cluster != earlier.facts.cluster
       && contains(position, [original]) == [true]

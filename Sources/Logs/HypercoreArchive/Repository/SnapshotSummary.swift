@@ -12,8 +12,10 @@ package struct SnapshotSummary: Sendable {
   package var isEmpty = false
   /// The tree hash of the signed view is one of these; empty if it is unknown.
   package var signedHashes: Set<Fixed32>
+  /// The key of its node's own log.
+  package var node: Fixed32?
   /// The state of a store without a database, which has no view.
-  var logLengths: [Fixed32: UInt64] = [:]
+  package var logs: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
 
   package init(database: Fixed32?, created: UInt64, _ facts: SnapshotFacts) {
     (self.database, self.created, self.facts) = (database, created, facts)
@@ -22,10 +24,10 @@ package struct SnapshotSummary: Sendable {
 
   init(_ manifest: BackupManifest, isComplete: Bool) {
     self.init(database: manifest.base, created: manifest.created, manifest.snapshot ?? SnapshotFacts())
-    (self.isComplete, hasSecrets) = (isComplete, manifest.hasSecrets)
+    (self.isComplete, hasSecrets, node) = (isComplete, manifest.hasSecrets, manifest.local)
     isEmpty =
       database == nil ? manifest.logs.allSatisfy { $0.length == 0 } : facts.signedLength == 0 && facts.lacks != nil
-    if database == nil { logLengths = Dictionary(manifest.logs.map { ($0.key, $0.length) }, uniquingKeysWith: max) }
+    if database == nil { for log in manifest.logs { logs[log.key] = (log.fork, log.length) } }
     // A snapshot of 0.4.0 does not say which of its logs is the view.
     guard facts.time == nil else { return }
     signedHashes = Set(manifest.logs.filter { $0.length == facts.signedLength }.map(\.treeHash))

@@ -1,3 +1,5 @@
+internal import ByteCoding
+
 /// Decides which snapshots of one history are deleted. They are given in the order of ``SnapshotHistories``, and named
 /// by their position in `all`.
 package struct ThinningRule {
@@ -22,7 +24,21 @@ package struct ThinningRule {
         let ofMember = complete.last { all[$0].hasSecrets && all[$0].facts.isMember != false }
         return [ofMember, order.last, complete.last, complete.last { all[$0].facts.isFresh }, withSecrets].compactMap(
           \.self)
-      })
+      }
+    ).union(withLastCopies(history, of: all))
+  }
+
+  /// The snapshots that may have what no signed view carries into a later one: the last of a node that was cut off, and
+  /// those with blocks that a store without a database has lost by a rollback.
+  private static func withLastCopies(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
+    var (nodes, heads) = (Set<Fixed32?>(), [Fixed32: (fork: UInt64, length: UInt64)]())
+    return byTime(history, all).reversed().filter { position in
+      let summary = all[position]
+      guard summary.isComplete else { return false }
+      let isLonger = summary.logs.contains { key, head in heads[key].map { $0 < head } == true }
+      heads.merge(summary.logs) { $0 < $1 ? $1 : $0 }
+      return nodes.insert(summary.node).inserted && !summary.facts.isFresh || isLonger
+    }
   }
 
   package func expired(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {

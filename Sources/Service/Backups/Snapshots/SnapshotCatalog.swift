@@ -54,7 +54,7 @@ package struct SnapshotCatalog {
     reporter.hint("set TMPDIR to a folder that has")
   }
 
-  private static func hashes(at lengths: Set<UInt64>, in store: Corestore) throws -> [UInt64: Fixed32] {
+  static func hashes(at lengths: Set<UInt64>, in store: Corestore) throws -> [UInt64: Fixed32] {
     try store.read {
       let view = try RegistryNode(store).base.view(RegistryView.name)
       return lengths.reduce(into: [:]) { if $1 <= view.signedLength { $0[$1] = try? view.treeHash(at: $1) } }

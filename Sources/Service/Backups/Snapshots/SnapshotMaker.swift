@@ -53,6 +53,10 @@ final class SnapshotMaker {
       let displaced = own.follow(readable.compactMap(\.summary)).map { readable[$0] }
       var (facts, isDamaged) = (own.facts, false)
       (facts.isFresh, facts.lacksDrives) = (staleness == nil, !findings.lackingDrives.isEmpty)
+      facts.diverged = SnapshotHistories([own] + readable.compactMap(\.summary)) { position, lengths in
+        guard position == 0 else { return [:] }
+        return (try? SnapshotCatalog.hashes(at: lengths, in: copy)) ?? [:]
+      }.divergedHashes(from: 0)
       facts.isMember = findings.completeness?.isMember
       let snapshot = try draft.commit(
         created: created, software: Backup.software, labels: labels, contentLogs: Self.contentLogs(in: copy)

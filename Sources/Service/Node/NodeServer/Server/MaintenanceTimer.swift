@@ -55,8 +55,8 @@ final class MaintenanceTimer: @unchecked Sendable {
     if now >= slowTime {
       (host.driver.cards.contact.addresses, slowTime) = (own.current, now + Self.slowMilliseconds)
       // Deleting a large file would block the event loop.
-      if case let left = Folder.abandoned(in: host.directory, name: Folder.backupPrefix), !left.isEmpty {
-        try? WorkerThread.detach { left.forEach(Folder.remove) }
+      if !Folder.abandoned(in: host.directory, name: Folder.backupPrefix).isEmpty {
+        try? WorkerThread.detach { [directory = host.directory] in Folder.removeAbandonedBackups(in: directory) }
       }
     }
     let cards = host.gate.roster.cards
