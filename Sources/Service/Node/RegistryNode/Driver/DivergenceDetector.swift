@@ -19,6 +19,8 @@ final class DivergenceDetector {
   private(set) var nextDeadline: UInt64? = 0
   /// The log entries that the check waits for.
   private(set) var wantedBlocks: [FetchedBlock] = []
+  /// The logs of which the running check has wanted entries.
+  private(set) var wantedLogs: [Fixed32] = []
 
   private let node: RegistryNode
   /// The base when ``follow(at:)`` last saw it.
@@ -29,6 +31,8 @@ final class DivergenceDetector {
   private var missingSince: UInt64?
   private var replacementCount = 0
   private var awaitsViews = false
+  /// Since when a new indexer has waited for its vote, and the causes that it has logged.
+  private var voteWait: (since: UInt64, causes: Set<String>)?
 
   private static let pollMilliseconds: UInt64 = 1_000
   /// How long to wait for blocks before retrying a fast-forward or giving up a check: peers may have cleared them.
@@ -91,6 +95,7 @@ final class DivergenceDetector {
     (nextDeadline, wantedBlocks) = (now + Self.pollMilliseconds, [])
     // Wait for the views to download: a block read now would be fetched on its own, and delay the download.
     awaitsViews = base.awaitsViews
+    explainVoteWait(at: now)
     guard !awaitsViews, base.info.members > 0, base.obstacle == nil, let fingerprint = try? fingerprint() else {
       return
     }
@@ -110,6 +115,7 @@ final class DivergenceDetector {
     case .differs where isChanged: record.state = .sound
     case .differs, .sound: break
     }
+    if record.state == .sound || record.parting != nil { wantedLogs = [] }
     if isOutnumbered, let state = try base.prevailingState(claim: claim()) {
       if repairStart.map({ now >= $0 + Self.timeoutMilliseconds }) ?? true {
         repairStart = now
@@ -133,6 +139,21 @@ final class DivergenceDetector {
     }
     try base.setAbstains(abstains(record, isOutnumbered: isOutnumbered))
     if !isOutnumbered, record.state == .sound, !awaitsPrograms { nextDeadline = nil }
+  }
+
+  /// Logs why a new indexer has no vote yet, unless that is over in a moment.
+  private func explainVoteWait(at now: UInt64) {
+    guard base.withholdsFirstNode, base.isWritable else { return voteWait = nil }
+    let since = voteWait?.since ?? now
+    voteWait = voteWait ?? (now, [])
+    guard now >= since + 2 * Self.pollMilliseconds else { return }
+    let cause =
+      awaitsViews
+      ? "I have fetched the whole view"
+      : base.canApplyAll()
+        ? "I have checked that I compute the same view as the others"
+        : "I have the programs of the schema; `registry-admin status` names them"
+    if voteWait?.causes.insert(cause).inserted == true { onNotice("I get my vote when \(cause)", "no-vote") }
   }
 
   /// Whether the node should abstain. JavaScript indexers choose a quorum before they check its signatures, so a wrong
@@ -160,6 +181,7 @@ final class DivergenceDetector {
       guard !batches.isEmpty else { return .sound }
       let missing = batches.flatMap { batch in batch.missing.map { FetchedBlock(core: batch.writer, index: $0 - 1) } }
       wantedBlocks = Array(missing.prefix(1_024))
+      wantedLogs = Set(wantedLogs + wantedBlocks.map(\.core)).sorted(by: <)
       for batch in batches.prefix(while: \.missing.isEmpty) where count < Self.entriesPerStep {
         if let entry = try replay.parting(in: batch) { return .differs(at: entry) }
         (done, count) = (batch.systemLength, count + batch.values.count)

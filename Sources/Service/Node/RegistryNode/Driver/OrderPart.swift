@@ -139,7 +139,9 @@ final class OrderPart {
       base.noteRemoteLength(of: system.key, system.length)
     }
     if progress.length != base.indexedLength { progress = (base.indexedLength, now + 3_000) }
-    base.isInStep = now < progress.end && base.local?.length ?? 0 > 0 && base.missingNodeCount <= CatchingUp.usualCount
+    // Each fast-forward of a new indexer would give it more to check before it gets its vote.
+    let takesPart = base.local?.length ?? 0 > 0 || base.isPendingIndexer
+    base.isInStep = now < progress.end && takesPart && base.missingNodeCount <= CatchingUp.usualCount
     return try base.fastForward(now: now)
   }
 
@@ -160,8 +162,13 @@ final class OrderPart {
     // The base has missed announcements during a fast-forward.
     if base.takeLookupRequest() { lookupCount += 1 }
     let blocks = base.unreadBlocks.map { FetchedBlock(core: $0.core, index: $0.index) } + divergence.wantedBlocks
+    var cores = base.wantedCores
+    // The check also replays the entries of removed writers, whose logs the base no longer follows.
+    for key in divergence.wantedLogs where !cores.contains(where: { $0.key == key && $0.isActive }) {
+      cores = cores.preferring([key: []])
+    }
     return ReplicationDemand(
-      cores: base.wantedCores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
+      cores: cores, blocks: blocks, lookupCount: lookupCount, changeCount: changeCount,
       signatures: base.toldSignatures, permit: voter.permit)
   }
 }
