@@ -40,6 +40,7 @@ extension RecoverQuorumCommand {
       let node = try RegistryNode.forTool(store)
       var plan = try decide(node, live)
       plan.hasGrants = (try? node.settings().isRestricted()) == true
+      if node.base.isRecovering { try requireNoWitness(node, plan) }
       if !isDryRun, node.base.isRecovering { try endRecovery(of: node, live) }
       if let replacement = plan.replacement, isCarriedOut(plan) {
         // Only a member that has written can become an indexer, and a plain writer need never have.
@@ -65,6 +66,18 @@ extension RecoverQuorumCommand {
       return try node.status().viewKey
     }
     try report(plan, (verdict, viewKey))
+  }
+
+  /// A member that is not lost may have more of the node's log, so the recovery must wait for it.
+  private func requireNoWitness(_ node: RegistryNode, _ plan: Plan) throws {
+    let indexers = plan.status.indexers.filter { $0 != node.localKey }
+    let members = try node.members().filter { !$0.member.isRemoved && $0.key != node.localKey }.map(\.key)
+    guard let witness = (indexers.isEmpty ? members : indexers).first(where: { !plan.lost.contains($0) }) else {
+      return
+    }
+    throw ToolError(
+      .temporary, "\(plan.evidence.nodes.beside(options.text(witness))) may have more of this node's log",
+      hint: "start both nodes, and run this again when this one can write; if that member is lost, name it too")
   }
 
   /// Takes the node's log as it is, unless something shows that its end is missing.
@@ -96,7 +109,7 @@ extension RecoverQuorumCommand {
     let members = try node.members()
     let status = try node.base.status()
     guard let local = node.localKey, members.contains(where: { $0.key == local && !$0.member.isRemoved }),
-      node.base.isRecovering ? isForced : node.base.isWritable || isDryRun
+      isDryRun || (node.base.isRecovering ? isForced : node.base.isWritable)
     else {
       throw Recovery.unwritable(node)
     }

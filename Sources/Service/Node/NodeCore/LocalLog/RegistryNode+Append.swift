@@ -37,6 +37,11 @@ extension RegistryNode {
     try base.appendAck()
   }
 
+  /// Why a node whose base is not writable refuses a change.
+  package var unwritable: any Error {
+    [.recovering, .frozen, .refused].contains(logState) ? AppendRefusal(state: logState) : AutobaseError.notWritable
+  }
+
   private func requirePermission(for origin: LogState.Origin) throws {
     let state = logState
     guard state.decision(for: origin, hasWaited: hasWaitedForPeers) == .append else {

@@ -24,7 +24,8 @@ extension RegistryNode {
     guard !isPlaceRecorded, base.info.members > 1, isInNewPlace else { return false }
     // A node stores a heartbeat of its own when it first meets a peer.
     hasMetPeer = hasMetPeer || lastRun != nil && localKey.flatMap { try? card(of: $0) } != nil
-    return hasMetPeer && (base.local?.length ?? 0 > 0 || base.isWritable)
+    // Not `base.isWritable`, which is false in a tool that has opened the store only for reading.
+    return hasMetPeer && (base.local?.length ?? 0 > 0 || (try? isWriter()) == true)
   }
 
   /// Ends the state ``LogState/unconfirmed``, for all processes on the store.

@@ -67,12 +67,14 @@ struct LogEndCheck {
     let indexers = Set(base.activeIndexers + base.info.indexers.map(\.key)).filter { $0 != node.localKey }
     let witnesses = try indexers.isEmpty ? otherMembers() : Array(indexers)
     if try witnesses.allSatisfy({ try isAmong(peers.ownLogHolders, $0) }) { return .confirmed }
-    // An only indexer must sign without any peer, and no peer holds a log that is empty.
-    if indexers.isEmpty || length == 0 { return node.hasWaitedForPeers ? .confirmed : .open }
+    // An only indexer must sign without any peer.
+    if indexers.isEmpty { return node.hasWaitedForPeers ? .confirmed : .open }
     let count = try indexers.reduce(0) { try $0 + node.store.get(key: $1, isReadOnly: true).length }
     blockCount = blockCount ?? count
+    // No peer holds a log that is empty, so opening it counts.
+    let hasAnswer = length == 0 ? !peers.ownLog.isEmpty : !peers.ownLogHolders.isEmpty
     // Growth of the logs counts as an answer, since other programs can also deliver blocks.
-    if !peers.ownLogHolders.isEmpty || count != blockCount { graceEnd = graceEnd ?? now + Self.graceMilliseconds }
+    if hasAnswer || count != blockCount { graceEnd = graceEnd ?? now + Self.graceMilliseconds }
     return now >= graceEnd ?? .max ? .confirmed : .open
   }
 }

@@ -15,7 +15,7 @@ extension WriteBatch {
   package mutating func change(_ change: MemberCheck.Change, _ key: Fixed32, _ check: MemberCheck) throws -> Bool {
     let operations = try check.operations(change, key)
     guard !operations.isEmpty else { return false }
-    guard node.base.isWritable || node.store.isReadOnly else { throw AutobaseError.notWritable }
+    guard node.base.isWritable || node.store.isReadOnly else { throw node.unwritable }
     gate.forget()
     try add(operations)
     return true
