@@ -152,6 +152,13 @@ extension Autobase {
   /// Makes the base trust nothing but a system core and what follows it, until it has moved there. The store remembers that.
   package func setCheckpoint(_ core: Fixed32) throws { try whereabouts.setCheckpoint(core == systemKey ? nil : core) }
 
+  /// Whether a system core is in the chain of the base. Its offer does not tell while a checkpoint is set.
+  package func hasPassed(_ core: Fixed32) throws -> Bool {
+    var logs = WriterLogs(storage, keys)
+    let chain = try storage.read { try whereabouts.completedChain(&logs) }
+    return chain.contains { $0.key == core }
+  }
+
   /// The checkpoint that the base has yet to reach.
   package func checkpoint() throws -> Fixed32? { try whereabouts.checkpoint() }
 

@@ -74,6 +74,6 @@ extension RegistryNode {
       try beganRestoredCluster()
         ? restoreMark()?.core.key == base.systemKey : localKey == base.key && members().count == 1
     else { return false }
-    return try !base.offer().checkedLinks.contains { $0.key == checkpoint }
+    return try !base.hasPassed(checkpoint)
   }
 }
