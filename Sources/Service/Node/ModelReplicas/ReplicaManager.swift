@@ -364,15 +364,21 @@ package final class ReplicaManager {
     return catalog.items.isEmpty ? [:] : (try? holders())?.lastReplicas(in: catalog)
   }
 
-  /// Whether the node has all versions up to a length of the view that fit, and that a connected member has.
-  package func hasAvailableReplicas(upTo length: UInt64, at now: UInt64) throws -> Bool {
+  /// Whether members have versions that fit here and are missing, and whether one of those members is connected.
+  ///
+  /// - Returns: nil until the node has planned for this length of the view.
+  package func backlog(upTo length: UInt64, at now: UInt64) throws -> (exists: Bool, hasSource: Bool)? {
     self.now = now
-    guard models.isWhole, plannedLength >= length else { return false }
-    guard let queue = replicas?.queue, case let holders = try holders() else { return true }
-    return queue.unfinished.allSatisfy { task in
-      guard case .version(let id) = task.goal, !queue[task.goal].isRefused else { return true }
-      return catalog.byID[id]?.contains { holders.canSend($0.standing, to: node.localKey) } != true
+    guard models.isWhole, plannedLength >= length else { return nil }
+    guard let queue = replicas?.queue, case let holders = try holders() else { return (false, false) }
+    let missing = queue.unfinished.flatMap { task -> [VersionCatalog.Item] in
+      guard case .version(let id) = task.goal, !queue[task.goal].isRefused else { return [] }
+      return catalog.byID[id] ?? []
     }
+    let sources = Set(missing.flatMap(\.standing.holders)).filter {
+      $0 != node.localKey && holders.members.contains($0)
+    }
+    return (!sources.isEmpty, sources.contains(where: holders.canSend))
   }
 
   // MARK: Calls

@@ -64,7 +64,7 @@ struct KnownNodes {
     guard var live, presence(key) == .up else { return }
     // `MemberCheck` has read the replicas in the view, or has warned that it cannot.
     live.lastReplicas = live.lastReplicas ?? [:]
-    for objection in StopCheck(live, indexerSets: indexerSets).objections(to: key) {
+    for objection in StopCheck(live, at: localKey, indexerSets: indexerSets)?.objections(to: key) ?? [] {
       Messages.warning("the cluster still needs \(beside(options.text(key))): \(objection)")
     }
   }

@@ -41,7 +41,7 @@ struct SignedModels {
     let node = sharing.node
     let view = try node.base.reading { try node.base.view(RegistryView.name) }
     guard view.signedLength > 0, try node.store.has(key: view.key) else {
-      if viewKey == nil { isWhole = view.length == 0 }
+      if viewKey == nil { isWhole = view.signedLength == 0 }
       return (true, true)
     }
     cut = view.cut

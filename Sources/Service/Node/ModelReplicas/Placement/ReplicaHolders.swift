@@ -7,7 +7,7 @@ package import NodeCore
 package struct ReplicaHolders {
   /// The replicas that a version needs: the size of an indexer majority, so that it survives as many failures.
   package let needed: Int
-  private let members: [Fixed32]
+  let members: [Fixed32]
   private let nodes: [Fixed32: LiveStatus.Node]
 
   /// - Parameter nodes: the liveness of the members as a running node sees it; empty if no node runs.
@@ -27,9 +27,9 @@ package struct ReplicaHolders {
 
   package func isShort(_ standing: VersionTable.Standing) -> Bool { count(standing) < needed }
 
-  /// Whether a holder is connected to this node, or is about to be. Files do not travel through other nodes.
-  func canSend(_ standing: VersionTable.Standing, to own: Fixed32?) -> Bool {
-    present(standing).contains { $0 != own && nodes[$0]?.route != .cutOff }
+  /// Whether a member is connected to this node, or is about to be. Files do not travel through other nodes.
+  func canSend(_ member: Fixed32) -> Bool {
+    nodes[member].map { [.up, .checking].contains($0.presence) && $0.route != .cutOff } == true
   }
 
   /// By member, the finished versions that no other member has which is known to be up, in words.

@@ -82,7 +82,7 @@ package struct MemberCheck {
     if try [node.serverKeyPair?.publicKey, node.base.view(RegistryView.name).key].contains(key) {
       throw MemberRefusal(.otherKey, key)
     }
-    if try node.base.status().views.last?.key == key { throw MemberRefusal(.systemKey, key) }
+    if node.base.systemKey == key { throw MemberRefusal(.systemKey, key) }
     // A heartbeat proves that its key is a log's. The other keys in it are only claims.
     guard try known(key)?.server == nil else { return }
     let nodes = try heardNodes() + node.base.writers().compactMap(known)

@@ -4,17 +4,22 @@ package import ByteCoding
 /// that are known to be up, so a doubt means no.
 package struct StopCheck {
   private let live: LiveStatus
+  private let localKey: Fixed32?
   private let indexerSets: [[Fixed32]]
 
   /// - Parameter indexerSets: each needs a majority. They differ while a change of the indexers is not final.
-  package init(_ live: LiveStatus, indexerSets: [[Fixed32]]) { (self.live, self.indexerSets) = (live, indexerSets) }
+  /// - Returns: nil if the running node is of a release that tells too little.
+  package init?(_ live: LiveStatus, at localKey: Fixed32?, indexerSets: [[Fixed32]]) {
+    guard live.tellsOfReplicas else { return nil }
+    (self.live, self.localKey, self.indexerSets) = (live, localKey, indexerSets)
+  }
 
   /// Sentences that say why the member must keep running; none if it may stop.
   package func objections(to member: Fixed32) -> [String] {
     let voters = (live.nodes ?? []).filter { node in
-      // The route to an indexer that is cut off may lead through that member.
+      // An indirect route may lead through that member.
       node.key != member && node.presence == .up && node.voteObstacle == nil && node.parting == nil
-        && node.route != .cutOff
+        && (member == localKey || node.route ?? .direct == .direct)
     }.map(\.key)
     let signing = indexerSets.map { Quorum(.after, $0, isUp: voters.contains) }.first { !$0.isReached }.map {
       "signing needs \($0.needed) of \($0.indexers.count) votes, and without it "

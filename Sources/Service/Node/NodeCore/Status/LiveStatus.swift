@@ -81,7 +81,7 @@ public struct LiveStatus: Sendable {
     }
   }
 
-  /// A connected peer that replicates the logs of writers and sends no heartbeats, such as a JavaScript node.
+  /// A connected peer that may be a member without heartbeats, such as a JavaScript node.
   package struct PlainPeer: Sendable {
     package let server: Fixed32
     /// Whether the node would let it in if the database were private.
@@ -141,6 +141,8 @@ public struct LiveStatus: Sendable {
   package var lastReplicas: [Fixed32: String]?
   /// Whether the store began empty, and still lacks replicas that fit and that a connected member has.
   package var awaitsReplicas = false
+  /// False if the two values above are unknown, since the node runs a release before 0.5.0.
+  var tellsOfReplicas = true
   package var plainPeers: [PlainPeer] = []
   /// The logs of writers that no connected peer can continue, with their lengths.
   package var exhaustedLogs: [Fixed32: UInt64] = [:]

@@ -24,7 +24,10 @@ struct MemberLiveness {
   /// Reports the other indexers that are up, but cannot vote. Nothing else shows that before their votes are needed.
   private func missingVotes(_ name: (Fixed32) -> String) -> [NodeWait] {
     status.otherMembers.filter { $0.presence == .up && status.base.indexers.contains($0.key) }.compactMap { node in
-      guard let obstacle = node.voteObstacle, obstacle.isLasting else { return nil }
+      // A missing program is reported with its name.
+      guard let obstacle = node.voteObstacle, obstacle.isLasting,
+        NodeStatus.Reason(rawValue: obstacle.reason) != .missingProgram
+      else { return nil }
       return NodeWait(
         .cannotVote, "\(name(node.key)) is up, but cannot vote (\(obstacle.reason)): run `registry-admin status` there",
         from: [node.key])

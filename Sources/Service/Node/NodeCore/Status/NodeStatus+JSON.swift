@@ -103,7 +103,7 @@ extension LiveStatus {
     }
     (lastReplicas, exhaustedLogs) = (table("lastReplicas", \.string), table("exhaustedLogs", \.unsigned) ?? [:])
     plainPeers = (table("plainPeers", \.bool) ?? [:]).map { PlainPeer(server: $0, isKnown: $1) }
-    awaitsReplicas = json["awaitsReplicas"]?.bool == true
+    (awaitsReplicas, tellsOfReplicas) = (json["awaitsReplicas"]?.bool == true, json["awaitsReplicas"]?.bool != nil)
   }
 
   /// What the tools and stages on the node's store need to reach the same verdicts.

@@ -56,6 +56,11 @@ public struct NodeStatus: Sendable {
     }
     waits += baseWaits(name) + replicationWaits(name) + [lagWait].compactMap(\.self)
     waits += logWaits(node)
+    if base.isIndexer, (try? node.base.checkpoint()) != nil,
+      let index = waits.firstIndex(where: { $0.knownReason == .fastForward })
+    {
+      waits[index].text += "; if --system was a mistake, start the node once with --system \(name(node.base.systemKey))"
+    }
     if node.isMistakenForFounder {
       waits.removeAll { $0.knownReason == .recovery }
       waits.append(NodeWait(.recovery, NodeWait.ownKey("; its log shows that it had joined, so")).asSentence)
@@ -88,7 +93,7 @@ public struct NodeStatus: Sendable {
   package func stopObjections(to member: Fixed32) -> [String]? {
     guard let live, base.info.members > 0 else { return nil }
     let indexerSets = [base.indexers, base.info.indexers.map(\.key)].filter { $0.contains(member) }
-    return StopCheck(live, indexerSets: indexerSets).objections(to: member)
+    return StopCheck(live, at: base.localKey, indexerSets: indexerSets)?.objections(to: member)
   }
 
   /// The nodes that are up and have not diverged, but are not members.

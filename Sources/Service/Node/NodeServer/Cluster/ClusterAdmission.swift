@@ -42,14 +42,15 @@ struct ClusterAdmission {
       of: replaced, by: key, isPlain: false, isUp: { presence($0) != .silent }, isInUse: { presence($0) != .silent })
     for objection in plan.objections {
       switch objection {
-      case .changing, .successorDown: continue
       case .member(let refusal): throw refusal
       case .stillUp(let old):
         throw Refusal(text: "the member \(KeyIdentifier.encode(old)), which had that address, is still up")
-      case .noMajority(let quorum):
+      case .noMajority(let quorum) where quorum.phase == .before:
         throw Refusal(
           text: "no majority of the indexers is up; start them, or if their stores are lost, run this at one member: "
             + "`registry-admin recover-quorum \(quorum.down.map(KeyIdentifier.encode).joined(separator: " "))`")
+      // These pass with the change in progress: the removal of silent members leaves the others a majority.
+      case .changing, .noMajority, .successorDown: continue
       }
     }
     guard plan.objections.isEmpty else { return nil }

@@ -1,4 +1,5 @@
 import Autobase
+import Basics
 import ByteCoding
 import Glibc
 import RegistryNode
@@ -8,14 +9,18 @@ import RegistryNode
 ///
 /// A marker in the store's folder carries the wait over a restart. Stores without it never wait.
 struct InitialFetch {
+  /// How long to wait for a member with missing replicas to come back, as from a restart.
+  private static let graceMilliseconds = TimeScale.scaled(UInt64(60_000))
+
   private let path: String
-  private let startTime: UInt64
+  /// Until when the node waits even without a member to fetch from.
+  private var graceEnd: UInt64
   /// The final length of the view when the node had caught up.
   private var goal: UInt64?
 
   /// Nil if the store has nothing to wait for.
   init?(_ host: NodeHost, at now: UInt64) {
-    (path, startTime) = (host.directory + "/node.new", now)
+    (path, graceEnd) = (host.directory + "/node.new", now + CardExchange.Settings.scaled.silenceMilliseconds)
     guard host.hasPeers, host.sharesDrives, case let base = host.node.base else { return nil }
     if base.info.members == 0, host.node.localKey != base.key || base.isRecovering {
       replaceStateFile(path, with: [])
@@ -28,16 +33,16 @@ struct InitialFetch {
   /// - Returns: whether the wait is over for good.
   mutating func tick(_ host: NodeHost, at now: UInt64) -> Bool {
     guard let status = try? host.status(), status.obstacles.isEmpty, let view = status.view else { return false }
-    // Without peers there is nothing to wait for, but they may return.
-    let isAlone = status.live?.replicatingCount == 0
-    host.driver.awaitsReplicas = !isAlone || now < startTime + CardExchange.Settings.scaled.silenceMilliseconds
-    guard !isAlone, goal != nil || Self.hasCaughtUp(status) else { return false }
-    let length = min(goal ?? .max, max(view.indexedLength, view.signedLength))
-    goal = length
-    guard (try? host.driver.copies?.hasAvailableReplicas(upTo: length, at: now)) == true else { return false }
-    host.driver.awaitsReplicas = false
-    unlink(path)
-    return true
+    let hasPeers = status.live?.replicatingCount != 0
+    if goal != nil || hasPeers && Self.hasCaughtUp(status) {
+      goal = min(goal ?? .max, max(view.indexedLength, view.signedLength))
+    }
+    let backlog = goal.flatMap { try? host.driver.copies?.backlog(upTo: $0, at: now) }
+    if backlog?.hasSource == true { graceEnd = now + Self.graceMilliseconds }
+    let isDone = backlog?.exists == false
+    host.driver.awaitsReplicas = !isDone && (now < graceEnd || backlog == nil && hasPeers)
+    if isDone { unlink(path) }
+    return isDone
   }
 
   /// An early state of the view would show too few versions. An indexer has applied all that came before its addition.

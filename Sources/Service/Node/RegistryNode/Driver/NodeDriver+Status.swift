@@ -2,6 +2,7 @@ import Autobase
 import ByteCoding
 import Corestore
 import Hypercore
+import Registry
 import RegistryCalls
 
 extension NodeDriver {
@@ -74,15 +75,20 @@ extension NodeDriver {
     if programProblem != nil { return .program }
     if storeProblem(at: now) != nil { return .store }
     if case .interrupted = node.base.obstacle { return .interrupted }
+    if node.directory.flatMap(Room.shortage) != nil { return .diskFull }
     // The `peers` stage refreshes the base only on request.
-    let state = notes == nil ? node.logState : try? node.base.reading { node.logState }
-    return switch state {
+    return notes == nil ? storedReasonNotToVote : try? node.base.reading { storedReasonNotToVote }
+  }
+
+  private var storedReasonNotToVote: NodeStatus.Reason? {
+    switch node.logState {
     case .unconfirmed: .unconfirmed
     case .recovering: .recovery
     case .frozen: .frozen
     case .refused: .clone
     // Nobody counts on the vote of a joining node.
-    case .active, .joining, nil: nil
+    case .joining: nil
+    case .active: node.records.programs(missingIn: node.application.programs?.list).isEmpty ? nil : .missingProgram
     }
   }
 

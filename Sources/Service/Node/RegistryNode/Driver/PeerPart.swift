@@ -340,9 +340,12 @@ final class PeerPart {
     return live
   }
 
-  /// The server keys of the peers that replicate the logs of writers, and send no cards.
+  /// The server keys of the peers that send no cards, and replicate the log of a writer that sends none.
   var plainPeers: [Fixed32] {
-    Set(nodes.values.compactMap(\.self)).filter { !cards.exchange.isOpen(with: $0) }.sorted(by: <)
+    let cores = wanted.filter { $0.role == .writer && $0.key != node.localKey && cards.exchange.table[$0.key] == nil }
+      .compactMap { replicator.core(discoveryKey(of: $0.key)) }
+    let streams = replicator.streams.filter { stream in cores.contains { stream.peer(of: $0)?.isOpen == true } }
+    return Set(streams.compactMap(\.remotePublicKey)).filter { !cards.exchange.isOpen(with: $0) }.sorted(by: <)
   }
 
   /// Whether the peer with this server key is connected, and shows no sign of belonging to the registry.
