@@ -171,15 +171,15 @@ import Testing
     #expect(ThinningRule.protected([0, 1, 2], of: world.histories.summaries) == [1, 2])
   }
 
-  @Test func theLastSnapshotOfANodeThatWasCutOffStays() {
+  @Test(arguments: [nil, 6, 7] as [UInt64?]) func writesOfANodeThatWasCutOffStayUntilAnotherHasThem(later: UInt64?) {
     var world = World(seed: 1)
-    let nodes = (0..<3).map { _ in Fixed32.random(using: &world.generator) }
-    for (index, (node, isFresh)) in [(0, false), (0, false), (1, false), (1, true), (2, true)].enumerated() {
+    for (index, length) in [5, 7, later].enumerated() {
       world.backUp()
-      world.saved[index].summary.node = nodes[node]
-      world.saved[index].summary.facts.isFresh = isFresh
+      world.saved[index].summary.node = index < 2 ? Fixed32() : world.database
+      world.saved[index].summary.facts.isFresh = index == 2
+      world.saved[index].summary.logs[Fixed32()] = length.map { (0, $0) }
     }
-    #expect(ThinningRule.protected(Array(0..<5), of: world.histories.summaries) == [1, 4])
+    #expect(ThinningRule.protected([0, 1, 2], of: world.histories.summaries) == (later == 7 ? [2] : [1, 2]))
   }
 
   @Test(arguments: [0, 1] as [UInt64]) func aLongerLogStaysUnlessItWasTruncated(fork: UInt64) {
@@ -187,6 +187,7 @@ import Testing
     for (index, head) in ([(0, 8), (0, 10), (fork, 5), (fork, 6)] as [(UInt64, UInt64)]).enumerated() {
       world.backUp()
       world.saved[index].summary.logs[Fixed32()] = head
+      world.saved[index].summary.database = nil
     }
     #expect(ThinningRule.protected(Array(0..<4), of: world.histories.summaries) == (fork == 0 ? [1, 3] : [3]))
   }

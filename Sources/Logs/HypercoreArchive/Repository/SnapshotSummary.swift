@@ -14,7 +14,6 @@ package struct SnapshotSummary: Sendable {
   package var signedHashes: Set<Fixed32>
   /// The key of its node's own log.
   package var node: Fixed32?
-  /// The state of a store without a database, which has no view.
   package var logs: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
 
   package init(database: Fixed32?, created: UInt64, _ facts: SnapshotFacts) {
@@ -27,7 +26,7 @@ package struct SnapshotSummary: Sendable {
     (self.isComplete, hasSecrets, node) = (isComplete, manifest.hasSecrets, manifest.local)
     isEmpty =
       database == nil ? manifest.logs.allSatisfy { $0.length == 0 } : facts.signedLength == 0 && facts.lacks != nil
-    if database == nil { for log in manifest.logs { logs[log.key] = (log.fork, log.length) } }
+    for log in manifest.logs { logs[log.key] = (log.fork, log.length) }
     // A snapshot of 0.4.0 does not say which of its logs is the view.
     guard facts.time == nil else { return }
     signedHashes = Set(manifest.logs.filter { $0.length == facts.signedLength }.map(\.treeHash))

@@ -28,16 +28,16 @@ package struct ThinningRule {
     ).union(withLastCopies(history, of: all))
   }
 
-  /// The snapshots that may have what no signed view carries into a later one: the last of a node that was cut off, and
-  /// those with blocks that a store without a database has lost by a rollback.
+  /// The snapshots with more of a log than all later ones, where no signed view carries its content on: any log of a store
+  /// without a database, and the own log of a node that may have been cut off.
   private static func withLastCopies(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
-    var (nodes, heads) = (Set<Fixed32?>(), [Fixed32: (fork: UInt64, length: UInt64)]())
+    var heads: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
     return byTime(history, all).reversed().filter { position in
-      let summary = all[position]
-      guard summary.isComplete else { return false }
-      let isLonger = summary.logs.contains { key, head in heads[key].map { $0 < head } == true }
-      heads.merge(summary.logs) { $0 < $1 ? $1 : $0 }
-      return nodes.insert(summary.node).inserted && !summary.facts.isFresh || isLonger
+      guard case let summary = all[position], summary.isComplete else { return false }
+      defer { heads.merge(summary.logs) { $0 < $1 ? $1 : $0 } }
+      return summary.logs.contains { key, head in
+        (summary.database == nil || key == summary.node && !summary.facts.isFresh) && heads[key] ?? (0, 0) < head
+      }
     }
   }
 
