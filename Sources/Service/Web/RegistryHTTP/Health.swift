@@ -18,15 +18,16 @@ enum Health {
   static func readiness(_ status: NodeStatus, needsReplicas: Bool, withDetails: Bool) -> HTTPResponse {
     let isFetching = needsReplicas && status.live?.awaitsReplicas == true
     let fetch = isFetching ? [NodeWait(.files, "the replicas that its new store lacks")] : []
-    return response(status.obstacles + fetch) { withDetails ? $0.sentence : $0.reason }
+    return response((status.obstacles + fetch).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) }, withDetails)
   }
 
-  private static func response(_ problems: [NodeWait], text: (NodeWait) -> String = \.sentence) -> HTTPResponse {
+  private static func response(_ problems: [NodeWait], _ withSentences: Bool = true) -> HTTPResponse {
     guard let first = problems.first else { return .json(["status": "ok"]) }
-    return .json(
-      [
-        "status": .string(first.reason), "error": .string(problems.map(text).joined(separator: "; ")),
-        "code": .string(first.reason),
-      ], .unavailable)
+    var body = JSONObject([
+      ("status", .string(first.reason)), ("error", .string(problems.map(\.text).joined(separator: "; "))),
+      ("code", .string(first.reason)),
+    ])
+    if withSentences { body["sentences"] = .array(problems.map { .string($0.sentence) }) }
+    return .json(.object(body), .unavailable)
   }
 }

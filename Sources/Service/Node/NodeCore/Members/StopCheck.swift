@@ -23,7 +23,7 @@ package struct StopCheck {
     }.map(\.key)
     let signing = indexerSets.map { Quorum(.after, $0, isUp: voters.contains) }.first { !$0.isReached }.map {
       "signing needs \($0.needed) of \($0.indexers.count) votes, and without it "
-        + ($0.up.isEmpty ? "none is" : $0.up.count == 1 ? "only 1 is" : "only \($0.up.count) are") + " certain"
+        + ($0.up.isEmpty ? "none is" : $0.up.count == 1 ? "just 1 is" : "just \($0.up.count) are") + " certain"
     }
     let replicas =
       live.lastReplicas.map { $0[member].map { "no other member that is up has a replica of \($0)" } }

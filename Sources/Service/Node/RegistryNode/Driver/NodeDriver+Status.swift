@@ -88,6 +88,7 @@ extension NodeDriver {
     case .refused: .clone
     // Nobody counts on the vote of a joining node.
     case .joining: nil
+    case .active where node.base.isIndexer && (try? node.base.checkpoint()) != nil: .fastForward
     case .active: node.records.programs(missingIn: node.application.programs?.list).isEmpty ? nil : .missingProgram
     }
   }
