@@ -18,16 +18,15 @@ enum Health {
   static func readiness(_ status: NodeStatus, needsReplicas: Bool, withDetails: Bool) -> HTTPResponse {
     let isFetching = needsReplicas && status.live?.awaitsReplicas == true
     let fetch = isFetching ? [NodeWait(.files, "the replicas that its new store lacks")] : []
-    return response((status.obstacles + fetch).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) }, withDetails)
+    return response((status.obstacles + fetch).map { withDetails ? $0 : NodeWait($0.reason, $0.reason) })
   }
 
-  private static func response(_ problems: [NodeWait], _ withSentences: Bool = true) -> HTTPResponse {
+  private static func response(_ problems: [NodeWait]) -> HTTPResponse {
     guard let first = problems.first else { return .json(["status": "ok"]) }
-    var body = JSONObject([
-      ("status", .string(first.reason)), ("error", .string(problems.map(\.text).joined(separator: "; "))),
-      ("code", .string(first.reason)),
-    ])
-    if withSentences { body["sentences"] = .array(problems.map { .string($0.sentence) }) }
-    return .json(.object(body), .unavailable)
+    return .json(
+      [
+        "status": .string(first.reason), "error": .string(problems.map(\.text).joined(separator: "; ")),
+        "code": .string(first.reason),
+      ], .unavailable)
   }
 }
