@@ -182,6 +182,18 @@ import Testing
     #expect(ThinningRule.protected([0, 1, 2], of: world.histories.summaries) == (later == 7 ? [2] : [1, 2]))
   }
 
+  @Test(arguments: [6, 7] as [UInt64]) func writesOfAnyMemberStayUntilALaterViewHasAppliedThem(later: UInt64) {
+    var world = World(seed: 1)
+    for (index, length) in [7, later].enumerated() {
+      world.backUp()
+      world.saved[index].summary.facts.isFresh = index == 1
+      world.saved[index].summary.facts.applied[Fixed32()] = length
+    }
+    // A node can store the blocks of a removed writer, and lack those that it has applied.
+    world.saved[1].summary.logs[Fixed32()] = later == 7 ? nil : (0, 7)
+    #expect(ThinningRule.protected([0, 1], of: world.histories.summaries) == (later == 7 ? [1] : [0, 1]))
+  }
+
   @Test(arguments: [0, 1] as [UInt64]) func aLongerLogStaysUnlessItWasTruncated(fork: UInt64) {
     var world = World(seed: 1)
     for (index, head) in ([(0, 8), (0, 10), (fork, 5), (fork, 6)] as [(UInt64, UInt64)]).enumerated() {

@@ -27,6 +27,8 @@ package struct SnapshotFacts: Sendable, Equatable {
   package var signedHash: Fixed32?
   /// The signed hashes of snapshots from which this one has diverged. A later node may lack the hashes that show it.
   package var diverged: Set<Fixed32> = []
+  /// How many entries of each writer its view has applied, signed or not. Stored blocks may be fewer, or more.
+  package var applied: [Fixed32: UInt64] = [:]
   /// When it was made, or later if a clock that was ahead has dated an earlier snapshot of the cluster.
   package var time: UInt64?
   package var nodeName: String?
@@ -46,6 +48,9 @@ package struct SnapshotFacts: Sendable, Equatable {
     (time, nodeName, recordCount) = (json["time"]?.unsigned, json["node"]?.string, json["records"]?.unsigned)
     (store, since, isMember) = (json["store"]?.string, json["since"]?.unsigned, json["member"]?.bool)
     displacedTime = json["displaced"]?.unsigned
+    for (name, length) in json["applied"]?.object ?? JSONObject() {
+      if let writer = Hex.decode(name).flatMap({ Fixed32($0) }) { applied[writer] = length.unsigned }
+    }
     let texts: [String] = json["diverged"]?.array?.compactMap { $0.string } ?? []
     diverged = Set(texts.compactMap { Hex.decode($0) }.compactMap { Fixed32($0) })
   }
@@ -64,12 +69,14 @@ package struct SnapshotFacts: Sendable, Equatable {
       .array(files.map { ["name": .string($0.name), "size": number($0.size)] })
     }
     let hashes: [JSON] = diverged.sorted(by: <).map { .string($0.description) }
+    let lengths = JSONObject(applied.keys.sorted(by: <).map { ($0.description, number(applied[$0])) })
     return [
       "files": list(files), "packs": list(packs), "lacks": text(lacks), "lacksDrives": .bool(lacksDrives),
       "fresh": .bool(isFresh), "cluster": .string(cluster), "restored": .bool(isRestored),
       "signedLength": number(signedLength), "signedHash": text(signedHash?.description), "time": number(time),
       "node": text(nodeName), "records": number(recordCount), "store": text(store), "since": number(since),
       "member": isMember.map { .bool($0) } ?? .null, "displaced": number(displacedTime), "diverged": .array(hashes),
+      "applied": .object(lengths),
     ]
   }
 }

@@ -29,14 +29,18 @@ package struct ThinningRule {
   }
 
   /// The snapshots with more of a log than all later ones, where no signed view carries its content on: any log of a store
-  /// without a database, and the own log of a node that may have been cut off.
+  /// without a database, and the writes that a node has applied while it may have been cut off.
   private static func withLastCopies(_ history: [Int], of all: [SnapshotSummary]) -> [Int] {
     var heads: [Fixed32: (fork: UInt64, length: UInt64)] = [:]
     return byTime(history, all).reversed().filter { position in
       guard case let summary = all[position], summary.isComplete else { return false }
-      defer { heads.merge(summary.logs) { $0 < $1 ? $1 : $0 } }
-      return summary.logs.contains { key, head in
-        (summary.database == nil || key == summary.node && !summary.facts.isFresh) && heads[key] ?? (0, 0) < head
+      // A snapshot of 0.4.0 does not tell the writers, except for its own node.
+      let applied = summary.facts.applied
+      let logs = applied.isEmpty ? summary.logs : applied.mapValues { (fork: 0, length: $0) }
+      defer { heads.merge(logs) { $0 < $1 ? $1 : $0 } }
+      return logs.contains { key, head in
+        let mayBeUnsent = !summary.facts.isFresh && (key == summary.node || !applied.isEmpty)
+        return (summary.database == nil || mayBeUnsent) && heads[key] ?? (0, 0) < head
       }
     }
   }

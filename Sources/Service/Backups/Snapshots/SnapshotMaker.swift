@@ -89,6 +89,7 @@ final class SnapshotMaker {
     if let view = try? node?.base.view(RegistryView.name) {
       (facts.signedLength, facts.signedHash) = (view.signedLength, try? view.treeHash(at: view.signedLength))
     }
+    for (writer, member) in (try? node?.members()) ?? [] { facts.applied[writer] = member.length }
     return SnapshotSummary(database: base, created: created, facts)
   }
 
