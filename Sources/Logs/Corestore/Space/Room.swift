@@ -44,6 +44,9 @@ package struct Room {
     free(directory).flatMap { $0 < 2 * margin(directory) ? "space on the disk: only \(sizeText($0)) are free" : nil }
   }
 
+  /// Whether a node may store what it can do without. That ends well before the ``warning(_:)``.
+  package static func isAmple(_ path: String) -> Bool { free(path) ?? .max >= 3 * margin(path) }
+
   /// The bytes that a file takes on its disk; 0 when there is none.
   package static func taken(by path: String) -> UInt64 {
     var status = stat()

@@ -15,6 +15,7 @@ extension CorePeer {
   func ask(_ request: ProofRequest, _ entry: RequestTable.Entry, priority: UInt64 = 0) {
     var entry = entry
     entry.time = replicator.now
+    entry.isBackfill = entry.hasBlock && replicator.isBackfill(entry.target)
     entry.load = pace.load(ofSize: blockByteCount, beside: requests.blockCount)
     entry.start = request.upgrade?.start ?? 0
     if entry.fork == 0 { entry.fork = replicator.state.fork }
@@ -90,6 +91,14 @@ extension CorePeer {
       if isSingle { cursor = stop }
       if requests.blockCount >= limit { return }
     }
+  }
+
+  /// Requests blocks of the backfill, and leaves half of the limit to others.
+  func askForBackfill() throws {
+    guard case let range = try replicator.fillable(replicator.backfill), !range.isEmpty, !refusesBackfill else {
+      return
+    }
+    try withoutWaiting { _ = try askForAll(range, limit: (blockLimit + 1) / 2) }
   }
 
   /// Requests blocks of a range in order.

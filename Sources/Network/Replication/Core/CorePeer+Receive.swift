@@ -60,7 +60,7 @@ extension CorePeer {
 
   private func receive(_ range: RangeMessage) {
     if !range.drop && range.start == 0 {
-      owesHoldings = false
+      (hasOpenWant, owesHoldings) = (false, false)
       cursor = min(cursor, have.contiguous)
       have.raise(to: range.length)
     } else if range.drop {
@@ -79,7 +79,7 @@ extension CorePeer {
   }
 
   private func receive(_ bitfield: BitfieldMessage) {
-    owesHoldings = false
+    (hasOpenWant, owesHoldings) = (false, false)
     guard bitfield.start % 32 == 0 else { return }
     cursor = min(cursor, bitfield.start)
     let end = bitfield.start + 32 * UInt64(bitfield.words.count)
@@ -134,6 +134,10 @@ extension CorePeer {
   private func receive(_ refusal: NoDataMessage) {
     guard let entry = requests.entry(refusal.request) else { return }
     requests.remove(refusal.request)
+    if entry.isBackfill {
+      if entry.kind == .block { refusesBackfill = true }
+      return replicator.released(entry, by: self, isRefusal: true)
+    }
     if entry.kind == .block && entry.fork == remote.fork && refusal.reason != .invalidRequest {
       let length = min(endOfRun(from: entry.target), remote.length)
       if entry.target < length && (entry.isEarlier ? length < entry.length : unproven == nil) {

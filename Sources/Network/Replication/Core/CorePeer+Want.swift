@@ -14,7 +14,14 @@ extension CorePeer {
     guard let old = localWants.insert(want) else { return }
     for old in old { send(.unwant, old) }
     send(.want, want)
-    if !want.any { owesHoldings = true }
+    if !want.any { (hasOpenWant, owesHoldings) = (true, true) }
+  }
+
+  /// Runs `body`, whose wants are no reason to wait.
+  func withoutWaiting(_ body: () throws -> Void) rethrows {
+    let before = owesHoldings
+    defer { owesHoldings = before }
+    try body()
   }
 
   /// Asks about a range segment by segment, until the limit of wants is reached. Withdraws no wants to make room:

@@ -47,6 +47,8 @@ public final class CorePeer {
   var lateNews: UInt64?
   var localWants = LocalWants()
   /// Whether the peer was asked which blocks it has, and has not answered yet.
+  var hasOpenWant = false
+  /// The same, but not for a backfill.
   var owesHoldings = false
   var lastExtensionSent = ""
   /// The log's length and fork when this side last pushed a block or sent a newer head.
@@ -65,6 +67,8 @@ public final class CorePeer {
   /// The lengths of requested heads that are not connected to ours, and the earliest time for the same request.
   var unconnected: [UInt64: UInt64] = [:]
   var wasAskedForManifest = false
+  /// Whether the peer has refused a block of the current backfill.
+  var refusesBackfill = false
   /// Maximum number of block requests in flight. It grows with each useful answer.
   var window = 64
   var pace: Pace

@@ -114,7 +114,7 @@ extension CoreReplicator {
     for index in asks.gets.keys.sorted() where peer.have.contains(index) {
       if try isWanted(index, in: range) { return index }
     }
-    for wanted in policyRanges {
+    for wanted in policyRanges + [try fillable(backfill)] {
       var start = max(range.lowerBound, wanted.lowerBound)
       let end = min(range.upperBound, wanted.upperBound)
       while start < end, let index = peer.have.first(in: start..<end) {

@@ -16,7 +16,10 @@ extension CoreReplicator {
       try scheduleSeeks(peer)
     }
     try scheduleGets()
-    for peer in peers where peer.canBeAsked && now >= rightOfWay.end { try peer.askForWanted() }
+    for peer in peers where peer.canBeAsked && now >= rightOfWay.end {
+      try peer.askForWanted()
+      try peer.askForBackfill()
+    }
     try hotswap()
     try scheduleEarlier()
   }

@@ -56,7 +56,7 @@ extension CoreReplicator {
     }
     let busy = peers.filter { $0.requests.blockCount > 0 }
     if !busy.isEmpty {
-      let targets = busy.flatMap { $0.requests.entries.filter(\.hasBlock).map(\.target) }
+      let targets = busy.flatMap { $0.requests.entries.filter { $0.hasBlock && !$0.isBackfill }.map(\.target) }
       if let low = targets.min(), let high = targets.max() {
         waits.append(.blocks(low..<high + 1, count: targets.count, peers: busy.count))
       }

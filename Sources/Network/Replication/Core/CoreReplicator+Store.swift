@@ -147,6 +147,7 @@ extension CoreReplicator {
   }
 
   private func process(_ item: Gathered, _ hashed: HashedBlock?, _ nodes: [TreeNode]) throws -> Outcome.Result {
+    if let entry = item.entry, entry.isBackfill, try entry.target < log.cut().start { return .stale }
     do {
       if let block = item.block, let hashed {
         guard item.fork == verifier.fork else { return .stale }
@@ -218,7 +219,7 @@ extension CoreReplicator {
       keepWaiting(item, work.nodes)
       return
     case .stored:
-      if !work.isTakenIn { didChange = true }
+      if !work.isTakenIn, item.blocks?.allSatisfy(isBackfill) != true { didChange = true }
       peer.wasUseful(item.byteCount)
       if let byteCount = item.byteCount { traffic.received(byteCount) }
       for block in item.section?.blocks ?? [] {
@@ -253,7 +254,7 @@ extension CoreReplicator {
     guard !isLastHope, !item.peer.isClosed, waiting.count < settings.maximumRequestsInFlight,
       byteCount <= settings.maximumGatheredByteCount
     else {
-      item.peer.countRefusal(isInvalid: true)
+      if entry.isBackfill { item.peer.refusesBackfill = true } else { item.peer.countRefusal(isInvalid: true) }
       return released(entry, by: item.peer, isRefusal: false)
     }
     var kept = item

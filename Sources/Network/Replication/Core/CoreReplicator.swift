@@ -64,6 +64,8 @@ public final class CoreReplicator {
   // Requests.
 
   var asks = Asks()
+  /// See ``setBackfill(_:at:)``.
+  var backfill: Range<UInt64> = 0..<0
   var rightOfWay = RightOfWay()
   /// Blocks that were requested from peers and are not stored yet.
   var inFlight = Bitfield(pageLimit: .max)

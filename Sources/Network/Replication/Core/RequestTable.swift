@@ -11,6 +11,8 @@ struct RequestTable: Sendable {
     var hasUpgrade = false
     /// Whether that head may be shorter than ours.
     var isEarlier = false
+    /// Whether nobody waits for the blocks: see ``CoreReplicator/setBackfill(_:at:)``.
+    var isBackfill = false
     var fork: UInt64 = 0
     /// Block index, flat-tree index or byte offset.
     var target: UInt64 = 0

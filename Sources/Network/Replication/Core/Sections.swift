@@ -53,7 +53,9 @@ struct Sections {
     guard areKnown(to: peer) else { return nil }
     guard peer.requests.entries.count(where: { $0.kind == .section }) < inFlightLimit else { return first }
     let id = peer.requests.insert(
-      .init(kind: .section, fork: state.fork, target: first, end: end, length: state.length, time: replicator.now))
+      .init(
+        kind: .section, isBackfill: replicator.isBackfill(first), fork: state.fork, target: first, end: end,
+        length: state.length, time: replicator.now))
     replicator.inFlight.insert(first..<end)
     send(.request(.init(id: id, fork: state.fork, blocks: first..<end, length: state.length)), to: peer)
     return end

@@ -37,8 +37,11 @@ package struct FinalPoint {
   /// Fewer of their blocks are needed once the writers have gone on.
   package func logs(_ base: Autobase) throws -> [Log] {
     let signed = min(base.system.view.signedLength, base.indexedLength)
-    return try base.system.allMembers(at: systemLength).filter { try base.storage.isStored($0.key) }.map {
-      key, member in
+    // A log that is not stored needs its cut, too: the node may be about to fetch it.
+    let members = try base.system.allMembers(at: systemLength).filter {
+      try base.storage.isStored($0.key) || $0.member.length > 0 && !base.storage.isReadOnly
+    }
+    return try members.map { key, member in
       let (messages, newest) = (try base.messages(of: key), try base.system.member(key, at: signed)?.length ?? 0)
       var read: [UInt64: [UInt8]?] = [:]
       // A node that has skipped this part has nothing to keep of it.

@@ -15,7 +15,7 @@ package struct BatchSearch {
   /// The first length of the system view that a compaction has kept.
   private let start: UInt64
   /// The length of the system view at which the last search ended. Changes are read one after the other.
-  private var place = UInt64.max
+  private(set) var place = UInt64.max
 
   package init(system: any ReadableLog, cut: Cut) { (self.system, start) = (Hyperbee(system), cut.state) }
 

@@ -32,6 +32,8 @@ package enum FailureCode: String, CaseIterable, Sendable {
   case indexIncomplete = "INDEX_INCOMPLETE"
   case noDrives = "NO_DRIVES"
   case stateGone = "STATE_GONE"
+  /// The node of a stored write was no member at the write's place in the order.
+  case ignored = "IGNORED"
 
   /// The store cannot be used, but nothing is damaged.
   case storeError = "STORE_ERROR"
@@ -61,6 +63,8 @@ package enum FailureCode: String, CaseIterable, Sendable {
   case abandoned = "ABANDONED"
   case autobaseError = "AUTOBASE_ERROR"
   case storeCorrupt = "STORE_CORRUPT"
+  /// A write may have taken effect, and the one who was asked cannot find out.
+  case fateUnknown = "FATE_UNKNOWN"
 
   /// Nil for a code that no node of this version sends.
   package init?(_ text: String?) { self.init(rawValue: text ?? "") }
@@ -81,7 +85,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
     switch self {
     case .notAWriter, .notAWriterKey, .lastIndexer, .lastCopy, .tooFewLeft, .tooManyIndexers, .viewDiffers,
       .memberInDoubt, .badInvitation, .nameTaken, .notUnique, .staleSchema, .refused, .notDeterministic,
-      .indexIncomplete, .noDrives:
+      .indexIncomplete, .noDrives, .ignored:
       (.refusal, 409)
     case .notAuthorized: (.refusal, 403)
     case .noSuchEntry: (.refusal, 404)
@@ -97,6 +101,7 @@ package enum FailureCode: String, CaseIterable, Sendable {
     case .undecodable, .badRequest, .badEntry, .badKey: (.fault, 400)
     case .unknownMethod, .otherSchema, .noSuchRecord: (.fault, 404)
     case .abandoned: (.fault, 409)
+    case .fateUnknown: (.fault, 410)
     case .preconditionFailed: (.fault, 412)
     case .tooLarge: (.fault, 413)
     case .autobaseError, .storeCorrupt: (.fault, 500)

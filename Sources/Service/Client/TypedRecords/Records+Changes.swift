@@ -1,5 +1,6 @@
 public import JSON
 import RegistryCalls
+import RegistryClient
 
 extension Records {
   /// The signed changes of the collection, in their order. The sequence waits for more until its task is cancelled.
@@ -51,8 +52,9 @@ extension Records {
 
       public mutating func next() async throws -> Change? {
         try Task.checkCancellation()
+        let isFresh = records.database.options.consistency == .fresh
         while page.isEmpty {
-          let reply = try await records.database.read("list-\(records.name)", request, .local)
+          let reply = try await records.database.read("list-\(records.name)", request, isFresh ? .fresh : .local)
           (page, request) = ((reply["changes"]?.array ?? [])[...], reply["next"] ?? .null)
         }
         let change = page.removeFirst()

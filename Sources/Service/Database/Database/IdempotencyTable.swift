@@ -43,6 +43,11 @@ package struct IdempotencyTable {
     try generation(of: id).flatMap { try view.note(Self.name("reply", id, $0)) }
   }
 
+  /// The block of the view that has last changed the page with this id: for this write, or a later one of its series.
+  package mutating func lastBlock(near id: WriteID) throws -> UInt64? {
+    try generation(of: id).flatMap { try view.bee.get(DatabaseView.key(Self.page(of: id, $0)))?.sequence }
+  }
+
   private mutating func generation(of id: WriteID) throws -> UInt64? {
     try (max(generation, 1) - 1...generation).first { generation in
       let (bits, place) = (try page(Self.page(of: id, generation)), Self.place(of: id))

@@ -102,6 +102,12 @@ extension RecordCollection {
     return change
   }
 
+  /// A record with this key, whose other fields mean nothing.
+  package func blankRecord(_ key: Value) throws -> Value {
+    let parts = [types.blank(type), try keyJSON(key)]
+    return try record(.object(JSONObject(parts.flatMap { Array($0.object ?? JSONObject()) })))
+  }
+
   private func step(_ word: String, _ value: JSON, at position: Int, _ blank: JSONObject) throws(FormError) -> PatchStep
   {
     let name = members[position].name
@@ -135,6 +141,23 @@ extension Change {
 
   /// Whether it has a step that `edit` lacks.
   package var needsMergeEdit: Bool { steps.contains { !collection.allows($0.action, at: $0.position) } }
+
+  /// The fields that a patch sets whatever they hold, each as its path: not those to which it adds, or whose value it
+  /// demands.
+  package var overwrittenPaths: [[String]] {
+    func leaves(_ patch: Value) -> [[String]] {
+      patch.record?.members.flatMap { name, inner in leaves(inner).map { [name] + $0 } } ?? [[]]
+    }
+    return steps.flatMap { step -> [[String]] in
+      guard !steps.contains(where: { $0.position == step.position && $0.action == .require(.eq) }) else { return [] }
+      let name = collection.members[step.position].name
+      guard step.action == .merge else { return step.action == .set ? [[name]] : [] }
+      // The mask ends at a value of the type `json`, which is a merge patch itself.
+      return leaves(step.operand).flatMap { path in
+        leaves(path.reduce(value[name]) { $0[$1] }).map { [name] + path + $0 }
+      }
+    }
+  }
 
   /// The fields in which a patch stores an object like `{"eq": 4, "set": 6}`, which its caller may have meant as actions.
   package var fieldsThatStoreActions: [String] {

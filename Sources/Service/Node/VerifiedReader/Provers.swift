@@ -18,6 +18,8 @@ final class Provers {
 
   init(_ connections: ConnectionPool) { self.connections = connections }
 
+  var isEmpty: Bool { lines.isEmpty }
+
   func add(_ line: NodeConnection) {
     connections.loop.assertOnThread()
     if !lines.contains(where: { $0 === line }) { lines.append(line) }

@@ -242,6 +242,13 @@ package final class SparseView: @unchecked Sendable {
     return count
   }
 
+  /// Whether no peer has all blocks, and one of them is a node that can tell what it has compacted.
+  package var mayBeCompacted: Bool {
+    connections.perform { [self] in
+      !provers.isEmpty && !core.status.peers.contains { $0.contiguousLength >= core.log.length }
+    }
+  }
+
   var blockByteCount: Int {
     connections.perform { [core] in Int(clamping: core.log.byteLength / max(1, core.log.length)) }
   }

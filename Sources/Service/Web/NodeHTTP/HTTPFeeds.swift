@@ -105,8 +105,8 @@ final class HTTPFeeds {
   private func sendHeartbeats(_ now: UInt64) {
     guard !clients.isEmpty else { return }
     for client in clients.values where client.stream.isWritable {
-      client.stream.write(ChangeFeed.heartbeat)
-      if client.feed.isAhead { client.isBehind = true }
+      if client.feed.isFresh { client.feed.isHeartbeatDue = true } else { client.stream.write(ChangeFeed.heartbeat) }
+      if client.feed.isAhead || client.feed.isFresh { client.isBehind = true }
       advance(client)
     }
     alarm?.set(now + Self.heartbeatMilliseconds)

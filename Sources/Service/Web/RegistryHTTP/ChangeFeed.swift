@@ -16,8 +16,11 @@ public final class ChangeFeed: @unchecked Sendable {
   /// Of the last answer; see ``ChangeCursor/Portion``.
   package private(set) var (hasMore, isAhead) = (false, false)
   private var cursor: ChangeCursor
-  /// Whether the next question waits for a fresh state. Only the first one does.
-  private var needsFresh: Bool
+  /// Whether the client wants a majority to confirm the node's state: at the start, and before each heartbeat.
+  package let isFresh: Bool
+  /// Whether the next question of a fresh feed asks for that, and has the heartbeat in its reply.
+  package var isHeartbeatDue = false
+  private var hasBegun = false
 
   init(
     _ request: HTTPRequest, _ query: Parameters, _ consistency: Consistency, _ definition: () throws -> Definition
@@ -32,14 +35,19 @@ public final class ChangeFeed: @unchecked Sendable {
       after: text == "now" ? nil : try ChangePosition(EntityTag.bare(text)),
       try ChangeFilter(collection, prefix: query["prefix"], withVersions: query.flag("versions")),
       isOnlySigned: consistency != .local)
-    needsFresh = consistency == .fresh
+    isFresh = consistency == .fresh
   }
 
   /// Asks the node for the next events. The reply is their text, which is empty when there are none yet.
   public var question: RegistryService.Call {
-    let state = CallState()
-    var call = RegistryService.Call(named: "http-changes") { [self] service in try next(service, state) }
-    (call.state, call.options) = (state, CallOptions(needsFresh ? .fresh : .local))
+    let (state, hasHeartbeat) = (CallState(), isHeartbeatDue)
+    var call = RegistryService.Call(named: "http-changes") { [self] service in
+      let text = try next(service, state)
+      guard hasHeartbeat else { return text }
+      isHeartbeatDue = false
+      return text + Self.heartbeat
+    }
+    (call.state, call.options) = (state, CallOptions(isFresh && (hasHeartbeat || !hasBegun) ? .fresh : .local))
     return call
   }
 
@@ -61,7 +69,7 @@ public final class ChangeFeed: @unchecked Sendable {
       text += Array("id: \(event.position)\ndata: ".utf8) + json.utf8() + [0x0a, 0x0a]
     }
     if let position = portion.progress { text += "id: \(position)\n\n".utf8 }
-    (cursor, hasMore, isAhead, needsFresh) = (moved, portion.hasMore, portion.isAhead, false)
+    (cursor, hasMore, isAhead, hasBegun) = (moved, portion.hasMore, portion.isAhead, true)
     return text
   }
 }

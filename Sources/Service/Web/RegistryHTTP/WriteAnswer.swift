@@ -27,26 +27,30 @@ struct WriteAnswer {
           if state.isReplay { response.fields["Idempotent-Replayed"] = "true" }
           return .answer(response)
         }
+        if let ticket = state.undecided { return .answer(Self.accepted(ticket)) }
         if case .failure(let failure) = result { return marked(explain(Refusal(failure)).response) }
         let (reply, response) = (try result.refusing(), try held())
         if let decision = Decision(reply) { return marked(try decision.reply.flatMap(replied) ?? response) }
         guard !reply.isEmpty else { return waits ? .whenSigned(response) : .answer(response) }
         let ticket = try Ticket(JSON(parsing: reply))
-        let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
-        let link = "<\(path)>; rel=\"status\""
-        if waits { return decided(ticket, response, link: link) }
-        return .answer(hidesTicket ? response : .json(ticket.json, .accepted, ["Location": path, "Link": link]))
+        if waits { return decided(ticket, response) }
+        return .answer(hidesTicket ? response : Self.accepted(ticket))
       }
     }
   }
 
-  private func decided(_ ticket: Ticket, _ response: HTTPResponse, link: String) -> Step {
+  private static func accepted(_ ticket: Ticket) -> HTTPResponse {
+    let path = "/outcome/\(KeyIdentifier.encode(ticket.writer))/\(ticket.length)"
+    return .json(ticket.json, .accepted, ["Location": path, "Link": "<\(path)>; rel=\"status\""])
+  }
+
+  private func decided(_ ticket: Ticket, _ response: HTTPResponse) -> Step {
     .ask(Self.outcome(of: ticket)) { result in
       guard case .failure(let failure) = result else {
         return .answering { try Decision(result.refusing())?.reply.flatMap(replied) ?? response }
       }
       var refusal = explain(Refusal(failure))
-      refusal.fields["Link"] = link
+      refusal.fields["Link"] = Self.accepted(ticket).fields["Link"]
       return .answer(refusal.response)
     }
   }

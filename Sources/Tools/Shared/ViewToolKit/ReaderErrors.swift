@@ -60,7 +60,10 @@ extension ReadFailure: ToolErrorConvertible {
         ] + claims)
     case .lastPeerLost(let reason): ToolError(.temporary, "the connection to the last peer ended: \(reason)")
     case .late(let block, let time):
-      ToolError(.temporary, "\(block.map { "block \($0)" } ?? "the head of the view") did not arrive within \(time) ms")
+      ToolError(
+        .temporary, "\(block.map { "block \($0)" } ?? "the head of the view") did not arrive within \(time) ms",
+        hints: block == nil
+          ? [] : ["the peers may be slow, or lack it, as after a compaction: try again, or ask another node"])
     case .notFetched(let block, let reason): ToolError(.temporary, "block \(block) cannot be fetched: \(reason)")
     }
   }

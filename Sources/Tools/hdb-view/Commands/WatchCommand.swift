@@ -34,6 +34,9 @@ struct WatchCommand: ParsableCommand {
   @Option(name: .customLong("timeout"), help: ArgumentHelp("Exit after this time.", valueName: "time"))
   var timeout: DurationArgument?
 
+  /// How often a fresh watch lets a majority confirm the view. A node that is cut off looks like a quiet database.
+  private static let confirmationInterval = Duration.milliseconds(TimeScale.scaled(UInt64(15_000)))
+
   func validate() throws {
     if let count, count < 1 { throw ValidationError("--count must be at least 1") }
     if since != nil, version.at != nil, version.consistency == nil {
@@ -78,6 +81,7 @@ struct WatchCommand: ParsableCommand {
       if !portion.isAhead { isCurrent = opened.remote == nil }
       return portion
     }
+    var confirmation = version.consistency == .fresh ? clock.now + Self.confirmationInterval : nil
     while true {
       let portion = try opened.persisting(location, report)
       if left == 0 { return }
@@ -88,7 +92,13 @@ struct WatchCommand: ParsableCommand {
       if portion.isAhead || portion.hasMore && cursor.position?.length ?? 0 < dueLength ?? 0 { continue }
       let rest = deadline.map { clock.now.duration(to: $0).milliseconds }
       if let rest, rest <= 0 { break }
-      _ = watcher?.wait(timeoutMilliseconds: min(rest ?? 60_000, 60_000))
+      let pause = confirmation.map { clock.now.duration(to: $0).milliseconds } ?? 60_000
+      if pause <= 0 {
+        try opened.catchUp(location, Fetching(nodes: nodes))
+        confirmation = clock.now + Self.confirmationInterval
+        continue
+      }
+      _ = watcher?.wait(timeoutMilliseconds: min(rest ?? pause, pause))
       try opened.remote?.wait(milliseconds: rest ?? .max)
       try opened.checkFiles()
     }

@@ -277,7 +277,7 @@ final class OpenView {
   /// The state that ``current()`` has just returned, for a follower. Call it while reading.
   func changeSource(_ state: ViewState, database: @escaping () throws -> HyperDB) -> ChangeSource {
     var changes = ChangeSource(
-      state.log, signedLength: state.signedLength, past: state.past ?? remote?.past(of: state.log),
+      state.log, signedLength: state.signedLength, past: state.past,
       treeHash: state.treeHash, database: database)
     if case .registry(let node) = source { changes.add(node) }
     return changes

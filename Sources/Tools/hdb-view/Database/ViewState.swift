@@ -17,8 +17,8 @@ struct ViewState {
   var writers: (any ChangeWriters)?
   /// The folder of the query index; nil unless this is the view of a node in its own store.
   var indexFolder: String?
-  /// Nil for a view that is not in the store.
-  private(set) var past: HistoryIterator.Past?
+  /// Tells what was compacted. That may take a question to other nodes, which most reads do not need.
+  var findPast: () -> HistoryIterator.Past? = { nil }
   private let hash: (UInt64) throws -> Fixed32
   /// The number of records of a collection that a node has stored with the view.
   private let counted: (String) throws -> EntryCount?
@@ -41,7 +41,8 @@ struct ViewState {
     hash = { try tip.treeHash(at: $0) }
     counted = { try EntryCount(of: $0, storedWith: core) }
     core.checkReads()
-    past = .init(try core.cut(), has: core.keptBlocks())
+    let past = HistoryIterator.Past(try core.cut(), has: core.keptBlocks())
+    findPast = { past }
     try checkFormat()
   }
 
@@ -56,6 +57,7 @@ struct ViewState {
   }
 
   var length: UInt64 { log.length }
+  var past: HistoryIterator.Past? { findPast() }
   var cut: Cut { past?.cut ?? .none }
 
   /// The refusal of what lies before a compaction.

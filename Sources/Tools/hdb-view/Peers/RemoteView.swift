@@ -33,6 +33,7 @@ final class RemoteView {
   /// What a fresh read must show.
   private var leastLength: UInt64 = 0
   private var cut = Cut.none { didSet { if cut != oldValue { keptBlocks = nil } } }
+  private var hasAskedForCut = false
   /// The blocks with the entries of the first state after the cut.
   private var keptBlocks: Set<UInt64>?
 
@@ -137,14 +138,22 @@ final class RemoteView {
     }
     let (view, cipher) = (view, try view.flatMap { try encryption.cipher($0.manifest()) })
     let log: any ReadableLog = view?.log(at: length) ?? MemoryLog()
-    return try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
+    var state = try ViewState(key, signed: cipher == nil ? log : DecryptedLog(log, cipher)) {
       try view?.treeHash(at: $0) ?? MerkleTree().hash
     }
+    state.findPast = { [self, log = state.log] in past(of: log) }
+    return state
   }
 
   /// What the nodes have compacted. The signed tree says which blocks are kept, so a node cannot leave out a record.
-  func past(of log: any ReadableLog) -> HistoryIterator.Past {
-    .init(cut) { [self] block in
+  private func past(of log: any ReadableLog) -> HistoryIterator.Past {
+    // Only the proof of a node's state names its cut.
+    if case .named(let view) = way, !hasAskedForCut, view.mayBeCompacted, let manifest = view.manifest(),
+      ViewIdentity.isOfView(manifest)
+    {
+      (cut, hasAskedForCut) = ((try? RemoteRegistry(.formerView(manifest), options).find().cut) ?? Cut.none, true)
+    }
+    return .init(cut) { [self] block in
       if keptBlocks == nil {
         let bee = Hyperbee(log)
         guard try bee.endsBatch(at: cut.state) else {

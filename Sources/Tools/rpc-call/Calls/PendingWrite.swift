@@ -8,7 +8,7 @@ enum PendingWrite {
   /// The code of a stored write that is not signed in time, and that must not be made again.
   static let undecided = "UNDECIDED"
   /// The code of a write without an answer that must not be made again.
-  static let unknown = "FATE_UNKNOWN"
+  static let unknown = FailureCode.fateUnknown.rawValue
 
   static let unknownFate = RPCError.requestFailed(
     RPCError.Cause("sent without an answer, and not sent again: it may have taken effect, or may yet", code: unknown))

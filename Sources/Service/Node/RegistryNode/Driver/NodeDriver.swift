@@ -175,6 +175,7 @@ public final class NodeDriver {
     copies?.onNotice = { [unowned self] in onNotice($0, $1) }
     order?.voter.areWritesHeld = { [unowned self] in holdTime != nil || notes?.read(.calls)?.holdsWrites == true }
     order?.peerState = { [unowned self] in peerState() }
+    peers?.history.onNotice = { [unowned self] in onNotice($0, $1) }
     peers?.onEvent = { [unowned self] in onEvent?($0) }
     peers?.onFailure = { [unowned self] in note(RegistryFailure($0)) }
     peers?.onRejection = { [unowned self] in onRejection?($0) }
@@ -266,10 +267,9 @@ public final class NodeDriver {
     let own = [order?.voter.nextDeadline, order?.advanceTime, logEndCheck.nextDeadline].compactMap { $0 }.min()
     // While the store fails, the replica manager runs only at the retries.
     let keeping = retryTime == nil ? copies?.nextDeadline : nil
-    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, flapDamper.dampingEnd].compactMap {
-      $0
-    }
-    .min()
+    let history = peers?.history.nextDeadline
+    return [retryTime ?? own, replicator.nextDeadline, cards.nextDeadline, keeping, history, flapDamper.dampingEnd]
+      .compactMap { $0 }.min()
   }
 
   public func expire(at now: UInt64) {
@@ -280,6 +280,7 @@ public final class NodeDriver {
       copies?.membersChanged()
       if notes != nil { tell(at: now) }
     }
+    peers?.history.expire(at: now)
     if copies?.expire(at: now) == true { committed(at: now) }
     // The store may have failed in the work above. In an idle cluster, no other step would follow.
     if node.base.hasStoreFailed { retryTime = retryTime ?? now + settings.turnMilliseconds }
@@ -399,12 +400,14 @@ public final class NodeDriver {
         retryTime = now + settings.retryMilliseconds
         note(RegistryFailure(error))
       }
+      peers.history.look(at: now)
     }
     guard let notes else { return }
     var mine = StageNote(demand: own)
     if let peers {
       if let asked = calls?.question, asked > question { ask(asked, at: now) }
       (mine.answers, mine.isShutOut, mine.prospect) = (cards.answers, cards.isShutOut, prospect(at: now))
+      mine.lacksMajority = peers.lacksMajority(at: now)
       mine.peerState = peers.peerState(
         withOwnLog: node.isInNewPlace || (try? node.base.local?.userData(UserDataKey.recovering)) != nil)
       mine.connectionCount = replicator.streams.count
@@ -445,6 +448,10 @@ public final class NodeDriver {
 
   func prospect(at now: UInt64) -> QuorumRead.Prospect {
     peers?.prospect(at: now) ?? notes?.read(.peers)?.prospect ?? .good
+  }
+
+  func lacksMajority(at now: UInt64) -> Bool {
+    peers?.lacksMajority(at: now) ?? notes?.read(.peers)?.lacksMajority ?? false
   }
 
   var isShutOut: Bool { peers == nil ? notes?.read(.peers)?.isShutOut == true : cards.isShutOut }

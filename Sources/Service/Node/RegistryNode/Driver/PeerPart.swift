@@ -17,6 +17,7 @@ final class PeerPart {
 
   let cards: HeartbeatService
   let copies: ReplicaManager
+  let history: HistoryFetch
   var scrub = ScrubReport()
   private(set) var wanted: [WantedCore] = []
   private(set) var fetching: Set<FetchedBlock> = []
@@ -49,10 +50,12 @@ final class PeerPart {
     sharing = SharingPolicy(node, sharesDrives: settings.sharesDrives, settings.copies)
     sharedLogs = settings.sharedLogs
     copies = ReplicaManager(sharing, replicator, cards)
+    history = HistoryFetch(node, replicator)
     topic = WakeupTopic(secret: node.base.key)
   }
 
   func start() {
+    history.isWanted = { [unowned self] key in wanted.contains { $0.key == key && $0.isActive } }
     replicator.admits = { [unowned self] in admits($1, on: $0) }
     replicator.offers = { [unowned self] in copies.logs.offers($0, on: $1) }
     replicator.onStream = { [weak self] stream in
@@ -69,7 +72,9 @@ final class PeerPart {
       guard role != nil || isOfRegistry(core.log) else {
         return copies.heard(of: core.log.discoveryKey, on: stream, isStored: true)
       }
-      if role == .writer { nodes[ObjectIdentifier(stream)] = .some(stream.remotePublicKey) }
+      if role == .writer, nodes.updateValue(stream.remotePublicKey, forKey: ObjectIdentifier(stream)) == nil {
+        history.hasNews = true
+      }
       if role == .writer, copies.logs.markAsNode(at: stream) { copies.membersChanged() }
       // A new peer may know of a longer log, which shows how far behind this node is.
       onChange()
@@ -154,6 +159,16 @@ final class PeerPart {
     return indexers.count(where: canAnswer) > half ? .poor : .hopeless
   }
 
+  /// See ``QuorumRead/isLost``. An indexer that has never sent a card is not known to be out of reach.
+  func lacksMajority(at now: UInt64) -> Bool {
+    let (indexers, exchange) = (node.base.info.indexers.map(\.key), cards.exchange)
+    let absentCount = indexers.count { key in
+      key != node.localKey && exchange.table[key] != nil
+        && (exchange.listeningSince == nil || exchange.presence(of: key, now: now) == .silent)
+    }
+    return absentCount > 0 && indexers.count - absentCount <= indexers.count / 2
+  }
+
   /// Whether a peer that sends no cards has a writer's log. Readers open the log, too, but get their blocks from this
   /// node.
   private func hasPlainSource(of writer: Fixed32) -> Bool {
@@ -180,6 +195,7 @@ final class PeerPart {
     fetch(demand.blocks)
     let before = exchange(&served, with: demand)
     if demand.lookupCount != before.lookupCount { topic.lookup() }
+    if (demand.lookupCount, demand.changeCount) != (before.lookupCount, before.changeCount) { history.hasNews = true }
     // Nodes of other programs open the log of a new writer only after it is offered to them.
     defer { if demand.changeCount != before.changeCount { replicator.offerAgain() } }
     try replicator.logsChanged()
@@ -228,7 +244,7 @@ final class PeerPart {
     // Leave out logs that could not be opened, so that the next change tries them again.
     wanted = isComplete ? cores : cores.filter { replicator.isActive(discoveryKey(of: $0.key)) }
     replicator.flush()
-    hasCardsToStore = true
+    (hasCardsToStore, history.hasNews) = (true, true)
     return !isPostponed
   }
 

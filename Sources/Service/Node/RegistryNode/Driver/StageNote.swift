@@ -19,6 +19,7 @@ struct StageNote: Equatable {
   var answers: [Fixed32: Freshness.Answer] = [:]
   var isShutOut = false
   var prospect = QuorumRead.Prospect.good
+  var lacksMajority = false
   /// When the stage last took a step, in seconds since the machine booted; 0 if its note has no such time.
   var lastStepTime: UInt64 = 0
 }
@@ -54,6 +55,7 @@ extension StageNote: CompactCodable {
     let followed = demand?.permit?.followed ?? []
     writer.uint(UInt64(followed.count))
     for key in followed { writer.fixed32(key) }
+    writer.bool(lacksMajority)
   }
 
   init(from reader: inout Reader) throws(DecodingError) {
@@ -83,5 +85,6 @@ extension StageNote: CompactCodable {
     var followed: Set<Fixed32> = []
     for _ in 0..<((try? reader.count()) ?? 0) { followed.insert(try reader.fixed32()) }
     if !followed.isEmpty { demand?.permit?.followed = followed }
+    lacksMajority = (try? reader.bool()) ?? false
   }
 }

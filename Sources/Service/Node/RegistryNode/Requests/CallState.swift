@@ -9,11 +9,14 @@ import Registry
 package final class CallState: @unchecked Sendable {
   /// The query of a list call, with the position that its scan has reached.
   var executor: QueryExecutor?
-  /// The signed length at which the call has found no changes.
+  /// The signed length at which the call has found no changes, or has begun to wait for the outcome of its write.
   var knownLength: UInt64?
   private var goal: SigningGoal?
   /// The log of the node whose writes are waited for.
   private var writer: Fixed32?
+  /// The entry of that log that a ticket names, or the last one in the status of another node.
+  private var entry: Checkout?
+  private var isOfTicket = false
   /// The ``QuorumRead`` that the call waits for.
   var question: UInt64?
   var isAboutMembers = false
@@ -23,6 +26,10 @@ package final class CallState: @unchecked Sendable {
   var continuesWithoutQuorum = false
   /// Whether the call has stored its write under an id, and waits for the outcome.
   var hasStored = false
+  /// Whether a write whose caller does not wait has stopped waiting for its outcome.
+  var hasGivenUpOnOutcome = false
+  /// The ticket that such a write has got instead.
+  package internal(set) var undecided: Ticket?
   /// The original failure of a write whose refusal was stored under its id. It says more than the stored refusal.
   var ownRefusal: RegistryFailure?
   /// Whether the answer is that of an earlier call under the same key.
@@ -44,6 +51,7 @@ package final class CallState: @unchecked Sendable {
     guard goal == nil else { return }
     let entry = Checkout(key: ticket.writer, length: ticket.length)
     (goal, writer) = (SigningGoal([entry], value: try isCompared() ? entry : nil), ticket.writer)
+    (self.entry, isOfTicket) = (entry, true)
   }
 
   /// Makes ``isSigned(by:)`` wait for what a node had when it gave its status.
@@ -55,6 +63,8 @@ package final class CallState: @unchecked Sendable {
     }
     goal = SigningGoal(writers.filter { !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) })
     writer = status.localKey
+    guard writer != node.localKey else { return }
+    entry = writers.first { $0.key == writer && !$0.isRemoved }.map { Checkout(key: $0.key, length: $0.length) }
   }
 
   /// Makes the next call of ``isSigned(by:)`` set a new goal from the node's state.
@@ -63,12 +73,19 @@ package final class CallState: @unchecked Sendable {
   /// Whether the goal is final and signed. The default goal is all that the node had applied at the first call.
   package func isSigned(by node: RegistryNode) throws -> Bool {
     if goal == nil { (goal, writer) = (SigningGoal(node.base.info.heads), node.localKey) }
+    let isRemoved = try writer.flatMap(node.base.member)?.isRemoved == true
+    let isReached = try goal?.isReached(by: node.base) == true
+    // The method `outcome` looks at the place of the write itself.
+    if isReached, isOfTicket { return true }
+    guard isReached || isRemoved else { return false }
     // The registry skips the entries of a writer that come after its removal in the final order.
-    if let writer, try node.base.member(writer)?.isRemoved == true {
+    let fate = try entry.map(node.base.fate)
+    guard isRemoved ? fate == .applied : fate != .skipped else {
       throw RegistryFailure.refused(
-        "The node is not a writer any more, so what it has stored last may not count", .notWritable)
+        "The node \(isRemoved ? "is not a writer any more" : "was not a writer for a while"), "
+          + "so what it has stored last may not count", .notWritable)
     }
-    return try goal?.isReached(by: node.base) == true
+    return isReached
   }
 
   /// Like ``isSigned(by:)``, but confirms nothing while the node's log may have forked: votes name only a log position.

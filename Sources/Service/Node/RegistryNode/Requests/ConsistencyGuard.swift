@@ -27,6 +27,24 @@ struct ConsistencyGuard {
   /// A refusal, or a write that changes nothing, leaves no log entry for the indexers to sign. For a `settled` call, such an
   /// answer is therefore checked against the fresh, signed records.
   func write(_ operations: MethodHandler.Operations, _ grant: Grant, to batch: inout WriteBatch) throws -> [UInt8] {
+    do { return try decide(operations, grant, &batch) } catch let undecided as WriteBatch.Undecided {
+      call.state?.undecided = undecided.ticket
+      // Callers of `rename-entry` show no ticket, and would take it for a success.
+      guard let ticket = undecided.ticket, !(undecided.isRefusedHere && batch.context.isOfEntry) else {
+        throw Wait.signature(isStored: true).failure
+      }
+      return ticket.json.utf8()
+    }
+  }
+
+  /// Whether a write with an id is answered with its ticket: its caller does not wait, and no majority signs.
+  var givesUpOnOutcome: Bool {
+    options.consistency == .local && (call.state?.hasGivenUpOnOutcome == true || service.quorum?.isLost == true)
+  }
+
+  private func decide(
+    _ operations: MethodHandler.Operations, _ grant: Grant, _ batch: inout WriteBatch
+  ) throws -> [UInt8] {
     guard let answer = try attempt(operations, grant, &batch) else {
       guard batch.context.isLeftToOrder else { return batch.context.ticket?.json.utf8() ?? [] }
       throw untilDecided(nil)

@@ -124,15 +124,7 @@ enum MethodHandler: Sendable {
       }
     case .outcome:
       self = .read { service, call in
-        let (ticket, state) = (try Ticket(Self.json(call.value)), call.state ?? CallState())
-        try state.follow(ticket) { try service.indexersSignAllValues() }
-        guard try state.confirmsWrites(at: service.node) else { throw Wait.signature(isStored: true) }
-        try service.node.records.refusal(of: ticket).map {
-          throw try FailureLog(log: service.node.base.local).explain($0, of: ticket)
-        }
-        let (records, definition) = (service.node.records, try service.node.records.definition())
-        guard let reply = try Replies(records).reply(of: ticket) else { return Array("{}".utf8) }
-        return Decision(reply: try definition.json(reply: reply)).bytes
+        try service.decision(about: Ticket(Self.json(call.value)), for: call.state ?? CallState())
       }
     }
   }

@@ -33,6 +33,9 @@ final class QuorumRead {
 
   var prospect: Prospect { driver.prospect(at: now()) }
 
+  /// Whether so many indexers are known to be out of reach that the others are no majority.
+  var isLost: Bool { driver.lacksMajority(at: now()) }
+
   /// Returns the number of the next question. A call cannot use one in flight, whose answers may be older than the call.
   func join() -> UInt64 {
     nextQuestionTime = 0

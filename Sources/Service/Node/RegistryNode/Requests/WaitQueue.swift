@@ -56,6 +56,12 @@ final class WaitQueue {
         isOver: { !$0.snapshot.memberChangers.contains($1.request.call.caller) },
         pollTime: now + Self.lockPollMilliseconds, onWake: .run,
         deadline: request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure), onShutdown: .stopping)
+    case .signature where request.call.options.countsOnce && request.call.options.consistency == .local:
+      Rule(
+        isOver: { $0.isSigned($1.request.call) || $0.givesUpOnOutcome($1) },
+        pollTime: now + (now == entry.since ? 1 : 250), onWake: .resubmit,
+        deadline: request.call.isAbandoned() ? 0 : request.start + timeoutMilliseconds, onTimeout: .fail(wait.failure),
+        onShutdown: wait.failure)
     case .signature:
       Rule(
         isOver: { $0.isSigned($1.request.call) },
@@ -102,6 +108,7 @@ final class WaitQueue {
     lazy var signedLength = try? queue.node.base.view(RegistryView.name).signedLength
     lazy var memberChangers = queue.memberChangers
     lazy var prospect = queue.quorum.prospect
+    lazy var lacksMajority = queue.quorum.isLost
 
     init(_ queue: WaitQueue) { self.queue = queue }
   }
@@ -241,6 +248,17 @@ final class WaitQueue {
     state.hasGivenUpOnQuorum =
       snapshot.prospect == .hopeless || mayGiveUp && now() >= entry.since + Self.shortTimeoutMilliseconds / 2
     return state.hasGivenUpOnQuorum
+  }
+
+  /// Whether a write whose caller does not wait should get its ticket. Heartbeats take too long to reveal a link that
+  /// only drops packets, so it is enough that nothing gets signed.
+  private func givesUpOnOutcome(_ entry: Entry) -> Bool {
+    guard let state = entry.request.call.state else { return false }
+    state.knownLength = state.knownLength ?? snapshot.signedLength
+    state.hasGivenUpOnOutcome =
+      snapshot.lacksMajority
+      || state.knownLength == snapshot.signedLength && now() >= entry.since + Self.shortTimeoutMilliseconds
+    return state.hasGivenUpOnOutcome
   }
 
   /// Whether the signatures have arrived. An error wakes the call, too: its handler then reports it.

@@ -24,7 +24,9 @@ extension WriteBatch {
       if hasKey { keyed.insert(ids[0]) }
       return true
     }
-    seen = try consistency.signedNotes(of: id)
+    do { seen = try consistency.signedNotes(of: id) } catch is Wait where consistency.givesUpOnOutcome {
+      throw try undecided(request, id, &seen)
+    }
     context.isRepeat = true
     if case .refused(let refusal) = try seen.outcome(of: id) { throw refusal }
     context.reply = try seen.reply(of: id).map { try records.definition().json(reply: $0) }
@@ -36,6 +38,26 @@ extension WriteBatch {
     }
     context.wasMissing = try hasKey && seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
     return false
+  }
+
+  /// Ends the attempt at a stored write whose outcome is not signed, for a caller that does not wait.
+  struct Undecided: Error {
+    /// Nil if no ticket tells the outcome.
+    let ticket: Ticket?
+    let isRefusedHere: Bool
+  }
+
+  private mutating func undecided(
+    _ request: WriteRequest, _ id: WriteID, _ seen: inout IdempotencyTable
+  ) throws -> Undecided {
+    // A patch or a delete of a missing record may be logged as a write without operations, which always holds.
+    if context.consistency?.call.options.key != nil, case .changes(let changes, _) = request,
+      changes.first?.kind != .put, try seen.outcome(of: WriteID(series: id.series, number: id.number + 1)) != nil
+    {
+      return Undecided(ticket: nil, isRefusedHere: true)
+    }
+    return Undecided(
+      ticket: try tickets.ticket(of: id, at: service.node), isRefusedHere: try seen.outcome(of: id) != .held)
   }
 
   /// Whether the record was absent, which decides the HTTP status. Set it before the write; a retry reads it back.
@@ -70,6 +92,9 @@ extension WriteBatch {
       try add([write(.delete, found, if: .absent), write(.delete, found, if: .unchanged(found))])
     } else if change.kind == .put {
       try add([write(.put, change.value, if: .unchanged(change.value)), write(.put, change.value, if: .absent)])
+    } else if context.consistency?.givesUpOnOutcome == true, let blank = try? collection.blankRecord(change.value) {
+      // The caller gets a ticket, which can only tell a refusal that the view has noted.
+      try add([write(.delete, blank, if: .absent), write(.delete, blank, if: .unchanged(blank))])
     } else {
       context.wasMissing = true
       try add([])

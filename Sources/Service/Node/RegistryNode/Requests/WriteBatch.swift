@@ -51,6 +51,7 @@ package struct WriteBatch {
   let gate: FeatureGate
   /// The ids of waiting writes that have an idempotency key.
   var keyed: Set<WriteID> = []
+  var tickets = TicketSearch()
   let service: RegistryService
   /// The operations that are not in the log yet.
   private(set) var waiting: [FeatureGate.Admitted] = []
